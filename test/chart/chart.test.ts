@@ -1,4 +1,4 @@
-/** Tests the chart: what it makes, what it refuses, and that the checked-in manifests are what it makes. */
+/** Tests what the chart renders, which values it rejects, and that the checked-in manifests match it. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -12,14 +12,14 @@ import { CHART, helm, type Manifest, only, render } from './helm.ts';
 const everything = ['metrics.podMonitor.enabled=true', 'prometheusRule.enabled=true', 'dashboards.enabled=true'];
 
 describe('the chart', () => {
-  test('passes lint, whatever is switched on', () => {
+  test('passes lint with any optional features enabled', () => {
     for (const values of [[], everything, [...everything, 'scope=Namespace', 'rbac.nodes=false', 'replicas=1']]) {
       const { status, output } = helm('lint', values);
       assert.equal(status, 0, output);
     }
   });
 
-  test('keeps the kinds on uninstall, which are else those in crds/', () => {
+  test('renders the CRDs in crds/, and keeps them on uninstall', () => {
     const made = render().filter(({ kind }) => kind === 'CustomResourceDefinition');
     const directory = fileURLToPath(new URL('../../crds/', import.meta.url));
     const files = readdirSync(directory).map((file) => parse(readFileSync(`${directory}${file}`, 'utf8')) as Manifest);
@@ -32,7 +32,7 @@ describe('the chart', () => {
     assert.equal(render('crds.install=false').filter(({ kind }) => kind === 'CustomResourceDefinition').length, 0);
   });
 
-  test("runs two operators under the restricted standard, with flags that the operator's settings know", () => {
+  test('runs two operator replicas under the restricted Pod Security Standard, with valid flags', () => {
     const { spec } = only(render(), 'Deployment');
     assert.equal(spec.replicas, 2);
     const pod = spec.template.spec;
@@ -53,7 +53,7 @@ describe('the chart', () => {
     assert.equal(config.listen, `[::]:${container.ports[0].containerPort}`);
   });
 
-  test('watches its own namespace alone with scope=Namespace, and has rights nowhere else', () => {
+  test('watches only its own namespace with scope=Namespace, and has no permissions elsewhere', () => {
     const manifests = render('scope=Namespace');
     const [container] = only(manifests, 'Deployment').spec.template.spec.containers;
     assert.equal(operatorConfig(container.args).namespace, 'quorate-system');
@@ -70,7 +70,7 @@ describe('the chart', () => {
     assert.equal(withoutNodes.filter(({ kind }) => kind.startsWith('ClusterRole')).length, 0);
   });
 
-  test('gives the same rights in one namespace as in all', () => {
+  test('grants the same permissions in namespace scope as in cluster scope', () => {
     const namespaced = only(render('scope=Namespace'), 'Role').rules as Rule[];
     const ofAll = render();
     const clusterWide = ofAll.find(
@@ -83,12 +83,12 @@ describe('the chart', () => {
     }
   });
 
-  test('asks for a budget only where there are operators to spare', () => {
+  test('creates a PodDisruptionBudget only for more than one replica', () => {
     assert.equal(only(render(), 'PodDisruptionBudget').spec.maxUnavailable, 1);
     assert.equal(render('replicas=1').filter(({ kind }) => kind === 'PodDisruptionBudget').length, 0);
   });
 
-  test('ships dashboards that the sidecar finds, as they are checked in', () => {
+  test('includes the checked-in dashboards, labeled for the Grafana sidecar', () => {
     const maps = render('dashboards.enabled=true').filter(({ kind }) => kind === 'ConfigMap');
     assert.equal(maps.length, 2);
     for (const { metadata, data } of maps) {
@@ -99,12 +99,12 @@ describe('the chart', () => {
     }
   });
 
-  test('makes manifests of every value that may be taken away', () => {
+  test('renders when any optional value is removed', () => {
     const without = render('dashboards.enabled=true', 'dashboards.labels.grafana_dashboard=null', 'resources=null');
     assert.equal(without.filter(({ kind }) => kind === 'ConfigMap').length, 2);
   });
 
-  test("ships the operator's alerts, those of members when asked, and addresses of runbooks when known", () => {
+  test("includes the operator's alerts, and optionally the members' alerts and runbook URLs", () => {
     const alerts = (...values: string[]): AlertRule[] =>
       only(render('prometheusRule.enabled=true', ...values), 'PrometheusRule').spec.groups.flatMap(
         ({ rules }: { rules: AlertRule[] }) => rules,
@@ -113,7 +113,8 @@ describe('the chart', () => {
     assert.equal(alerts().length, count('operator'));
     const all = alerts('prometheusRule.members=true', 'prometheusRule.runbooks=https://docs.example/runbooks/');
     assert.equal(all.length, count('operator') + count('members'));
-    // The operator is told when the chart brings the members' alerts, so that clusters do not bring them as well.
+    // The operator is told when the chart includes the members' alerts, so that it does not also create them per
+    // cluster.
     const knowsOf = (...values: string[]): boolean =>
       operatorConfig(only(render(...values), 'Deployment').spec.template.spec.containers[0].args).chartAlerts;
     assert.equal(knowsOf('prometheusRule.enabled=true', 'prometheusRule.members=true'), true);
@@ -124,7 +125,7 @@ describe('the chart', () => {
     }
   });
 
-  test('refuses values that it does not know, and values that cannot be', () => {
+  test('rejects unknown and invalid values', () => {
     const wrong = [
       'replica=3',
       'replicas=0',
@@ -138,7 +139,7 @@ describe('the chart', () => {
       'tolerations.key=x',
       'affinity.nodeAffinty.x=y',
       'serviceAccount.create=yes please',
-      // The first two are labels that the chart selects by; the last two are read everywhere.
+      // The first two are the chart's selector labels. The last two are read by every template.
       'podLabels.app\\.kubernetes\\.io/name=x',
       'dashboards.labels.helm\\.sh/chart=x',
       'image=null',
@@ -151,18 +152,18 @@ describe('the chart', () => {
     }
   });
 
-  test('takes what Helm hands to a dependency', () => {
-    // `condition: quorate.enabled` in the Chart.yaml above reaches this chart as a value.
+  test('accepts the values that Helm passes to a subchart', () => {
+    // `condition: quorate.enabled` in the parent's Chart.yaml reaches this chart as a value.
     const { status, output } = helm('template', ['enabled=true', 'global.imageRegistry=x']);
     assert.equal(status, 0, output);
   });
 
-  test('every value of values.yaml is in the schema, with what is below it', () => {
+  test('the schema covers every value in values.yaml, including nested ones', () => {
     const read = (file: string): string => readFileSync(`${CHART}/${file}`, { encoding: 'utf8' });
     assertClosed(parse(read('values.yaml')), JSON.parse(read('values.schema.json')), '');
   });
 
-  test('makes deploy/operator.yaml, and has the CRD of crds/', () => {
+  test('renders deploy/operator.yaml, and contains the CRDs in crds/', () => {
     const { status, stderr } = spawnSync(process.execPath, ['tools/manifests.ts', '--check'], {
       cwd: fileURLToPath(new URL('../..', import.meta.url)),
       encoding: 'utf8',

@@ -19,7 +19,7 @@ export type Manifest = {
   readonly [field: string]: any;
 };
 
-/** @param values settings as `--set` takes them */
+/** @param values settings in `--set` syntax */
 export function helm(
   command: 'template' | 'lint',
   values: readonly string[],
@@ -37,7 +37,7 @@ export function helm(
   return { status: status ?? 1, output: status === 0 ? stdout : `${stdout}${stderr}` };
 }
 
-/** @param values settings as `--set` takes them */
+/** @param values settings in `--set` syntax */
 export function render(...values: readonly string[]): readonly Manifest[] {
   const { status, output } = helm('template', values);
   assert.equal(status, 0, output);

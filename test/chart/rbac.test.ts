@@ -1,6 +1,6 @@
 /**
- * Compares the chart's roles with what the operator's code asks for: nothing that it needs is missing, and nothing is
- * granted that no line of it uses. The code is read as text: calls of KubeApi name their kind.
+ * Checks that the chart's roles grant exactly the permissions that the operator uses. The source is scanned as text,
+ * which works because KubeApi calls name their kind.
  */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ const known = {
   grafanaDashboardKind,
 } as unknown as Readonly<Record<string, Kind<KubeObject>>>;
 
-/** The rights that each call needs. A call that creates an object when there is none needs that right, too. */
+/** The verbs that each call needs. A call that may create the object also needs `create`. */
 const verbsOf: Readonly<Record<string, readonly string[]>> = {
   get: ['get'],
   list: ['list'],
@@ -37,11 +37,11 @@ const verbsOf: Readonly<Record<string, readonly string[]>> = {
   apply: ['patch', 'create'],
   patch: ['patch'],
   delete: ['delete'],
-  // Starting a cache needs these rights.
+  // Starting a cache needs these verbs.
   start: ['list', 'watch'],
 };
 
-/** Calls whose kind is a variable: children are looked up, in case another's object has the name. */
+/** Calls whose kind is a variable. Child objects are looked up in case an unrelated object has the same name. */
 const written: readonly (readonly [Kind<KubeObject>, string])[] = [
   ...prunedKinds.flatMap((kind) => ['get', 'create', 'apply', 'patch', 'delete'].map((call) => [kind, call] as const)),
   ...['get', 'create', 'apply', 'patch'].map((call) => [kinds.statefulSetKind as Kind<KubeObject>, call] as const),
@@ -49,10 +49,10 @@ const written: readonly (readonly [Kind<KubeObject>, string])[] = [
 
 describe('the roles', () => {
   for (const values of [[], ['scope=Namespace']]) {
-    test(`allow what the operator does${values.length > 0 ? ', in one namespace' : ''}, and nothing else`, () => {
+    test(`grant exactly the permissions that the operator uses${values.length > 0 ? ', in one namespace' : ''}`, () => {
       const granted = grantedBy(render(...values));
       const needed = neededByCode();
-      // An operator without the right to list namespaces reads its own alone.
+      // An operator without permission to list namespaces reads only its own.
       if (values.length > 0) for (const verb of ['list', 'watch']) needed.delete(`namespaces ${verb}`);
       assert.deepEqual([...granted].sort(), [...needed].sort());
     });
@@ -83,10 +83,10 @@ function neededByCode(): Set<string> {
       }
     }
     if (/\bapi\.evict\(/.test(source)) needed.add('pods/eviction create');
-    // OpenShift's admission RestrictedEndpointsAdmission asks for this right where addresses are those of pods.
+    // OpenShift's RestrictedEndpointsAdmission requires this permission for pod addresses.
     if (source.includes("kind: 'EndpointSlice',\n    metadata"))
       needed.add('endpointslices.discovery.k8s.io/restricted create');
-    // Owner references with blockOwnerDeletion need this right.
+    // Owner references with blockOwnerDeletion need this permission.
     if (source.includes('blockOwnerDeletion: true')) needed.add(`${resource(raftClusterKind)}/finalizers update`);
   }
   return needed;

@@ -1,4 +1,4 @@
-/** A standby: one cluster follows another, takes over as planned, and once more when that one is lost. */
+/** Tests a standby cluster: replication, a planned switchover, and a failover after the source is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { foundingRecord } from '../../client/bootstrap.ts';
@@ -8,7 +8,7 @@ import { run, start } from './testing/program.ts';
 
 const GAP = 1_000_000_000_000;
 
-test('two regions change places without loss, and the former one takes no writes when it comes back', async () => {
+test('two regions switch over without data loss, and the former source rejects writes when it returns', async () => {
   await using ends = new AsyncDisposableStack();
   const [here, there] = await Promise.all([LocalCluster.form(1), LocalCluster.form(1)]);
   for (const cluster of [here, there]) ends.defer(() => cluster.remove());
@@ -28,7 +28,7 @@ test('two regions change places without loss, and the former one takes no writes
   const next = await theirs.put('counted', 'on');
   assert.equal(next.revision, revision + 1);
 
-  // The former leader is the standby now.
+  // The former source is now the standby.
   await using following = start(['follow', thereUrl, `--endpoints=${hereUrl}`]);
   await until('the write to arrive', async () => ((await ours.get('counted'))?.value === 'on' ? true : null));
   const metrics = await (await fetch(`${hereUrl}/metrics`)).text();

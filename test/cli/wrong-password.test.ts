@@ -26,7 +26,7 @@ function leavesOf(command: Command, path: readonly string[] = []): { name: strin
   return command.commands.flatMap((child) => leavesOf(child, [...path, child.name()]));
 }
 
-// `quorate follow` logs in to two clusters and has tests of its own.
+// `quorate follow` logs in to two clusters and has its own tests.
 const commands = leavesOf(await quorateProgram(() => true)).filter(
   ({ name, command }) => name !== 'follow' && command.options.some(({ long }) => long === '--user'),
 );

@@ -1,7 +1,7 @@
 /**
- * Tests the operator's caches with a real API server that is killed, comes back with another history, or falls silent.
- * The server is this test's own, with an etcd of its own: objects of a CRD are JSON there, so that they can change
- * while no API server runs.
+ * Tests the operator's caches against a real API server that is killed, restarts with a different history, or stops
+ * responding. The test runs its own API server and etcd. Custom resources are stored there as JSON, so the test can
+ * change them while the API server is down.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ const keyOf = (name: string): string => `/registry/quorate.dev/raftclusters/${na
 let controlPlane: ControlPlane;
 let api: HttpKubeApi;
 let caches: OperatorCaches;
-/** The RaftClusters that a pass was asked for, and the lists and watches that failed, since these sets were emptied. */
+/** The RaftClusters queued for reconciliation, and the failed lists and watches, since these sets were last cleared. */
 const asked = new Set<string>();
 const failures: { readonly kind: string; readonly error: KubeError }[] = [];
 
@@ -90,7 +90,7 @@ function untilKnown(...wanted: readonly string[]): Promise<unknown> {
   return until('the caches', async () => (known().join() === text ? true : null));
 }
 
-/** Changes one object, makes one and deletes one, while no watch can tell of it. */
+/** Updates, creates and deletes one object each, while no watch can report it. */
 async function changeUnseen(from: { changed: string; made: string; gone: string }): Promise<void> {
   const { changed, made, gone } = from;
   const object = await stored(changed);
@@ -105,7 +105,7 @@ function forget(): void {
   failures.length = 0;
 }
 
-test('an API server that is killed and started again: what changed meanwhile is caught up with', limits, async () => {
+test('the cache catches up with changes made while the API server was down', limits, async () => {
   await Promise.all(['one', 'two', 'three'].map((name) => create(name, 3)));
   await untilKnown('one 3', 'two 3', 'three 3');
   forget();
@@ -115,14 +115,13 @@ test('an API server that is killed and started again: what changed meanwhile is 
   await controlPlane.startApiServer();
   await untilKnown('one 5', 'two 3', 'four 3');
   assert.deepEqual([...asked].sort(), ['clusters/four', 'clusters/one', 'clusters/three']);
-  // The cache goes on from there.
+  // The cache continues to receive updates.
   await create('five', 1);
   await untilKnown('one 5', 'two 3', 'four 3', 'five 1');
 });
 
-test('a history that was compacted meanwhile: refused as gone, and listed anew', limits, async () => {
-  // This is like several API servers behind one address: whoever asks again reaches one that answers, and lists nothing
-  // before.
+test('the cache lists again when its watch fails on compacted history', limits, async () => {
+  // Simulates several API servers behind one address: a retried watch reaches a working server without listing first.
   let reachable = Promise.resolve();
   const balanced = new Proxy<KubeApi>(api, {
     get: (_, call: keyof KubeApi) =>
@@ -164,7 +163,7 @@ test('a history that was compacted meanwhile: refused as gone, and listed anew',
   }
 });
 
-test('a write on what is no longer true is a conflict', limits, async () => {
+test('a write based on stale state is a conflict', limits, async () => {
   await create('nine', 1);
   const name = { namespace, name: 'nine' };
   const read = await api.get(raftClusterKind, name);
@@ -174,7 +173,7 @@ test('a write on what is no longer true is a conflict', limits, async () => {
   await assert.rejects(late, (error) => isKubeError(error, 'Conflict'));
 });
 
-test('a connection that falls silent is given up, and the watch goes on once there is an answer', limits, async () => {
+test('an unresponsive connection is dropped, and the watch resumes when the server responds', limits, async () => {
   const silent: KubeError[] = [];
   const cache = startCache({
     api,

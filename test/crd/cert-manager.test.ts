@@ -1,4 +1,4 @@
-/** Applies the example with cert-manager on an API server that knows cert-manager's kinds. */
+/** Applies the cert-manager example to an API server that has the cert-manager CRDs. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -19,7 +19,7 @@ const MODULE = fileURLToPath(new URL('../works-with/cert-manager', import.meta.u
 const namespace = 'orders';
 const EXAMPLE = new URL('../../examples/kubernetes/cert-manager.yaml', import.meta.url);
 
-test('the API server takes all objects of the example, and knows each field', { timeout: 240_000 }, async (t) => {
+test('the API server accepts all objects of the example, with no unknown fields', { timeout: 240_000 }, async (t) => {
   const controlPlane = await ControlPlane.start({ hasControllers: false });
   t.after(() => controlPlane.stop());
   const api = await controlPlane.connect();
@@ -37,12 +37,12 @@ test('the API server takes all objects of the example, and knows each field', { 
   }
   for (const document of parseAllDocuments(readFileSync(EXAMPLE, 'utf8'))) {
     const object = document.toJS() as KubeObject;
-    // Server-side apply refuses what the schema does not have.
+    // Server-side apply rejects fields that are not in the schema.
     await api.apply(kinds.get(object.kind!)!, { ...object, metadata: { ...object.metadata, namespace } });
   }
 });
 
-/** The files that come with its Go module. */
+/** The CRD files from cert-manager's Go module. */
 async function crdsOfCertManager(): Promise<readonly string[]> {
   const go = promisify(execFile);
   await go('go', ['mod', 'download', 'github.com/cert-manager/cert-manager'], { cwd: MODULE });

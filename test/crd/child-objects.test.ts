@@ -16,10 +16,10 @@ const crd = useCrd();
 const timeout = 120_000;
 
 /**
- * Whatever a user may write. The operator would tell of an object that is kept otherwise, as if an admission webhook had
- * changed it.
+ * Covers every valid spec. If the API server stored an object differently, the operator would report it as mutated by
+ * an admission webhook.
  */
-test('the API server takes the child objects of any spec, and keeps what they say', { timeout }, async () => {
+test('the API server accepts the child objects of any spec, and stores them unchanged', { timeout }, async () => {
   const { dry, namespace } = crd();
   const leader = { podName: 'db-0', podUid: 'u', ip: '10.0.0.1', nodeName: 'n1' };
   const withoutMonitoring = { hasPodMonitors: false, hasPrometheusRules: false, hasGrafanaDashboards: false };
@@ -40,7 +40,7 @@ test('the API server takes the child objects of any spec, and keeps what they sa
   }
 });
 
-test('it takes what backups any spec leads to, and keeps what that says', { timeout }, async () => {
+test('the API server accepts the backup objects of any spec, and stores them unchanged', { timeout }, async () => {
   const { dry, namespace } = crd();
   const lastProved = { name: 'first', revision: 1, takenAt: '', proof: 'Compared' } as const;
   const s3 = { bucket: 'mine', endpoint: 'http://minio:9000', credentialsSecretName: 'mine' };
@@ -72,7 +72,7 @@ test('it takes what backups any spec leads to, and keeps what that says', { time
   });
 });
 
-test('its pods pass the restricted Pod Security Standard', { timeout }, async () => {
+test('the pods pass the restricted Pod Security Standard', { timeout }, async () => {
   const { dry, namespace } = crd();
   const archive = { destination: { s3: { bucket: 'mine', credentialsSecretName: 'key' } } };
   const restores = [{ url: 'https://example.com/s' }, { archive }];

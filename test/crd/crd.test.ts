@@ -21,7 +21,7 @@ function isRefusal(error: unknown, ofWhat: string): boolean {
   return true;
 }
 
-test('every rule lets one object pass and refuses one', { timeout }, async (t) => {
+test('every validation rule accepts one object and rejects another', { timeout }, async (t) => {
   for (const [index, { rule, before, status, accepted, rejected, names }] of ruleCases.entries()) {
     await t.test(rule, async () => {
       if (names !== undefined) {
@@ -40,20 +40,20 @@ test('every rule lets one object pass and refuses one', { timeout }, async (t) =
   }
 });
 
-test('types, bounds and patterns are refused by the field', { timeout }, async () => {
+test('violations of types, bounds and patterns are rejected with the field name', { timeout }, async () => {
   for (const [field, spec] of refusedBySchema) {
     await assert.rejects(crd().dryRun('refused', spec), (error) => isRefusal(error, field));
   }
 });
 
-test('an object of six lines gets every default, the same that the operator knows', { timeout }, async () => {
+test('a minimal object gets the same defaults as in the operator', { timeout }, async () => {
   const { spec } = await crd().dryRun('defaults', { replicas: 3 });
   assert.deepEqual(spec, raftClusterSpec.parse({}));
   const empty = await crd().dryRun('defaults', undefined);
   assert.deepEqual(empty.spec, raftClusterSpec.parse({}));
 });
 
-test('an object that no operator has looked at is not settled for those who go by observedGeneration', {
+test('observedGeneration shows that a new object has not been reconciled', {
   timeout,
 }, async () => {
   const { metadata, status } = await crd().apply('unseen', {});
@@ -61,7 +61,7 @@ test('an object that no operator has looked at is not settled for those who go b
   assert.deepEqual(status, { observedGeneration: -1 });
 });
 
-test('what is opaque is kept as it is, and what is misspelt is refused', { timeout }, async () => {
+test('opaque fields are preserved, and misspelled fields are rejected', { timeout }, async () => {
   const given = {
     podTemplate: { volumes: [{ name: 'a', configMap: { name: 'b', items: [{ key: 'c', path: 'd' }] } }] },
     podSecurityContext: { runAsUser: 1000, sysctls: [{ name: 'a', value: 'b' }] },
@@ -71,7 +71,7 @@ test('what is opaque is kept as it is, and what is misspelt is refused', { timeo
   await assert.rejects(crd().dryRun('opaque', { replica: 5 }), /spec\.replica: field not declared/);
 });
 
-test('a RaftBackup names its cluster, cannot change, and can have a Job of its name', { timeout }, async () => {
+test('a RaftBackup names its cluster, is immutable, and has a name that is valid for a Job', { timeout }, async () => {
   await crd().applyBackup('mine', { clusterName: 'db' });
   const refused = async (name: string, spec: unknown, why: string): Promise<void> =>
     assert.rejects(crd().dryRunBackup(name, spec), (error) => isRefusal(error, why));
@@ -82,7 +82,7 @@ test('a RaftBackup names its cluster, cannot change, and can have a Job of its n
   }
 });
 
-test('a RaftUser has rights to prefixes or keys, and stays with its cluster and its Secret', {
+test('a RaftUser has permissions on prefixes or keys, and cannot change its cluster or Secret', {
   timeout,
 }, async () => {
   const permissions = [
@@ -127,7 +127,7 @@ test('a RaftUser has rights to prefixes or keys, and stays with its cluster and 
   await refused('a'.repeat(56), { clusterName: 'db' }, 'metadata.name must be at most 55 characters');
 });
 
-test('the status is kept whole, and /scale reads and writes', { timeout }, async () => {
+test('the status is stored completely, and /scale can be read and written', { timeout }, async () => {
   await crd().apply('scaled', { replicas: 3 });
   const status = statusOf(viewOf(observedOf()), decisionOf(), clusterOf().status);
   assert.deepEqual((await crd().applyStatus('scaled', status)).status, status);
@@ -136,14 +136,14 @@ test('the status is kept whole, and /scale reads and writes', { timeout }, async
   assert.equal((await crd().get('scaled'))?.spec.replicas, 5);
 });
 
-test('a growth that failed can be taken back, but not below what the volumes have', { timeout }, async () => {
+test('a failed expansion can be rolled back, but not below the current volume size', { timeout }, async () => {
   await crd().apply('grown', { storage: { size: '10Ti' } });
   await crd().applyStatus('grown', { observedGeneration: 1, volumeSize: '5Gi' });
   assert.equal((await crd().dryRun('grown', { storage: { size: '10Gi' } })).spec.storage.size, '10Gi');
   await assert.rejects(crd().dryRun('grown', { storage: { size: '5Gi' } }), /cannot shrink/);
 });
 
-test('a growth that the class does not allow can be taken back to what the volumes have', {
+test('an expansion that the StorageClass does not allow can be rolled back to the current volume size', {
   timeout,
 }, async () => {
   await crd().apply('stuck', { storage: { size: '2Gi' } });
@@ -152,14 +152,14 @@ test('a growth that the class does not allow can be taken back to what the volum
   await assert.rejects(crd().dryRun('stuck', { storage: { size: '1023Mi' } }), /cannot shrink/);
 });
 
-test('no rule is without a case', () => {
+test('every validation rule has a test case', () => {
   const asked = new Set(ruleCases.map(({ rule }) => rule));
   const said = [...messagesOf(parse(readFileSync(crdFile, 'utf8')))];
   assert.ok(said.length > 20);
   assert.deepEqual(new Set(said), asked);
 });
 
-test('kubectl explain has a sentence for every field', () => {
+test('every field has a description for kubectl explain', () => {
   const [version] = parse(readFileSync(crdFile, 'utf8')).spec.versions as { schema: { openAPIV3Schema: Schema } }[];
   const { properties = {} } = version!.schema.openAPIV3Schema;
   const fields = ['spec', 'status'].flatMap((part) => [...fieldsOf(properties[part]!, part)]);

@@ -1,4 +1,4 @@
-/** Asks a real API server what it would make of an object: validated and defaulted, and not stored. */
+/** Sends dry-run requests to a real API server, which validates and defaults an object without storing it. */
 import type { ApiServer } from '../../operator/kube/api-server.ts';
 import { systemClock } from '../../operator/kube/clock.ts';
 import { Connection } from '../../operator/kube/connection.ts';

@@ -1,6 +1,6 @@
 /**
- * Installs the CRD on a real API server, under a group of its own that nobody else knows: an operator that runs there,
- * and the CRD that is installed for it, see nothing of these tests.
+ * Installs the CRD on a real API server under a private API group, so that these tests do not affect an operator or CRD
+ * that is already installed there.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -38,7 +38,7 @@ export class InstalledCrd {
 
   static async install(): Promise<InstalledCrd> {
     const server = await kubeconfigApiServer({ files: kubeconfigFiles(process.env), context });
-    // The rate of these tests' own requests: hundreds of small ones, one after the other.
+    // Allow a high rate, because these tests send hundreds of small sequential requests.
     const rate = { perSecond: 1000, burst: 1000 };
     const installed = new InstalledCrd(
       new HttpKubeApi({ server, clock: systemClock, userAgent: 'quorate-test', rate }),
@@ -70,21 +70,20 @@ export class InstalledCrd {
   }
 
   /**
-   * Applies a RaftCluster. Resolves with what the API server made of it; rejects with KubeError `Invalid` when a rule
-   * is broken.
+   * Applies a RaftCluster and resolves with the stored object. Rejects with KubeError `Invalid` if validation fails.
    */
   apply(name: string, spec: unknown): Promise<Read> {
     const metadata = { name, namespace: this.namespace };
     return this.api.apply(this.#kind, { metadata, spec }) as Promise<Read>;
   }
 
-  /** Does the same as `apply`, but nothing is stored. */
+  /** Like `apply`, but stores nothing. */
   dryRun(name: string, spec: unknown): Promise<Read> {
     const metadata = { name, namespace: this.namespace };
     return this.dry.apply(this.#kind, { metadata, spec }) as Promise<Read>;
   }
 
-  /** The same for a RaftBackup. */
+  /** `dryRun` for a RaftBackup. */
   dryRunBackup(name: string, spec: unknown): Promise<KubeObject> {
     return this.dry.apply(this.#backupKind, { metadata: { name, namespace: this.namespace }, spec } as Written);
   }
@@ -93,7 +92,7 @@ export class InstalledCrd {
     return this.api.apply(this.#backupKind, { metadata: { name, namespace: this.namespace }, spec } as Written);
   }
 
-  /** The same for a RaftUser. */
+  /** `dryRun` for a RaftUser. */
   dryRunUser(name: string, spec: unknown): Promise<KubeObject> {
     return this.dry.apply(this.#userKind, { metadata: { name, namespace: this.namespace }, spec } as Written);
   }

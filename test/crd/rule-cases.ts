@@ -1,11 +1,11 @@
-/** For every rule of the CRD, by its message, cases that it lets pass and cases that it refuses. */
+/** Accepted and rejected cases for every validation rule of the CRD, identified by the rule's message. */
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../operator/api/types.ts';
 
 export type RuleCase = {
   readonly rule: string;
-  /** The spec of the object before the change; absent for rules that are asked on create. */
+  /** The spec before the update; absent for rules that are checked on create. */
   readonly before?: RaftClusterSpecInput;
-  /** The status of that object, where the rule goes by it. */
+  /** The status before the update, if the rule depends on it. */
   readonly status?: RaftClusterStatus;
   readonly accepted: RaftClusterSpecInput;
   readonly rejected: RaftClusterSpecInput;
@@ -354,8 +354,8 @@ export const ruleCases: readonly RuleCase[] = [
 ];
 
 /**
- * Specs that types, bounds and patterns refuse: those are no rules, but the schema says them as well. Each is listed by
- * the field that the error names.
+ * Specs that violate the schema's types, bounds and patterns instead of a validation rule. Each is listed with the
+ * field that the error names.
  */
 export const refusedBySchema: readonly (readonly [string, unknown])[] = [
   ['spec.replicas', { replicas: 10 }],

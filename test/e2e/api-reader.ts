@@ -1,6 +1,6 @@
 /**
- * Reads what tests wait for from the API server. They ask several times a second, and a kubectl for each question would take
- * more of a small machine than what is waited for.
+ * Reads objects directly from the API server. Tests poll several times per second, and a kubectl process per poll would
+ * overload a small machine.
  */
 import { buffer } from 'node:stream/consumers';
 import { Connection } from '../../operator/kube/connection.ts';
@@ -17,9 +17,9 @@ export class ApiReader {
   }
 
   /**
-   * What lies under a path, as text; null when there is nothing.
+   * Returns the response body for a path; null if it is not found.
    *
-   * @throws {Error} when it is refused, or there is no answer
+   * @throws {Error} if the request is rejected or gets no response
    */
   async read(path: string): Promise<string | null> {
     this.#connection ??= connect(this.#context);

@@ -1,4 +1,4 @@
-/** Tests backups that the operator takes: by schedule, on request, and those that cannot be taken. */
+/** Tests the operator's backups: scheduled, on demand, and failing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, type KubeJson } from './kubectl.ts';
@@ -14,12 +14,12 @@ import {
   volumeClaim,
 } from './raft-cluster.ts';
 
-test('backups by schedule and on request are proved, and what keeps one from being taken is told', async (t) => {
+test('scheduled and on-demand backups are verified, and failures are reported with their cause', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await kubectl.apply(volumeClaim('backups'));
   const destination = { volume: { claimName: 'backups', path: 'of/db' } };
-  // Members that ask for a certificate let nobody in who has none.
+  // These members reject clients without a certificate.
   await createCluster(cluster, {
     replicas: 1,
     tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } },

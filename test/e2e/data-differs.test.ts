@@ -1,4 +1,4 @@
-/** Tests a member whose store holds something else than the log has brought it. */
+/** Tests a member whose store has diverged from its log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -18,7 +18,7 @@ import {
 } from './raft-cluster.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
-test('a value changed on the volume of the leader: shown, kept from spreading, and mended when its user says so', async (t) => {
+test("a corrupted value on the leader's volume is reported, contained, and repaired on the user's request", async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 } });
@@ -30,7 +30,7 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
   await isSettled(cluster);
   const victim = await memberStatus(cluster, 'db-1');
   const to = JSON.stringify({ to: victim.member_id });
-  // The hand-over is repeated: it is in vain where db-1 gets no processor for an election timeout.
+  // Retry the leadership transfer, because it fails if db-1 gets no CPU for an election timeout.
   await eventually('db-1 to lead', 60_000, async () => {
     const leader = await leaderOf(cluster);
     return leader === 'db-1' || (await call(cluster, leader, 'POST', '/v1/cluster/transfer-leader', to)) === 200;
@@ -83,7 +83,7 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
   assert.match(events, /DataConsistent.*writes resume/);
 });
 
-/** The HTTP status with which the member in a pod answers whoever has the token of its cluster. */
+/** Calls the member in a pod with the cluster's admin token, and returns the HTTP status. */
 async function call(
   cluster: RaftClusterUnderTest,
   pod: string,
@@ -98,13 +98,13 @@ async function call(
   return Number(await runInMember(cluster, pod, program, method, path, body));
 }
 
-/** The value as this member has it. */
+/** The value as stored on this member. */
 async function valueIn({ kubectl }: RaftClusterUnderTest, pod: string): Promise<string> {
   const path = `/api/v1/namespaces/${kubectl.namespace}/pods/${pod}:2379/proxy/v1/kv/key`;
   return kubectl.run(['get', '--raw', path]);
 }
 
-/** Changes the row that reads are answered from, while no member has the volume. */
+/** Modifies the row that serves reads, while no member is using the volume. */
 async function changeValue({ kubectl, environment }: RaftClusterUnderTest, pod: string): Promise<void> {
   const program = `
     import { readdirSync } from 'node:fs';

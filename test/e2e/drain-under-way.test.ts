@@ -1,6 +1,6 @@
 /**
- * Drains that meet something else that is under way. Only the pods of the test's own RaftCluster leave, but no other test may
- * run beside it: while a node is cordoned, two of its voters would share one, and the operator would later move one of them.
+ * Tests drains that overlap with other operations. Only this test's pods are evicted, but it must run alone: while a
+ * node is cordoned, two voters of another test's cluster would share a node, and the operator would later move one.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -19,7 +19,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-/** Makes a RaftCluster with a name that no other test uses. */
+/** Creates a RaftCluster with a name that no other test uses. */
 async function useDrained(t: TestContext): Promise<RaftClusterUnderTest> {
   const cluster = await useNamespace(t);
   return { ...cluster, name: 'drained' };
@@ -27,7 +27,7 @@ async function useDrained(t: TestContext): Promise<RaftClusterUnderTest> {
 
 const onlyDrained = 'quorate.dev/cluster=drained';
 
-test('a node is drained in the middle of a rollout', async (t) => {
+test('a node is drained during a rolling update', async (t) => {
   const cluster = await useDrained(t);
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 } });
   const traffic = await startTraffic(cluster);
@@ -40,7 +40,7 @@ test('a node is drained in the middle of a rollout', async (t) => {
   await traffic.verify();
 });
 
-test('a node is drained while a member is being replaced: it waits, is told why, and goes through', async (t) => {
+test('a drain during a member replacement is blocked with a reason, then succeeds', async (t) => {
   const cluster = await useDrained(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
@@ -64,7 +64,7 @@ test('a node is drained while a member is being replaced: it waits, is told why,
   await traffic.verify();
 });
 
-test('one voter has no budget that would block a drain, three have one of two', async (t) => {
+test('a single voter has no disruption budget, and three voters have a budget of two', async (t) => {
   const cluster = await useDrained(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });

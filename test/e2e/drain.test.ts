@@ -1,4 +1,4 @@
-/** Draining any one node succeeds, and the quorum stays. */
+/** Tests that any single node can be drained without losing quorum. */
 import { test } from 'node:test';
 import { drain } from './drain.ts';
 import {

@@ -1,12 +1,12 @@
-/** Runs `kubectl drain`, as those who maintain nodes do. */
+/** Runs `kubectl drain`. */
 import type { TestContext } from 'node:test';
 import type { Kubectl } from './kubectl.ts';
 import { notTraffic } from './traffic.ts';
 
-/** Selects all pods of a node, except those that ask and answer the tests. */
+/** Selects all pods on a node except the test traffic and DNS. */
 const everything = `${notTraffic},k8s-app!=kube-dns`;
 
-/** Resolves when the pods that `selector` names have left the node. The test's end lets pods onto it again. */
+/** Resolves when the pods that match `selector` have left the node. The node is uncordoned when the test ends. */
 export async function drain(t: TestContext, kubectl: Kubectl, node: string, selector = everything): Promise<void> {
   t.after(() => kubectl.run(['uncordon', node]));
   await kubectl.run([
@@ -15,7 +15,7 @@ export async function drain(t: TestContext, kubectl: Kubectl, node: string, sele
     '--ignore-daemonsets',
     '--delete-emptydir-data',
     '--timeout=180s',
-    // Pods without a controller may be left of tests that have just ended; `--force` drains them, too.
+    // Recently finished tests may have left pods without a controller, which need `--force`.
     '--force',
     `--pod-selector=${selector}`,
   ]);

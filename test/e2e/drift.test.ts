@@ -1,4 +1,4 @@
-/** Tests that changes by strangers are taken back without touching pods, and that what is right is left alone. */
+/** Tests that the operator reverts external changes without restarting pods, and does not rewrite correct objects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, type KubeJson } from './kubectl.ts';
@@ -21,7 +21,7 @@ const KINDS = [
   'raftclusters',
 ];
 
-test('edits and deletions of owned objects are put back, no pod restarts', async (t) => {
+test('edits and deletions of owned objects are reverted without pod restarts', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
@@ -57,15 +57,15 @@ test('edits and deletions of owned objects are put back, no pod restarts', async
   assert.equal((await kubectl.get('secret', 'db-admin-token'))!.data.token, token);
 });
 
-test('the same manifest a hundred times: nothing is written', async (t) => {
+test('applying the same manifest 100 times causes no writes', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const spec = { replicas: 3 };
   await kubectl.apply(manifest('db', spec));
   const manifests = Array.from({ length: 10 }, () => manifest('db', spec));
-  // The status may rightly change meanwhile: when a pod is not ready for a moment, or a leader gets no processor for
-  // its timeout. Then the test begins anew.
+  // The status may legitimately change if a pod is briefly unready or the leader gets no CPU for an election timeout.
+  // The test then starts over.
   const { before, after } = await eventually('a hundred applies while members stay as they are', 300_000, async () => {
     const members = await membersIn(cluster);
     const present = await eventually('the objects to be at rest', 60_000, async () => {
@@ -84,7 +84,7 @@ function uidsOf(objects: readonly KubeJson[]): string[] {
   return objects.map(({ metadata }) => metadata.uid).sort();
 }
 
-/** A text that changes as soon as a pod was not ready, or an election has taken place. */
+/** A fingerprint that changes after any pod was unready or an election took place. */
 async function membersIn(cluster: RaftClusterUnderTest): Promise<string> {
   const { term } = await memberStatus(cluster, 'db-0');
   const pods = await podsOf(cluster);

@@ -1,4 +1,4 @@
-/** `kubectl quorate drill` on a real cluster: each fault once, with a backup that is restored, and nothing left behind. */
+/** Runs `kubectl quorate drill` on a real cluster, with each fault once and a backup restore. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { createCluster, isSettled, untilCluster, useNamespace, volumeClaim } fro
 
 const MAIN = path.join(import.meta.dirname, '../../kubectl/main.ts');
 
-test('a drill passes, tells each fault with its gap, and leaves nothing behind', async (t) => {
+test('a drill passes, reports each fault with its write gap, and cleans up', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, environment } = cluster;
   const args = ['drill', 'db', '--for=10m', '--context', environment.context, '-n', kubectl.namespace];
@@ -34,7 +34,7 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   await using directory = await temporaryDirectory();
   const reportFile = path.join(directory.path, 'report.json');
   await using drill = new Program(MAIN, [...args, `--report-file=${reportFile}`]);
-  // Ctrl-C comes once each fault was there: a time that is enough for them on a slow machine is minutes too long on others.
+  // Send Ctrl-C after the last fault. A fixed duration that suits a slow machine would waste minutes on others.
   await drill.printed('restart every member');
   drill.child.kill('SIGINT');
   const { stdout, stderr } = await drill.ended;
@@ -48,7 +48,7 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   );
   for (const { fault, longest_gap } of report.faults)
     console.log(`MEASURED drill, ${fault}: longest gap ${gapLength(longest_gap)}`);
-  // The drill waits for a write after each fault. How many more there are depends on the machine.
+  // The drill waits for one write after each fault. The total depends on the machine's speed.
   assert.ok(report.writers.writes >= report.faults.length, JSON.stringify(report.writers));
   await eventually(
     'the Job to be gone',

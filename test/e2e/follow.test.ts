@@ -1,4 +1,4 @@
-/** Tests a cluster that follows another one, and takes its place. */
+/** Tests a standby cluster and the switchover to it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiKeyValue } from '../../client/types.ts';
@@ -15,7 +15,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test('a cluster follows another one under writes, and takes over with all that was acknowledged', async (t) => {
+test('a standby follows a cluster under write load, and has all acknowledged writes after the switchover', async (t) => {
   const first = await useNamespace(t);
   const { kubectl } = first;
   await createCluster(first, { replicas: 1 });
@@ -49,7 +49,7 @@ test('a cluster follows another one under writes, and takes over with all that w
   );
 });
 
-/** How many writes of the traffic a cluster has: it counts up in keys of its own, beside its lock. */
+/** The number of traffic writes in a cluster. The traffic keeps counters in its own keys, next to its lock. */
 async function countWrites({ kubectl, name }: RaftClusterUnderTest): Promise<number> {
   const { items } = JSON.parse(
     await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${name}-0:2379/proxy/v1/kv?prefix=quorate-drill/`),
@@ -57,7 +57,7 @@ async function countWrites({ kubectl, name }: RaftClusterUnderTest): Promise<num
   return items.filter(({ key }) => key !== 'quorate-drill/lock').reduce((sum, { version }) => sum + version, 0);
 }
 
-/** The status with which a write is answered. */
+/** Sends a write and returns the HTTP status. */
 async function put(cluster: RaftClusterUnderTest): Promise<number> {
   const program = `fetch('http://127.0.0.1:2379/v1/kv/written',{method:'PUT',body:'yes'}).then(r=>console.log(r.status))`;
   return Number(await runInMember(cluster, `${cluster.name}-0`, program));

@@ -1,4 +1,4 @@
-/** A cluster forms once, whatever is lost or forgotten on the way. */
+/** Tests that a cluster is bootstrapped only once, even if state is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -13,7 +13,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test('status is lost, then the first founder with its volume: the cluster stays the one it was', async (t) => {
+test("the cluster keeps its identity after losing its status and then its first member's volume", async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });

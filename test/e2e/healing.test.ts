@@ -1,4 +1,4 @@
-/** Pods that come back as themselves, and members that are replaced because they cannot. */
+/** Tests pods that restart with their member identity, and the replacement of members that cannot. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -14,7 +14,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test('a member whose data is damaged is replaced by a new one, its volume with it', async (t) => {
+test('a member with damaged data is replaced, together with its volume', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });
@@ -37,7 +37,7 @@ test('a member whose data is damaged is replaced by a new one, its volume with i
   await traffic.verify();
 });
 
-test('with healing disabled a lost member is reported and left', async (t) => {
+test('with healing disabled, a lost member is reported but not replaced', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { mode: 'Disabled', notReadyAfterSeconds: 10 } });
@@ -57,7 +57,7 @@ test('with healing disabled a lost member is reported and left', async (t) => {
   );
 });
 
-/** Runs in the member's container: flips bits in the first half of its log, where no torn write can be. */
+/** Runs in the member's container. Flips bits in the first half of the log, where the damage cannot be a torn write. */
 const damageLog = `
 const fs = require('node:fs');
 const folder = '/data/log';

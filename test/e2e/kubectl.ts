@@ -1,4 +1,4 @@
-/** Calls kubectl with the one context that the tests may use, and waits for what the API server shows. */
+/** Runs kubectl in the tests' context, and waits for state on the API server. */
 
 import { execFile } from 'node:child_process';
 import { apiVersion, plural } from '../../operator/api/types.ts';
@@ -36,7 +36,7 @@ export type KubeJson = {
 
 const raftClusterKind: Kind<KubeObject> = { apiVersion, kind: 'RaftCluster', plural, namespaced: true };
 
-/** Kinds that tests wait for, by the names that kubectl takes for one and for many of them. */
+/** The kinds that tests wait for, by their singular and plural kubectl names. */
 const readKinds: Readonly<Record<string, Kind<KubeObject>>> = {
   node: nodeKind,
   pdb: podDisruptionBudgetKind,
@@ -69,14 +69,14 @@ export class Kubectl {
     return this.run(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
   }
 
-  /** What the API server has under a path, as text. @throws {Error} when there is nothing */
+  /** Returns the API server's response body for a path. @throws {Error} if it is not found */
   async read(path: string): Promise<string> {
     const text = await this.#reader.read(path);
     if (text === null) throw new Error(`the API server has nothing under ${path}`);
     return text;
   }
 
-  /** The object; null when there is none. */
+  /** Returns the object, or null if it does not exist. */
   async get(kind: string, name: string): Promise<KubeJson | null> {
     const path = this.#pathOf(kind);
     const text =
@@ -95,7 +95,7 @@ export class Kubectl {
     return (JSON.parse(text) as { items: KubeJson[] }).items;
   }
 
-  /** Where the objects of a kind are read; null for a kind that only kubectl is asked for. */
+  /** The API path of a kind; null if the kind is read only through kubectl. */
   #pathOf(name: string): string | null {
     const kind = readKinds[name];
     return kind === undefined ? null : collectionPath(kind, kind.namespaced ? this.namespace : '');
@@ -106,7 +106,7 @@ export class Kubectl {
   }
 }
 
-/** Runs a program and returns its standard output. What it has said comes with the exception. */
+/** Runs a program and returns its standard output. On failure, the error includes its output. */
 export function command(program: string, args: readonly string[], input?: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(program, [...args], { maxBuffer: 64 << 20 }, (error, stdout, stderr) => {

@@ -1,4 +1,4 @@
-/** Tests tokens, volumes that grow, deletion by each policy, and the same name again. */
+/** Tests admin tokens, volume expansion, deletion policies, and recreating a cluster with the same name. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -15,7 +15,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test("a member's administrative calls need the cluster's own token", async (t) => {
+test("a member's admin API requires the cluster's own token", async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
@@ -31,7 +31,7 @@ test("a member's administrative calls need the cluster's own token", async (t) =
   assert.notEqual(await call(`{"content-type":"application/json",authorization:"Bearer ${token}"}`), '401');
 });
 
-test('clients speak TLS with certificates from the operator, and must show one', async (t) => {
+test('clients use TLS with operator-issued certificates, and must present one', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, {
@@ -47,7 +47,7 @@ test('clients speak TLS with certificates from the operator, and must show one',
       .on('error', () => resolve('refused')));
     (async () => console.log(await get({ cert, key }), await get({})))();`;
   const keys = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => certificate[name]);
-  // The Service's rules may reach the node of db-0 a moment later.
+  // The Service's rules may reach the node of db-0 with a delay.
   const answers = await eventually('an answer through the Service', 60_000, async () => {
     const both = await runInMember(cluster, 'db-0', program, ...keys);
     return both.startsWith('200') && both;
@@ -56,7 +56,7 @@ test('clients speak TLS with certificates from the operator, and must show one',
   assert.equal((await readCluster(cluster)).status.certificates.length, 2);
 });
 
-test('volumes grow with the spec, and never shrink', async (t) => {
+test('volumes expand with the spec, and never shrink', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, storage: { size: '1Gi' } });
@@ -74,7 +74,7 @@ test('volumes grow with the spec, and never shrink', async (t) => {
   for (const { spec } of await kubectl.list('pvc')) assert.equal(spec.resources.requests.storage, '2Gi');
 });
 
-test('deleted and made again at once under the same name: retained volumes are adopted', async (t) => {
+test('a cluster that is deleted and immediately recreated adopts its retained volumes', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, storage: { reclaimPolicy: 'Retain' } });
@@ -90,7 +90,7 @@ test('deleted and made again at once under the same name: retained volumes are a
   assert.notEqual((await readCluster(cluster)).status.clusterID, clusterID);
 });
 
-test('a protected one stays until the protection goes', async (t) => {
+test('a protected cluster is not deleted until its protection is removed', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, deletionProtection: true });
@@ -103,7 +103,7 @@ test('a protected one stays until the protection goes', async (t) => {
   await eventually('the RaftCluster to be gone', 60_000, async () => (await kubectl.get('raftcluster', 'db')) === null);
 });
 
-test('the members of a protected one that was deleted run on while the RaftCluster is made anew', async (t) => {
+test('the members of a deleted protected cluster keep running while the RaftCluster is recreated', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, deletionProtection: true });
@@ -135,7 +135,7 @@ test('a namespace is deleted while its cluster has no quorum', async (t) => {
   );
 });
 
-test('a manifest that was never formed is deleted like any other', async (t) => {
+test('a cluster that was never bootstrapped can be deleted', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await kubectl.apply(manifest('db', { replicas: 3, image: 'localhost/no-such-image:1' }));

@@ -1,4 +1,4 @@
-/** Tests a cluster that leaves the image of a new operator for its maintenance window, and heals meanwhile. */
+/** Tests that a cluster defers a new operator's image to its maintenance window, but still replaces members. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { e2eSetting } from './environment.ts';
@@ -16,7 +16,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test("a new operator's image waits for the window, and a dead member does not", async (t) => {
+test("a new operator's image waits for the maintenance window, but replacing a dead member does not", async (t) => {
   const cluster = await useNamespace(t);
   const { context, image } = cluster.environment;
   const upgradeImage = e2eSetting('UPGRADE_IMAGE');

@@ -1,6 +1,6 @@
 /**
- * Measures the figures in docs/kubernetes/operator-behavior.md, but for those of nodes and of upgrades. They count when this file runs by
- * itself: a gap that is measured while another test uses up the processors is not the product's.
+ * Measures the figures in docs/kubernetes/operator-behavior.md, except those for nodes and upgrades. They are valid
+ * only when this file runs alone, because other tests compete for CPU.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -21,7 +21,7 @@ import {
 } from './raft-cluster.ts';
 import { report, reportGap } from './report.ts';
 
-test('six lines give a cluster that answers on its Service, and kubectl shows it in words', async (t) => {
+test('a minimal manifest creates a cluster that responds on its Service and has readable kubectl output', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
   const beganMs = Date.now();
@@ -55,7 +55,7 @@ test('six lines give a cluster that answers on its Service, and kubectl shows it
   await traffic.verify();
 });
 
-test('1 to 3 to 5 to 3 to 1, by kubectl scale', async (t) => {
+test('kubectl scale goes from 1 to 3 to 5 to 3 to 1 members', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
   await createCluster(cluster, { replicas: 1 });
@@ -114,8 +114,8 @@ test('a changed setting restarts every pod, one at a time, the leader last', asy
   await isSettled(cluster);
   const elections = (await memberStatus(cluster, leader)).term! - term!;
   assert.ok(elections > 0, 'the leader restarts, so another one leads');
-  // After more than one election, leadership has moved by itself meanwhile, as where a leader gets no processor for its
-  // timeout.
+  // More than one election means that leadership also moved spontaneously, for example because the leader got no CPU
+  // for an election timeout.
   if (elections === 1) assert.equal(order.at(-1), leader, `the order was ${order}`);
   else console.log(`${elections} elections: that the leader goes last cannot be told from the order ${order}`);
   reportGap('upgrade of all three members', await traffic.longestGap(beganMs));
@@ -124,7 +124,7 @@ test('a changed setting restarts every pod, one at a time, the leader last', asy
   assert.match(await kubectl.run(['get', 'events']), /Evict|Restart/i);
 });
 
-test('a deleted pod and a killed leader come back as the members they were', async (t) => {
+test('a deleted pod and a killed leader restart with their member identities', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
@@ -155,7 +155,7 @@ test('a deleted pod and a killed leader come back as the members they were', asy
   await traffic.verify();
 });
 
-/** Reads the subresource `scale`, as an HPA does. */
+/** Reads the `scale` subresource, as an HPA does. */
 async function readScale({ kubectl, name }: RaftClusterUnderTest): Promise<KubeJson> {
   const path = `/apis/quorate.dev/v1/namespaces/${kubectl.namespace}/raftclusters/${name}/scale`;
   return JSON.parse(await kubectl.run(['get', '--raw', path]));

@@ -1,4 +1,4 @@
-/** Tests a node that loses its power, or its network. They run only where a command for such faults is given. */
+/** Tests a node that loses power or network. These tests run only if a node fault command is configured. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { drain } from './drain.ts';
@@ -19,7 +19,7 @@ for (const { fault, mend, what } of [
   { fault: 'stop', mend: 'start', what: 'power' },
   { fault: 'cut', mend: 'heal', what: 'network' },
 ] as const) {
-  test(`the leader's node loses its ${what}, and gets it back`, async (t) => {
+  test(`the leader's node loses and regains its ${what}`, async (t) => {
     const cluster = await useNamespace(t);
     const faults = e2eSetting('NODE_FAULTS');
     await createCluster(cluster, { replicas: 3 });
@@ -39,7 +39,7 @@ for (const { fault, mend, what } of [
   });
 }
 
-test('a pod on a dead node is given up only once the node is out of service', async (t) => {
+test('a pod on a dead node is deleted only after the node is marked out of service', async (t) => {
   const cluster = await useNamespace(t);
   const faults = e2eSetting('NODE_FAULTS');
   const { kubectl } = cluster;
@@ -81,8 +81,8 @@ async function otherNode({ kubectl }: RaftClusterUnderTest, node: string): Promi
 }
 
 /**
- * Breaks a node, and returns a function that mends it. The test's end mends it if the test did not, and never twice: a
- * node that is started again while it runs has a second kubelet, which no later fault ends.
+ * Breaks a node and returns a function that repairs it. The repair also runs when the test ends, but never twice:
+ * starting a running node adds a second kubelet, which later faults do not stop.
  */
 async function breakNode(
   t: TestContext,
@@ -111,7 +111,7 @@ async function isNodeReady({ kubectl }: RaftClusterUnderTest, node: string): Pro
   return found !== null && isConditionTrue(found, 'Ready');
 }
 
-/** Moves the pod that answers names away: on a failed node it would keep the writers from all other members, too. */
+/** Moves the DNS pod off the node. On a failed node, it would cut the writers off from all other members too. */
 async function moveDnsOff(t: TestContext, { environment }: RaftClusterUnderTest, node: string): Promise<void> {
   const kubectl = new Kubectl(environment.context, 'kube-system');
   const dns = 'k8s-app=kube-dns';

@@ -1,6 +1,6 @@
 /**
- * Every query of the operator's dashboard finds data in a Prometheus that scrapes the installed operator, after things
- * have happened to it.
+ * Tests that every query of the operator's dashboard returns data from a Prometheus that scrapes the installed operator
+ * after some activity.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -20,7 +20,7 @@ import {
   volumeClaim,
 } from './raft-cluster.ts';
 
-/** Metrics whose series exist only after a broken API server. */
+/** Metrics that have series only after an API server failure. */
 const ONLY_AFTER_FAILURES = ['quorate_operator_cache_failures_total'];
 
 test("every panel of the operator's dashboard shows data", async (t) => {
@@ -40,7 +40,7 @@ test("every panel of the operator's dashboard shows data", async (t) => {
   const [pod] = await podsOf(cluster);
   await kubectl.run(['delete', 'pod', pod!.metadata.name]);
   await isSettled(cluster);
-  // With this quota the operator meets errors: no more objects may be made here.
+  // This quota forbids new objects, which causes operator errors.
   await kubectl.apply({
     apiVersion: 'v1',
     kind: 'ResourceQuota',
@@ -60,7 +60,7 @@ test("every panel of the operator's dashboard shows data", async (t) => {
   assert.deepEqual(missing, []);
 });
 
-/** Forwards every operator's port to one on loopback, labelled as prometheus-operator would. */
+/** Forwards each operator pod's port to loopback, and labels the targets as prometheus-operator would. */
 async function forwardedOperators(t: TestContext, { context }: Kubectl): Promise<Target[]> {
   const kubectl = new Kubectl(context, operatorNamespace);
   const selector = ['--selector', 'app.kubernetes.io/component=operator'];

@@ -1,6 +1,6 @@
 /**
- * The operator under test, installed by the chart as a user does it, for all tests of a run; the test runner calls the
- * two functions before the first and after the last test.
+ * Installs the operator under test with the Helm chart, once per run. The test runner calls the setup function before
+ * the first test and the teardown function after the last.
  */
 import { readEnvironment } from './environment.ts';
 import { command, eventually, Kubectl } from './kubectl.ts';
@@ -16,8 +16,8 @@ export async function globalSetup(): Promise<void> {
 export async function globalTeardown(): Promise<void> {
   const environment = readEnvironment();
   const kubectl = new Kubectl(environment.context, operatorNamespace);
-  // Clusters are deleted first: without an operator nobody would take their finalizers off. It is done by namespace,
-  // because kubectl cannot wait for what it deletes across all of them.
+  // Delete the clusters first, because only the operator removes their finalizers. Delete by namespace, because kubectl
+  // cannot wait for deletions across all namespaces.
   const left = await kubectl.run([
     'get',
     'raftclusters',
@@ -40,10 +40,9 @@ export async function globalTeardown(): Promise<void> {
 }
 
 /**
- * Installs the operator, or brings a running one to this image, these values and this chart. Resolves when its pods are
- * ready.
+ * Installs or upgrades the operator with this image, values and chart. Resolves when its pods are ready.
  *
- * @param chart folder of another tree's, in place of the present one
+ * @param chart a chart directory to use instead of the current tree's
  */
 export async function installOperator(
   context: string,
@@ -65,7 +64,7 @@ export async function installOperator(
     chart,
     `--set-string=image.repository=${image.slice(0, separator)}`,
     `--set-string=image.tag=${image.slice(separator + 1)}`,
-    // The flag takes over the kind, which may be there already from `kubectl apply -f crds/`.
+    // Adopt the CRDs, which may already exist from `kubectl apply -f crds/`.
     '--take-ownership',
     ...values.map((value) => `--set=${value}`),
     '--wait',
@@ -73,7 +72,7 @@ export async function installOperator(
   ]);
 }
 
-/** Name of the operator's pod that acts. */
+/** The name of the operator pod that holds the Lease. */
 export async function actingOperator(kubectl: Kubectl): Promise<string> {
   return eventually('an operator that holds the lease', 60_000, async () => {
     const leases = JSON.parse(await kubectl.run(['get', 'leases', '--namespace', operatorNamespace, '-o', 'json'])) as {

@@ -1,6 +1,6 @@
 /**
- * Tests two operators. One acts; when it is killed at any point, the other goes on; one that was paused and comes back
- * acts no more.
+ * Tests two operator replicas. If the leader is killed at any point, the other takes over. A paused leader that resumes
+ * makes no more changes.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -21,7 +21,7 @@ import {
 } from './raft-cluster.ts';
 import { report } from './report.ts';
 
-test('the operator is killed again and again while it forms: one cluster id, three members', async (t) => {
+test('repeatedly killing the operator during bootstrap still yields one cluster ID and three members', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
   await kubectl.apply(manifest(name, { replicas: 3 }));
@@ -41,8 +41,8 @@ test('the operator is killed again and again while it forms: one cluster id, thr
       '--wait=false',
       ...pods.trim().split('\n'),
     ]);
-    // The operator must have begun to act, a second ago: killed before that, it would never come to the calls between
-    // which it shall be killed.
+    // Wait until the operator has been leading for a second. If it is killed earlier, it never reaches the calls that
+    // this test interrupts.
     await actingOperator(kubectl).catch(() => null);
     return null;
   };
@@ -55,7 +55,7 @@ test('the operator is killed again and again while it forms: one cluster id, thr
   assert.equal(seen.size, 1);
 });
 
-test('the acting operator is killed in the middle of growing', async (t) => {
+test('the leading operator is killed during a scale-up', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
@@ -75,10 +75,10 @@ test('the acting operator is killed in the middle of growing', async (t) => {
   await traffic.verify();
 });
 
-test('an acting operator that is paused and comes back when another acts ends itself and changes nothing', async (t) => {
+test('a paused operator that resumes after losing leadership exits without making changes', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
-  // The signal comes from a container beside it.
+  // The signal is sent from another container in the pod.
   await changeOperatorPods(kubectl, { shareProcessNamespace: true });
   t.after(() => changeOperatorPods(kubectl, { shareProcessNamespace: null }));
   await createCluster(cluster, { replicas: 1 });
@@ -101,7 +101,7 @@ test('an acting operator that is paused and comes back when another acts ends it
   await traffic.verify();
 });
 
-test('an operator serves its metrics and says who leads', async (t) => {
+test('an operator serves its metrics and reports the leader', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
@@ -118,14 +118,14 @@ test('an operator serves its metrics and says who leads', async (t) => {
   }
 });
 
-/** Changes the operator's pods. Resolves when all of them are as they shall be. */
+/** Patches the operator's pod spec. Resolves when the rollout is complete. */
 async function changeOperatorPods(kubectl: Kubectl, spec: object): Promise<void> {
   const deployment = ['deployment/quorate-operator', '--namespace', operatorNamespace];
   await kubectl.run(['patch', ...deployment, '-p', JSON.stringify({ spec: { template: { spec } } })]);
   await kubectl.run(['rollout', 'status', ...deployment, '--timeout=120s']);
 }
 
-/** Sends a signal to the operator in this pod, from a container beside it. */
+/** Sends a signal to the operator in this pod, from another container. */
 async function signalOperator(kubectl: Kubectl, pod: string, signal: NodeJS.Signals): Promise<void> {
   const container = signal.toLowerCase();
   const script = `
@@ -153,7 +153,7 @@ async function signalOperator(kubectl: Kubectl, pod: string, signal: NodeJS.Sign
   });
 }
 
-/** Membership, pods, volumes and sizes: a second operator must not have touched any of these. */
+/** The membership, pods, volumes and sizes, none of which a second operator may change. */
 async function whatActsChange(cluster: RaftClusterUnderTest): Promise<object> {
   const uidsOf = async (kind: string): Promise<string[]> =>
     (await cluster.kubectl.list(kind)).map(({ metadata }) => metadata.uid);

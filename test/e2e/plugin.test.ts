@@ -1,4 +1,4 @@
-/** `kubectl quorate` on a real API server: each command, against members that want certificates and a token. */
+/** Runs each `kubectl quorate` command on a real API server, against members that require certificates and a token. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import os from 'node:os';
@@ -15,7 +15,7 @@ import { createCluster, useNamespace } from './raft-cluster.ts';
 const MAIN = path.join(import.meta.dirname, '../../kubectl/main.ts');
 const planted = { key: 'key-planted-4711', value: 'value-planted-4712', variable: 'variable-planted-4713' };
 
-test('kubectl quorate does what it says, and its report holds no secret', async (t) => {
+test('the kubectl quorate commands work, and the report contains no secrets', async (t) => {
   const cluster = await useNamespace(t);
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-plugin-'));
   t.after(() => rmSync(directory, { recursive: true }));
@@ -34,7 +34,7 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
     client.put(planted.key, planted.value),
   );
 
-  // A readiness probe can fail for a moment on a busy machine, so the output of a healthy cluster is awaited.
+  // A readiness probe can fail briefly on a busy machine, so wait for the output of a healthy cluster.
   const outputOf = (subcommand: string, isExpected: (output: string) => boolean): Promise<string> =>
     eventually(
       `${subcommand} to report a healthy cluster`,
@@ -58,7 +58,7 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
 
   const leaders = status.match(/^db-\d(?= +Leader)/m);
   const next = ['db-0', 'db-1'].find((name) => name !== leaders?.[0])!;
-  // A hand-over is in vain where the next leader gets no processor for an election timeout.
+  // A leadership transfer fails if the target gets no CPU for an election timeout.
   await eventually(`${next} to lead`, 60_000, async () =>
     (await quorate('transfer-leader', '--to', next)).startsWith(`${next} (`),
   );

@@ -1,11 +1,11 @@
-/** Forwards ports of pods, which this machine cannot reach by their addresses. */
+/** Forwards pod ports, because pod addresses are not reachable from this machine. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 import { endProcess } from '../harness/end-process.ts';
 import type { Kubectl } from './kubectl.ts';
 
-/** A port on loopback that leads to the pod's, as long as both test and pod run. */
+/** Forwards a loopback port to the pod until the test or the pod ends. */
 export async function forwardPort(
   t: TestContext,
   { context, namespace }: Kubectl,
@@ -18,7 +18,7 @@ export async function forwardPort(
   });
   t.after(() => endProcess(child));
   return new Promise((resolve, reject) => {
-    // The output is read to its end, because kubectl writes a line for each connection.
+    // Keep reading the output, because kubectl writes a line for each connection.
     createInterface({ input: child.stdout }).on('line', (line) => {
       const local = /^Forwarding from 127\.0\.0\.1:(\d+)/.exec(line)?.[1];
       if (local !== undefined) resolve(Number(local));

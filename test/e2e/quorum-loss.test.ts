@@ -1,4 +1,6 @@
-/** Tests a quorum that is lost for good: nothing is destroyed unasked, and with consent the survivor goes on. */
+/**
+ * Tests permanent quorum loss. The operator destroys nothing until the user acknowledges recovery from the survivor.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -12,7 +14,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test('two of three volumes are lost: offered, consented to, re-formed from the survivor', async (t) => {
+test('after two of three volumes are lost, recovery is offered, acknowledged, and performed from the survivor', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });

@@ -1,4 +1,4 @@
-/** A RaftCluster in a namespace of its own, with the questions that tests ask about it. */
+/** A RaftCluster in its own namespace, and queries on it for tests. */
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import type { ApiStatus } from '../../client/types.ts';
@@ -32,7 +32,7 @@ export function manifest(name: string, spec: RaftClusterSpecInput): object {
   return { apiVersion: 'quorate.dev/v1', kind: 'RaftCluster', metadata: { name }, spec };
 }
 
-/** The manifest of a claim for a volume, for backups. */
+/** The manifest of a PersistentVolumeClaim for backups. */
 export function volumeClaim(name: string, storage = '64Mi'): object {
   return {
     apiVersion: 'v1',
@@ -81,8 +81,7 @@ export function isConditionTrue(object: KubeJson, type: string): boolean {
 }
 
 /**
- * Waits until the last change of the spec is carried out: the RaftCluster is Ready, with nothing to do and every voter
- * there.
+ * Waits until the latest spec is fully reconciled: the RaftCluster is Ready, has all voters, and has no pending action.
  */
 export function isSettled(cluster: RaftClusterUnderTest, timeoutMs = 180_000): Promise<KubeJson> {
   return eventually(
@@ -121,14 +120,14 @@ export function untilCluster(
   );
 }
 
-/** The status that the member in a pod gives of itself. */
+/** The status reported by the member in a pod. */
 export async function memberStatus({ kubectl }: RaftClusterUnderTest, pod: string): Promise<ApiStatus> {
   return JSON.parse(
     await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${pod}:2379/proxy/v1/status`),
   ) as ApiStatus;
 }
 
-/** Runs a program for Node beside the member in a pod, and returns what it prints. */
+/** Runs a Node script in a member's pod, and returns its output. */
 export async function runInMember(
   { kubectl }: RaftClusterUnderTest,
   pod: string,
@@ -138,7 +137,7 @@ export async function runInMember(
   return (await kubectl.run(['exec', pod, '-c', 'member', '--', 'node', '-e', program, ...args])).trim();
 }
 
-/** Name of the pod whose member leads. */
+/** The name of the leader's pod. */
 export function leaderOf(cluster: RaftClusterUnderTest): Promise<string> {
   return eventually('a leader', 60_000, async () => {
     const { spec } = await readCluster(cluster);
@@ -155,7 +154,7 @@ export function podsOf({ kubectl, name }: RaftClusterUnderTest): Promise<readonl
   return kubectl.list('pods', `quorate.dev/cluster=${name}`);
 }
 
-/** What the operator waits for comes first, because the summary of a run has only the first lines of a failure. */
+/** The operator's blockers come first, because the run summary shows only the first lines of a failure. */
 async function describe(cluster: RaftClusterUnderTest): Promise<string> {
   const { kubectl, name } = cluster;
   const parts = await Promise.all([

@@ -1,6 +1,6 @@
 /**
- * Makes the image of a release while other tests wait for the cluster: upgrade-from-release.test.ts needs it, when
- * nothing else runs any more.
+ * Builds the release images while other tests wait on the cluster. upgrade-from-release.test.ts needs them later, when
+ * it runs alone.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

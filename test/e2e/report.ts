@@ -1,11 +1,11 @@
-/** Reports figures that the tests take on their way; docs/kubernetes/operator-behavior.md has them. */
+/** Reports measurements from the tests, which docs/kubernetes/operator-behavior.md quotes. */
 import { type Gap, gapLength } from '../../cli/drill/gaps.ts';
 
 export function report(what: string, value: string): void {
   console.log(`MEASURED ${what}: ${value}`);
 }
 
-/** Reports a gap. One that is shorter than the traffic reports is written as such, and not as 0. */
+/** Reports a write gap. A gap below the traffic's reporting threshold is shown as such, not as 0. */
 export function reportGap(what: string, gap: Gap | null): void {
   const name = `${what}: longest gap between acknowledged writes`;
   if (gap === null) return report(name, gapLength(gap));

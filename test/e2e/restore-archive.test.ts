@@ -1,4 +1,4 @@
-/** Tests the way back: a cluster that is gone with its volumes is made again of its backups, as it was at any moment. */
+/** Tests point-in-time recovery of a cluster that was lost together with its volumes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logArchiver } from '../../operator/api/names.ts';
@@ -20,12 +20,12 @@ import {
 import { report } from './report.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
-/** A number that was written, when that was asked for, and when it was acknowledged. */
+/** A written number, with the times of its request and acknowledgment. */
 type Written = { readonly number: number; readonly sentMs: number; readonly acknowledgedMs: number };
 
 const destination = { volume: { claimName: 'backups' } };
 
-test('a cluster that is gone with its volumes comes back as it was at a second, and as it was last', async (t) => {
+test('a cluster lost with its volumes is restored to a given second, and to its latest state', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await kubectl.apply(volumeClaim('backups', '1Gi'));

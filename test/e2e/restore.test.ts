@@ -1,4 +1,4 @@
-/** Tests clusters that begin with a backup: fetched from a URL, or read from a volume. */
+/** Tests clusters that are bootstrapped from a backup at a URL or on a volume. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -15,7 +15,7 @@ import {
 } from './raft-cluster.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
-test('a backup of one cluster, from a URL and from a volume, is the beginning of others', async (t) => {
+test('new clusters are bootstrapped from a backup at a URL and on a volume', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });

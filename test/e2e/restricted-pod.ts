@@ -1,6 +1,6 @@
-/** Makes pods for the tests that the restricted standard admits. */
+/** Builds test pods that pass the restricted Pod Security Standard. */
 
-/** A pod that runs one container once. @param spec fields beside the container, or in place of the usual ones */
+/** A pod that runs one container once. @param spec additional or overriding pod spec fields */
 export function restrictedPod(
   metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> },
   container: object,
@@ -23,7 +23,7 @@ export function restrictedPod(
         {
           name: metadata.name,
           imagePullPolicy: 'IfNotPresent',
-          // A pod that requests no processor time gets far less than a member, and a busy node stops it for seconds.
+          // Without a CPU request, the pod gets far less CPU than a member, and a busy node stalls it for seconds.
           resources: { requests: { cpu: '100m' } },
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
           ...container,

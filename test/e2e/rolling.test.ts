@@ -1,4 +1,4 @@
-/** Tests changes that reach the pods one by one, and changes that must not reach them. */
+/** Tests changes that cause a rolling update, and changes that must not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -14,7 +14,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test('an image that does not start stops after one pod, and the old one put back heals it', async (t) => {
+test('a rollout of a broken image stops after one pod, and reverting the image repairs it', async (t) => {
   const cluster = await useNamespace(t);
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 }, progressDeadlineSeconds: 15 });
   const traffic = await startTraffic(cluster);
@@ -23,7 +23,7 @@ test('an image that does not start stops after one pod, and the old one put back
   await untilCluster(cluster, 'the rollout to be given up', (object) => {
     const progressing = conditionOf(object, 'Progressing');
     const isGivenUp = progressing?.status === 'False' && progressing.reason.includes('Deadline');
-    // The status must name the image as well: a single slow step, too, takes longer than the deadline of this test.
+    // Also require the image error in the status, because a single slow step can exceed this test's deadline too.
     return isGivenUp && /ImagePull|ErrImage/.test(JSON.stringify(object.status));
   });
   const replaced = (await podsOf(cluster)).filter(({ metadata }) => metadata.uid !== before.get(metadata.name));
@@ -41,7 +41,7 @@ test('an image that does not start stops after one pod, and the old one put back
   await traffic.verify();
 });
 
-test('restartedAt restarts all, paused restarts none', async (t) => {
+test('restartedAt restarts all pods, and paused restarts none', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, paused: false });

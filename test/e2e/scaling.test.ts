@@ -1,4 +1,4 @@
-/** Tests a cluster that grows, shrinks, changes its mind, sleeps and wakes, under writes. */
+/** Tests scaling up and down, reversing a scaling operation, and hibernation, under write load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -15,7 +15,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-test('the wish changes half way: what has begun is finished or undone, nothing is left over', async (t) => {
+test('changing replicas during scaling completes or undoes the started work, and leaves nothing behind', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
   await createCluster(cluster, { replicas: 3 });
@@ -33,7 +33,7 @@ test('the wish changes half way: what has begun is finished or undone, nothing i
   await traffic.verify();
 });
 
-test('read replicas come and go and never vote', async (t) => {
+test('read replicas are added and removed, and never vote', async (t) => {
   const cluster = await useNamespace(t);
   await createCluster(cluster, { replicas: 1, readReplicas: 1, services: { readOnly: { enabled: true } } });
   const { members = [] } = await memberStatus(cluster, 'db-0');
@@ -43,7 +43,7 @@ test('read replicas come and go and never vote', async (t) => {
   assert.equal((await memberStatus(cluster, 'db-0')).members?.length, 1);
 });
 
-test('hibernated and woken, it is the same cluster with the same data', async (t) => {
+test('a cluster keeps its identity and data across hibernation', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });

@@ -1,4 +1,4 @@
-/** The traffic that runs beside every test: `quorate drill` in a pod, questioned through its log, which judges at the end. */
+/** Background traffic for tests: `quorate drill` in a pod. Its log reports progress and the final verdict. */
 import assert from 'node:assert/strict';
 import type { DrillEvent } from '../../cli/drill/events.ts';
 import type { Gap } from '../../cli/drill/gaps.ts';
@@ -6,15 +6,15 @@ import { eventually, type Kubectl } from './kubectl.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
 export type TrafficOptions = {
-  /** How many members the traffic knows by name. Default: 3. */
+  /** The number of members that the traffic addresses by name. Default: 3. */
   readonly members?: number;
-  /** The node on which it runs, when others are to break. */
+  /** The node to run on, for tests that break other nodes. */
   readonly node?: string;
-  /** `NAME:PASSWORD` of one with the role root, where the cluster has users. Default: it shows the administrative token. */
+  /** `NAME:PASSWORD` of a user with the root role, if the cluster has users. By default, the admin token is used. */
   readonly user?: string;
 };
 
-/** A selector for `kubectl drain --pod-selector=` that leaves the traffic's own pods where they are. */
+/** A selector for `kubectl drain --pod-selector=` that excludes the traffic pods. */
 export const notTraffic = 'app!=traffic';
 
 const TOKEN_DIRECTORY = '/token';
@@ -28,7 +28,7 @@ export class Traffic {
     this.#pod = pod;
   }
 
-  /** Resolves once writes are acknowledged. The pods of the cluster are tried before its Service, as a careful user does. */
+  /** Resolves once writes are acknowledged. The traffic tries the cluster's pods before its Service. */
   static async start(kubectl: Kubectl, image: string, cluster: string, options: TrafficOptions = {}): Promise<Traffic> {
     const pod = `traffic-${cluster}`;
     const endpoints = Array.from(
@@ -44,12 +44,12 @@ export class Traffic {
           args: [
             'drill',
             '--json',
-            // More writers keep a processor busy that members, and the tests beside these, need.
+            // More writers would take CPU from the members and from concurrent tests.
             '--writers=2',
             `--endpoints=${endpoints.join()}`,
             options.user === undefined ? `--token-file=${TOKEN_DIRECTORY}/token` : `--user=${options.user}`,
           ],
-          // The writers get more processor time than members, so that a pause which they measure is the cluster's and not their own.
+          // The writers request more CPU than members, so that a measured pause is the cluster's and not their own.
           resources: { requests: { cpu: '500m', memory: '64Mi' } },
           volumeMounts: [{ name: 'token', mountPath: TOKEN_DIRECTORY }],
         },
@@ -63,7 +63,7 @@ export class Traffic {
     const traffic = new Traffic(kubectl, pod);
     await eventually(
       'the first acknowledged writes',
-      // The drill gives the members a minute to be well.
+      // The drill waits up to a minute for healthy members.
       120_000,
       async () => (await traffic.#writes()) > 0,
       async () => `${await kubectl.run(['describe', 'pod', pod])}\n${await kubectl.run(['logs', pod]).catch(String)}`,
@@ -71,28 +71,28 @@ export class Traffic {
     return traffic;
   }
 
-  /** The longest gap among those that touch the time since `sinceMs`; null when none is worth a line. */
+  /** The longest gap that overlaps the time since `sinceMs`; null if none was long enough to report. */
   async longestGap(sinceMs: number): Promise<Gap | null> {
     const gaps = (await this.#news()).filter((news) => news.kind === 'Gap');
     const [longest] = gaps.filter(({ time_ms }) => time_ms >= sinceMs).sort((a, b) => b.gap_ms - a.gap_ms);
     return longest ?? null;
   }
 
-  /** Waits until writes are acknowledged that began after this call. */
+  /** Waits until writes that started after this call are acknowledged. */
   async goesOn(timeoutMs = 60_000): Promise<void> {
     const before = await this.#writes();
     await eventually('acknowledged writes', timeoutMs, async () => (await this.#writes()) > before + 20);
   }
 
   /**
-   * Ends the traffic; fails if anything that was acknowledged is lost, a read went back, a write was applied twice, or a call
-   * was not answered within a minute.
+   * Stops the traffic. Fails if an acknowledged write was lost, a read was stale, a write was applied twice, or a
+   * request got no response within a minute.
    */
   async verify(): Promise<void> {
-    // Where the drill has failed, its pod has ended and takes no signal: its reason is what the test shall tell.
+    // If the drill has failed, its pod has exited and cannot be signaled. Report the drill's reason instead.
     await this.#news();
     await this.#kubectl.run(['exec', this.#pod, '--', 'node', '-e', 'process.kill(1, "SIGTERM")']);
-    // A pod that is deleted while the drill tidies up leaves the lock that keeps the next drill away.
+    // Deleting the pod during the drill's cleanup would leave the lock that blocks the next drill.
     await eventually('the end of the traffic', 120_000, async () => {
       await this.#news();
       return (await this.#kubectl.get('pod', this.#pod))?.status.phase === 'Succeeded';
@@ -100,7 +100,7 @@ export class Traffic {
     await this.#kubectl.run(['delete', 'pod', this.#pod, '--wait=false']);
   }
 
-  /** Waits until the cluster refuses writes because it follows another one, and returns how many it had acknowledged. */
+  /** Waits until the cluster rejects writes because it is a standby. Returns the number of acknowledged writes. */
   async untilFollowing(): Promise<number> {
     const report = await eventually('the writes to be refused', 120_000, async () =>
       (await this.#told()).find((news) => news.kind === 'Ended'),
@@ -113,7 +113,7 @@ export class Traffic {
     return (await this.#news()).findLast((news) => news.kind === 'Progress')?.writes ?? 0;
   }
 
-  /** What was told so far. Fails once the drill has. */
+  /** The drill's events so far. Fails if the drill has failed. */
   async #news(): Promise<readonly DrillEvent[]> {
     const told = await this.#told();
     const report = told.find((news) => news.kind === 'Ended');

@@ -1,7 +1,7 @@
 /**
- * Upgrades from each release to this version, as users do: a new chart, whose operator brings its image to the clusters
- * that name none, one at a time. A cluster that names the release's image keeps it, and the new operator looks after
- * it.
+ * Upgrades from each release to this version with a new chart. The new operator rolls out its image, one cluster at a
+ * time, to clusters that specify no image. A cluster pinned to the release's image keeps it, and the new operator still
+ * manages it.
  */
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -30,10 +30,7 @@ import {
 import { releasedImage } from './released-image.ts';
 import { reportGap } from './report.ts';
 
-/**
- * A spec with much of what a RaftCluster of the first release can say: the new operator has to understand what was made
- * of it.
- */
+/** A spec that uses many fields of the first release. The new operator must understand the objects created from it. */
 const detailed: RaftClusterSpecInput = {
   replicas: 3,
   imagePullPolicy: 'IfNotPresent',
@@ -82,7 +79,7 @@ for (const release of releasesUnderTest) {
     await installOperator(context, image);
     await changeSpec(pinned, { replicas: 3 });
     await eventually('both clusters to have the new image', 300_000, async () => {
-      // All states are of one moment.
+      // A single list gives a consistent view of all clusters.
       const states = (await first.kubectl.list('raftclusters')).filter(({ metadata }) => metadata.name !== pinned.name);
       const rolling = states.filter(
         (object) =>
@@ -111,13 +108,13 @@ for (const release of releasesUnderTest) {
   });
 }
 
-/** A client of an administrator, who alone may compact. */
+/** An admin client, because only an administrator may compact. */
 async function clientOf(t: TestContext, cluster: RaftClusterUnderTest, pod: string): Promise<Client> {
   const port = await forwardPort(t, cluster.kubectl, pod, 2379);
   return createClient({ endpoints: [`http://127.0.0.1:${port}`], token: await adminTokenOf(cluster) });
 }
 
-/** A client's way to a cluster of one member that wants TLS. */
+/** Client access to a single-member cluster that requires TLS. */
 async function secureAccess(
   t: TestContext,
   cluster: RaftClusterUnderTest,
@@ -153,7 +150,7 @@ async function imagesOf(cluster: RaftClusterUnderTest): Promise<readonly string[
   return (await podsOf(cluster)).map(({ spec }) => spec.containers[0].image);
 }
 
-/** Deletes a pod with its volume, so that a member under a new id has to take its place. */
+/** Deletes a pod and its volume, so that a member with a new ID must replace it. */
 async function replaceLostMember(cluster: RaftClusterUnderTest, pod: string): Promise<void> {
   const lost = await memberStatus(cluster, pod);
   await cluster.kubectl.run(['delete', 'pvc', `data-${pod}`, '--wait=false']);

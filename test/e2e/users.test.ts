@@ -1,4 +1,7 @@
-/** Three teams share a cluster, each by the Secret of its RaftUser: what they may do, a limit, a wrong password, a new one. */
+/**
+ * Three teams share a cluster, each through its RaftUser's Secret. Tests permissions, a quota, a wrong password and
+ * rotation.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiKeyValue } from '../../client/types.ts';
@@ -16,12 +19,12 @@ import {
 import { restrictedPod } from './restricted-pod.ts';
 
 const teams = ['orders', 'bills', 'stock'] as const;
-/** The team that may have one key. */
+/** The team with a quota of one key. */
 const limitedTeam = 'stock';
-/** A command's time runs while it loads its own code, too, and these tests are about what members answer, not when. */
+/** A command's timeout includes its own startup, and these tests check responses, not latency. */
 const PATIENCE = '--timeout=1m';
 
-test('three teams log in with their Secrets, and reach their own keys; a wrong password reaches none', async (t) => {
+test('three teams log in with their Secrets and access their own keys, and a wrong password is rejected', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name: clusterName } = cluster;
   await createCluster(cluster, { replicas: 3 });
@@ -51,13 +54,13 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   const wrong = { name: 'QUORATE_USER', value: `${await loginOf(cluster, 'stock')}-wrong` };
   assert.match((await put(cluster, 'wrong', 'stock', 'stock/1', [wrong])).log, /authentication failed/);
 
-  // At its limit a team is refused, and no other one is.
+  // A team at its quota is rejected, and the others are unaffected.
   assert.equal((await put(cluster, 'first', limitedTeam, 'stock/1', [])).phase, 'Succeeded');
   assert.match((await put(cluster, 'second', limitedTeam, 'stock/2', [])).log, /'stock\/' has 1 of 1 keys/);
   assert.equal((await put(cluster, 'unlimited', 'bills', 'bills/1', [])).phase, 'Succeeded');
   assert.equal((await put(cluster, 'unlimited-too', 'orders', 'orders/4', [])).phase, 'Succeeded');
 
-  // A new password works beside the one before, which pods have that still run.
+  // After a rotation, the previous password still works for running pods.
   const before = await loginOf(cluster, 'orders');
   await kubectl.run(['delete', 'secret', 'orders-quorate']);
   await eventually('another password', 60_000, async () => (await loginOf(cluster, 'orders')) !== before);
@@ -81,7 +84,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   );
 });
 
-test('an application that shows its certificate reaches its own keys, and administers nothing', async (t) => {
+test('an application with a client certificate accesses its own keys, and has no admin permissions', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name: clusterName } = cluster;
   const client = { mode: 'OperatorManaged', clientCertificates: 'Required' } as const;
@@ -171,7 +174,7 @@ function untilReady({ kubectl }: RaftClusterUnderTest, user: string, message: Re
   );
 }
 
-/** Does it as docs/guides/multi-tenancy.md has it, and returns the login. */
+/** Follows docs/guides/multi-tenancy.md, and returns the login. */
 async function giveRootPassword({ kubectl, name }: RaftClusterUnderTest): Promise<string> {
   const login = 'root:of-the-traffic';
   const passwd = ['user', 'passwd', login, '--token-file', '/etc/quorate/admin/token', PATIENCE];
@@ -202,8 +205,8 @@ function put(
 type Variable = { readonly name: string; readonly value: string };
 
 /**
- * Runs a command of `quorate` in a pod that has the Secret of this RaftUser, as its environment and as files, and these variables
- * in place of those.
+ * Runs a `quorate` command in a pod that has this RaftUser's Secret as environment variables and files. The given
+ * variables override those from the Secret.
  */
 async function run(
   { kubectl, environment, name: clusterName }: RaftClusterUnderTest,

@@ -1,4 +1,4 @@
-/** Tests volumes that grow by themselves before writes are refused. */
+/** Tests that volumes expand automatically before writes are rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
@@ -14,12 +14,13 @@ import {
 
 const GROWN = '1280Gi';
 
-test('volumes that fill up grow under writes, all of them, and a newcomer joins with as much', async (t) => {
+test('all volumes expand under write load when they fill up, and a new member gets the expanded size', async (t) => {
   const cluster = await useNamespace(t);
   await createCluster(cluster, { replicas: 3, storage: { size: '1Ti' } });
   const traffic = await startTraffic(cluster);
-  // Volumes may be folders of one large disk, which no test should fill. Instead, the limit comes close to what is free:
-  // above it writes are taken, and below one and a half times as much volumes grow.
+  // Volumes may be directories on one large disk, which a test should not fill. Instead, set the minimum free space
+  // close to the actual free space. Writes are accepted above that minimum, and volumes expand below 1.5 times the
+  // minimum.
   const { disk_free_bytes: freeBytes = 0 } = await memberStatus(cluster, 'db-0');
   const minFreeSpace = `${Math.floor((0.8 * freeBytes) / 2 ** 20)}Mi`;
   await changeSpec(cluster, { storage: { growTo: '2Ti' }, config: { minFreeSpace } });

@@ -1,4 +1,4 @@
-/** The operator from the manifest in deploy/, for those who do without Helm. */
+/** Installs the operator from the manifest in deploy/, without Helm. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -6,7 +6,7 @@ import { command, Kubectl } from './kubectl.ts';
 import { installOperator, operatorNamespace, operatorRelease } from './operator.ts';
 import { createCluster, readCluster, useNamespace } from './raft-cluster.ts';
 
-test('the kind and one manifest are enough', async (t) => {
+test('the CRDs and one manifest are enough to install the operator', async (t) => {
   const cluster = await useNamespace(t);
   const { context, image } = cluster.environment;
   const system = new Kubectl(context, operatorNamespace);

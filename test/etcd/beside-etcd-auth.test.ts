@@ -1,4 +1,4 @@
-/** Compares users and roles with etcd's own: the same requests by the same callers, one by one, field by field. */
+/** Compares authentication and authorization with etcd: the same requests from the same callers, field by field. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
@@ -10,7 +10,7 @@ import { reset } from './beside-etcd/reset.ts';
 import type { Answer, Request, Side } from './beside-etcd/side.ts';
 
 const RUNS = 20;
-/** The longest time for the runs: on a busy machine fewer of them will do. */
+/** The time limit for all runs. A busy machine completes fewer runs. */
 const MOST_MS = 30_000;
 
 let sides: BothSides;
@@ -46,7 +46,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ caller, request: leaseRequest }) },
 );
 
-test('users, roles, and what they may', async () => {
+test('users, roles and permissions behave as in etcd', async () => {
   const { theirs, ours } = sides;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
@@ -76,7 +76,7 @@ test('users, roles, and what they may', async () => {
           else given = [NO_TOKEN, NO_TOKEN];
         }
         const hasToken = (given[0] ?? NO_TOKEN) !== NO_TOKEN;
-        // In etcd a transaction without keys is free for all.
+        // etcd allows any caller to run a transaction without keys.
         if (!hasToken && request.path === 'KV/Txn' && !hasKey(request.message)) continue;
         if (sides.isEtcdOlder && name !== 'root' && isOtherBefore37(request, hasToken)) continue;
         const [expected, actual] = (
@@ -95,9 +95,9 @@ function tokenOf(answer: Answer): string {
 }
 
 /**
- * Whether an older etcd answers this request differently. Before 3.7 it tells of users to root alone. In its first
- * releases 3.6 lets anybody do most of what concerns leases; in a transaction it does not check the rights to what is
- * nested, and for puts only those to write.
+ * Whether an older etcd responds differently to this request. Before 3.7, only root can read users. Early 3.6 releases
+ * allow most lease requests from any caller. In transactions, they do not check nested operations, and check only write
+ * permission for puts.
  */
 function isOtherBefore37({ path, message }: Request, hasToken: boolean): boolean {
   if (path === 'Auth/AuthStatus' || path === 'Lease/LeaseKeepAlive' || path === 'Lease/LeaseLeases') return true;
@@ -113,7 +113,7 @@ function withoutToken(answer: Answer): Answer {
   return 'error' in answer ? answer : { message: { ...(answer.message as Message), token: '' } };
 }
 
-/** Begins a run: no keys, no leases, the user root, the user `u` with role `r`, and authentication enabled. */
+/** Starts a run with no keys or leases, the user root, the user `u` with role `r`, and authentication enabled. */
 async function start(side: Side): Promise<void> {
   const shown = await side.ask({ path: 'Auth/Authenticate', type: 'AuthenticateRequest', message: ROOT });
   if (!('error' in shown)) await side.raw('Auth/AuthDisable', 'AuthDisableRequest', {}, tokenOf(shown));

@@ -1,4 +1,4 @@
-/** Compares our answers with etcd's own: the same requests in the same order, one by one, field by field. */
+/** Compares Quorate's responses with etcd's: the same requests in the same order, field by field. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
@@ -10,7 +10,7 @@ import type { Answer, Request, Side } from './beside-etcd/side.ts';
 import { WatchLog } from './beside-etcd/watch-log.ts';
 
 const RUNS = 50;
-/** The longest time for the runs: on a busy machine fewer of them will do. */
+/** The time limit for all runs. A busy machine completes fewer runs. */
 const MOST_MS = 30_000;
 
 let sides: BothSides;
@@ -37,7 +37,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(0n, 1n, 2n, 7n).map((id) => ({ kind: 'Cancel' as const, id })) },
 );
 
-test('keys, leases and watches', async () => {
+test('keys, leases and watches behave as in etcd', async () => {
   const { theirs, ours } = sides;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
@@ -81,7 +81,7 @@ test('keys, leases and watches', async () => {
   );
 });
 
-/** The revision in an answer, as the distance from the first of the run. */
+/** A response's revision, relative to the first revision of the run. */
 function revisionOf(answer: Answer): bigint | null {
   return 'error' in answer ? null : BigInt((answer.message as Message)['header'].revision.slice(1));
 }

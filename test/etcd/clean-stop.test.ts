@@ -1,6 +1,6 @@
 /**
- * Tests that a member that is stopped answers what it has accepted, whatever that needs of others. A client tries the
- * rest elsewhere.
+ * Tests that a stopping member completes the requests that it has accepted, even those that need other members. Clients
+ * retry the rest elsewhere.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -26,8 +26,8 @@ before(async () => {
 after(() => cluster.remove());
 
 /**
- * Makes calls again and again until the member says goodbye. @returns how they ended, but for those that it refused to
- * begin
+ * Sends requests until the member closes the connection. @returns their outcomes, excluding requests that it did not
+ * accept
  */
 async function endsUntilStopped(member: Member, onAnswers: () => void): Promise<Set<string>> {
   const session = connect(member.url);
@@ -53,7 +53,7 @@ async function endsUntilStopped(member: Member, onAnswers: () => void): Promise<
   return ends;
 }
 
-/** How a call ended, as `path code message`; null when it was refused, so that the caller may ask another member. */
+/** A request's outcome, as `path code message`; null if it was not accepted and can be retried on another member. */
 async function endOf(session: ClientHttp2Session, path: string, request: Buffer): Promise<string | null> {
   const stream = session.request({
     ':method': 'POST',
@@ -74,7 +74,7 @@ async function endOf(session: ClientHttp2Session, path: string, request: Buffer)
 }
 
 for (const which of ['a follower', 'the leader']) {
-  test(`${which} is stopped while it is asked`, async () => {
+  test(`${which} completes accepted requests when it is stopped`, async () => {
     const leader = await cluster.leader(cluster.members.filter(({ process }) => process.exitCode === null));
     const member = which === 'the leader' ? leader : cluster.members.find((one) => one !== leader)!;
     const exited = once(member.process, 'exit');

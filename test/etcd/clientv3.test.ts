@@ -1,4 +1,4 @@
-/** Tests etcd's own client for Go with three real members, whose leader is killed where the scenario asks for it. */
+/** Tests etcd's Go client against three real members. Some scenarios kill the leader. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,8 +31,8 @@ after(async () => {
 });
 
 /**
- * Runs a scenario, which may wait until `strike` was called. @returns what it printed; rejects when it does not end
- * well
+ * Runs a scenario, which may wait for `strike`. Rejects if the scenario fails.
+ * @returns the scenario's output
  */
 async function run(scenario: string, strike: () => void | Promise<void> = unexpected): Promise<string[]> {
   const child = spawn(program, [scenario, cluster.members.map(({ url }) => url).join(',')], {
@@ -77,7 +77,7 @@ for (const scenario of ['leases', 'watch', 'mutex', 'election']) {
   test(`${scenario}, while the leader is killed`, () => runThroughKill(scenario));
 }
 
-test('restarts, of one member after the other', async () => {
+test('no call fails during a rolling restart', async () => {
   await cluster.settled();
   const members = [...cluster.members];
   await run('restarts', async () => {

@@ -1,4 +1,7 @@
-/** Moves a Kubernetes control plane from etcd to Quorate while programs write to its API server, and `kubectl get --watch` looks on. */
+/**
+ * Migrates a Kubernetes control plane from etcd to Quorate while clients write to its API server and `kubectl get
+ * --watch` runs.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -18,7 +21,7 @@ const OBJECTS_AFTER = 20;
 /** Prints one line for each event of a watch. */
 const EVENT_LINE = 'jsonpath={.type} {.object.metadata.name} {.object.data.n}{"\\n"}';
 
-test('an API server and its watches go on where its etcd has ended', { timeout: 300_000 }, async () => {
+test('an API server and its watches continue after a migration from etcd', { timeout: 300_000 }, async () => {
   await using ends = new AsyncDisposableStack();
   const controlPlane = await ControlPlane.start({ hasControllers: false });
   ends.defer(() => controlPlane.stop());
@@ -74,13 +77,13 @@ test('an API server and its watches go on where its etcd has ended', { timeout: 
   const relay = await TcpRelay.open(port, { port: Number(new URL(controlPlane.etcdUrl).port) });
   ends.defer(() => relay.close());
 
-  // What was read of the etcd still guards a write.
+  // A resourceVersion read from etcd is still a valid precondition.
   const { uid, resourceVersion } = old.metadata;
   const change = { data: { n: '2' } };
   await until('the API server to write', () =>
     api.patch(configMapKind, { namespace: NAMESPACE, name: 'old' }, change, { uid, resourceVersion }).then(
       () => true,
-      // Where an attempt was carried out without an answer, the next one is a conflict, and the watch tells of the change.
+      // If an attempt was applied but its response was lost, the retry is a conflict, and the watch reports the change.
       (error) => (isKubeError(error, 'Conflict') ? true : null),
     ),
   );

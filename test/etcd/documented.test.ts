@@ -35,6 +35,6 @@ async function documented(): Promise<Set<string>> {
   return names;
 }
 
-test('every method has its row', async () => {
+test('every served method is documented', async () => {
   assert.deepEqual([...(await documented())].sort(), [...(await served())].sort());
 });

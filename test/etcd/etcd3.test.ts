@@ -1,4 +1,4 @@
-/** Tests the npm package `etcd3` with real members: what its users do, and that they notice no leader's death. */
+/** Tests the npm package `etcd3` against real members, including a leader failure. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
@@ -19,7 +19,7 @@ after(async () => {
   await cluster.remove();
 });
 
-test('put, get, prefix, count, delete; HTTP reads the same', async () => {
+test('put, get, prefix, count and delete work, and HTTP reads the same data', async () => {
   await etcd.put('fruit/apple').value('red');
   await etcd.put('fruit/pear').value('green');
   assert.equal(await etcd.get('fruit/apple').string(), 'red');
@@ -31,7 +31,7 @@ test('put, get, prefix, count, delete; HTTP reads the same', async () => {
   assert.equal((await etcd.delete().prefix('fruit/')).deleted, '2');
 });
 
-test('a transaction takes one way or the other', async () => {
+test('a transaction runs its then or else branch', async () => {
   await etcd.put('account').value('100');
   const spend = (expected: string, left: string) =>
     etcd
@@ -45,7 +45,7 @@ test('a transaction takes one way or the other', async () => {
   assert.equal(String(refused.responses[0]?.response_range.kvs[0]?.value), '60');
 });
 
-test('a lease keeps its keys while it is kept alive, and takes them along when it is revoked', async () => {
+test('a lease keeps its keys while it is renewed, and deletes them when it is revoked', async () => {
   const lease = etcd.lease(10);
   await lease.put('session').value('here');
   await once(lease, 'keepaliveSucceeded');
@@ -54,13 +54,13 @@ test('a lease keeps its keys while it is kept alive, and takes them along when i
   assert.equal(await etcd.get('session').string(), null);
 });
 
-test('a lease that nobody keeps alive expires', async () => {
+test('a lease expires without keep-alives', async () => {
   const lease = etcd.lease(2, { autoKeepAlive: false });
   await lease.put('forgotten').value('soon gone');
   await until('the key to expire', async () => ((await etcd.get('forgotten').string()) === null ? true : null));
 });
 
-test('one at a time holds a lock', async () => {
+test('a lock has one holder at a time', async () => {
   const first = etcd.lock('door');
   await first.acquire();
   await assert.rejects(etcd.lock('door').acquire(), /Failed to acquire a lock on door/);
@@ -70,13 +70,13 @@ test('one at a time holds a lock', async () => {
   await second.release();
 });
 
-test('one is elected, and when it resigns the next', async () => {
+test('an election picks one leader, and the next after it resigns', async () => {
   const [first, second] = [etcd.election('chair'), etcd.election('chair')];
   const campaign = first.campaign('first');
   await once(campaign, 'elected');
   assert.equal(await second.leader(), 'first');
   const next = second.campaign('second');
-  // The event is awaited from before the resignation, because it may come sooner than the answer to that.
+  // Subscribe before resigning, because the event may arrive before the response.
   const elected = once(next, 'elected');
   await campaign.resign();
   await elected;
@@ -92,7 +92,7 @@ test('the members are listed', async () => {
   );
 });
 
-test('a watch sees every value once and in order, although the leader is killed', async () => {
+test('a watch sees every value once and in order while the leader is killed', async () => {
   const watcher = await etcd.watch().key('counter').create();
   const seen: number[] = [];
   watcher.on('put', ({ value }) => seen.push(Number(value)));
@@ -100,7 +100,7 @@ test('a watch sees every value once and in order, although the leader is killed'
   const leader = await cluster.leader();
   for (let n = 1; n <= writes; n += 1) {
     if (n === writes / 3) await cluster.kill(leader);
-    // A write whose fate is unknown may have happened: the value tells.
+    // A write with an unknown outcome may have been applied, so check the value.
     await until(`write ${n}`, async () => {
       try {
         await etcd

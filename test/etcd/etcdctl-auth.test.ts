@@ -1,4 +1,4 @@
-/** Tests users and roles with etcd's own command line, on three real members. */
+/** Tests users and roles with etcdctl against three real members. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -16,7 +16,7 @@ before(async () => {
 
 after(() => cluster.remove());
 
-test('users, roles, and what they may on every member', async () => {
+test('users, roles and permissions apply on every member', async () => {
   const run = (...args: string[]): Promise<string> => etcdctl(endpoints, ...args);
   await run('user', 'add', 'root:secret');
   await run('role', 'add', 'root');

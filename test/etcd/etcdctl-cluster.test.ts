@@ -1,4 +1,4 @@
-/** Tests etcd's own command line with three real members: what an administrator does. */
+/** Tests etcdctl's administrative commands against three real members. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ test('endpoint health and status, alarm list, hashkv, defrag', async () => {
   assert.match(await etcdctl(endpoint, 'defrag'), /Finished defragmenting/);
 });
 
-test('a member is added by its address, joins, votes, moves and is removed', async () => {
+test('a member is added by its address, joins, is promoted, changes its address and is removed', async () => {
   const client = await freePorts(2);
   const peer = client + 1;
   const added = await etcdctl(endpoint, 'member', 'add', 'm4', `--peer-urls=http://127.0.0.1:${peer}`, '--learner');
@@ -77,7 +77,7 @@ test('a member is added by its address, joins, votes, moves and is removed', asy
   cluster.members.pop();
 });
 
-test('move-leader, from the leader alone and to a voter', async () => {
+test('move-leader works only on the leader, and only to a voter', async () => {
   const all = cluster.members.map(({ url }) => url).join(',');
   const leader = await cluster.leader();
   const to = cluster.members.find((member) => member !== leader)!;
@@ -87,7 +87,7 @@ test('move-leader, from the leader alone and to a voter', async () => {
   await assert.rejects(etcdctl(all, 'move-leader', 'beef'), /bad leader transferee/);
 });
 
-test('what snapshot save has fetched, quorate snapshot restores', async () => {
+test('quorate snapshot restores a file from etcdctl snapshot save', async () => {
   await etcdctl(endpoint, 'put', 'kept', 'value');
   const file = join(cluster.directory, 'backup.db');
   assert.match(await etcdctl(endpoint, 'snapshot', 'save', file), /Snapshot saved at/);
@@ -107,7 +107,7 @@ test('what snapshot save has fetched, quorate snapshot restores', async () => {
   ]);
 });
 
-test('lock runs a command, elect tells of the winner', async () => {
+test('lock runs a command, and elect reports the winner', async () => {
   assert.equal(await etcdctl(endpoint, 'lock', 'jobs', 'echo', 'done'), 'done\n');
   const elected = promisify(execFile)('etcdctl', [`--endpoints=${endpoint}`, 'elect', 'boss', 'me']);
   await until('the election', async () =>

@@ -1,6 +1,4 @@
-/**
- * Tests `--auth-token jwt` on real members: with etcd's command line, and with tokens that etcd and members exchange.
- */
+/** Tests `--auth-token jwt` on real members, with etcdctl and with tokens exchanged between etcd and Quorate. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -31,7 +29,7 @@ async function withKeys(
   return `jwt,sign-method=${method},priv-key=${directory}/${method}.key,pub-key=${directory}/${method}.pub,ttl=10m`;
 }
 
-test('etcdctl with users, on every member', async () => {
+test('etcdctl authenticates on every member', async () => {
   const authToken = await withKeys('RS256', generateKeyPairSync('rsa', { modulusLength: 2048 }));
   const cluster = await LocalCluster.form(3, [`--auth-token=${authToken}`]);
   try {
@@ -65,7 +63,7 @@ test('etcdctl with users, on every member', async () => {
   }
 });
 
-test("etcd takes our tokens, and we take etcd's", async () => {
+test("etcd and Quorate accept each other's tokens", async () => {
   await writeFile(join(directory, 'secret'), randomBytes(32));
   const kinds = [
     await withKeys('PS256', generateKeyPairSync('rsa', { modulusLength: 2048 })),
@@ -110,7 +108,7 @@ test("etcd takes our tokens, and we take etcd's", async () => {
   }
 });
 
-/** Enables users, with root, and brings the revision of users and roles to this one. Returns a token of root. */
+/** Enables authentication with a root user, and advances the auth revision to `revision`. Returns a root token. */
 async function enabledAt(revision: bigint, side: Side): Promise<string> {
   const root = { name: 'root', password: 'secret' };
   await side.raw('Auth/UserAdd', 'AuthUserAddRequest', root);

@@ -1,4 +1,4 @@
-/** Tests etcd's own command line with a real member: commands and what they print. */
+/** Tests etcdctl commands and their output against a real member. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -35,7 +35,7 @@ test('put, get, get --prefix, del', async () => {
   assert.equal(await etcdctl('del', '--prefix', 'foo'), '2\n');
 });
 
-test('txn, as it is typed', async () => {
+test('txn from standard input', async () => {
   await etcdctl('put', 'user', 'bad');
   const twice = 'value("user") = "bad"\n\ndel user\nput user good\n\nput user worse\n\n';
   await assert.rejects(etcdctlWithInput(twice, 'txn', '-i'), /duplicate key given in txn request/);
@@ -45,7 +45,7 @@ test('txn, as it is typed', async () => {
   assert.equal(await etcdctl('get', 'user', '--print-value-only'), 'good\n');
 });
 
-test('watch, from now and from the past', async () => {
+test('watch from the current and from a past revision', async () => {
   const header = JSON.parse(await etcdctl('put', 'w', '1', '-w', 'json')) as { header: { revision: number } };
   const child = spawn('etcdctl', [`--endpoints=${endpoint}`, 'watch', 'w', `--rev=${header.header.revision}`], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -83,7 +83,7 @@ test('lease grant, timetolive, keep-alive, list, revoke', async () => {
   assert.equal(await etcdctl('lease', 'timetolive', id), `lease ${id} already expired\n`);
 });
 
-test('compaction, logical and physical, and the words of what it refuses', async () => {
+test('logical and physical compaction, and their error messages', async () => {
   for (const value of ['1', '2', '3']) await etcdctl('put', 'c', value);
   const { header } = JSON.parse(await etcdctl('get', 'c', '-w', 'json')) as { header: { revision: number } };
   const { revision } = header;

@@ -1,4 +1,4 @@
-/** Has a cluster follow an etcd, and take over from it while programs write, and compares the two field by field. */
+/** Migrates from etcd under write load with `quorate follow`, and compares both stores field by field. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
@@ -52,7 +52,7 @@ async function assertSameAt({ theirs, ours }: World, revisions: Iterable<bigint>
   }
 }
 
-test('a cluster takes over from an etcd while programs write, and each write is there once', async () => {
+test('a switchover from etcd under write load applies each write exactly once', async () => {
   await using world = await setUp(3);
   const { theirs, ours, args } = world;
   const requests = fc.sample(fc.oneof({ weight: 6, arbitrary: keyRequest }, leaseRequest), { seed, numRuns: REQUESTS });
@@ -72,7 +72,7 @@ test('a cluster takes over from an etcd while programs write, and each write is 
       const key = `written/${writer}/${n}`;
       const answer = await side.ask({ path: 'KV/Put', type: 'PutRequest', message: { key: bytes(key), value: ZERO } });
       if ('error' in answer) {
-        // What its operator would tell it: the endpoints are others now.
+        // Switch endpoints, as an administrator would.
         assert.match(answer.error, side === theirs ? /corrupt cluster/ : /follows cluster/);
         side = ours;
         continue;
@@ -104,7 +104,7 @@ test('a cluster takes over from an etcd while programs write, and each write is 
   assert.equal(lease['grantedTTL'], 600n);
 });
 
-test('what was begun goes on, even where etcd has compacted meanwhile, and until the last step etcd stays what it was', async () => {
+test('replication resumes even after etcd has compacted, and etcd is unchanged until the switchover', async () => {
   await using world = await setUp(1);
   const { theirs, ours, args } = world;
   const put = (key: string) => theirs.raw('KV/Put', 'PutRequest', { key: bytes(key), value: bytes(key) });

@@ -1,4 +1,4 @@
-/** Runs the conformance tests of h2spec, the strict ones too, on the client port of a real member. */
+/** Runs the h2spec conformance tests, including the strict ones, against a real member's client port. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -17,9 +17,9 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 const SOURCE = fileURLToPath(new URL('h2spec', import.meta.url));
 
 /**
- * The sections for plain text: all but `http2/3.5/2`. That one begins with something that is not HTTP/2's preface and
- * wants the connection to be closed without a word; but on this port what does not begin so is HTTP/1.1, and is told
- * what is wrong with it. node/http2 tests that a connection of HTTP/2 ends when its preface goes wrong later.
+ * The plaintext sections: all except `http2/3.5/2`. That test sends an invalid HTTP/2 preface and expects a silent
+ * close, but this port treats such input as HTTP/1.1 and returns an error. node/http2 tests that a connection is closed
+ * if its preface is invalid after the first bytes.
  */
 const PLAIN_SECTIONS = ['generic', 'http2/3.5/1', 'http2/4', 'http2/5', 'http2/6', 'http2/7', 'http2/8', 'hpack'];
 const ALL_TESTS = 146;
@@ -37,7 +37,7 @@ before(async () => {
 after(() => rm(directory, { recursive: true, force: true }));
 
 async function assertPasses(port: number, tests: number, ...args: string[]): Promise<void> {
-  // Some tests go wrong in the middle of a body, and the gateway answers nothing before its end.
+  // Some tests send an error in the middle of a body, and the gateway does not respond before the body ends.
   const all = [...args, '--strict', '--port', String(port), '--timeout', '10', '--path', '/v3/kv/range'];
   const { stdout } = await promisify(execFile)(program, all).catch((error: { stdout: string }) =>
     assert.fail(error.stdout.slice(error.stdout.indexOf('Failures:'))),

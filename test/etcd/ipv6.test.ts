@@ -1,4 +1,4 @@
-/** Tests members that listen on an IPv6 address and on nothing else, for clients and for each other. */
+/** Tests members whose client and peer listeners are IPv6-only. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 
-test('forming, joining, the command line, HTTP and gRPC by IPv6 alone', { timeout: 120_000 }, async (t) => {
+test('bootstrap, join, the CLI, HTTP and gRPC work over IPv6 only', { timeout: 120_000 }, async (t) => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const endpoints = [0, 2, 4].map((offset) => `http://[::1]:${port + offset}`);

@@ -1,4 +1,4 @@
-/** Tests a Kubernetes API server that keeps its objects in three real members, of which the leader is killed. */
+/** Tests a Kubernetes API server backed by three real members whose leader is killed. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -14,7 +14,7 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 
 const OBJECTS = 1000;
-/** The objects are written by a client for each part: members take writes that come together in one step, for less work. */
+/** One client writes each part. Members batch concurrent writes, which is cheaper. */
 const PARTS = Array.from({ length: 8 }, (_, part) => part);
 const TOKEN = 'administrator';
 
@@ -74,10 +74,10 @@ async function kubectl(...args: string[]): Promise<string> {
 }
 
 /**
- * Runs kubectl once for each list of arguments, all at the same time. Kills the leader when they have printed this many
- * lines, and starts it again at the end.
+ * Runs kubectl concurrently for each argument list. Kills the leader after `count` lines of output, and restarts it at
+ * the end.
  *
- * @returns the arguments of those that failed
+ * @returns the arguments of the commands that failed
  */
 async function strikeAfter(commands: readonly string[][], count: number): Promise<string[][]> {
   const leader = await cluster.leader();
@@ -127,9 +127,9 @@ async function listThings(): Promise<List> {
 }
 
 /**
- * Watches as clients do. An API server ends the watch of a client that a busy machine keeps from reading, and the client
- * goes on from the last change it was told: the store has to have all that followed. An API server whose own watch met
- * members that were still electing forgets what was before, and its clients list anew.
+ * Watches like a real client. The API server ends the watch of a slow reader, and the client resumes from its last
+ * event, so the store must have all later events. If the API server's own watch hit an election, it drops its history
+ * and clients list again.
  */
 async function watchThings(
   onChange: (change: Change) => void,
@@ -160,7 +160,7 @@ async function watchThings(
     child.once('close', (code) => void goOn(code));
   };
   const goOn = async (code: number | null): Promise<void> => {
-    // A refusal may also come in place of the first change.
+    // An error may also arrive instead of the first event.
     if ((isForgotten || code === 1) && !isStopped) {
       const { metadata, items } = await listThings();
       isForgotten = false;
@@ -202,10 +202,10 @@ test('a thousand objects are created, watched and deleted while the leader is ki
   };
   try {
     const files = await Promise.all(PARTS.map(writeManifest));
-    // kubectl would fetch the description of all kinds, and read it anew for each object that is there already. That
-    // takes a tenth of a second each time, and asks nothing of the store.
+    // Otherwise kubectl fetches the OpenAPI schema and parses it again for each existing object. That takes 100 ms each
+    // time and does not exercise the store.
     const creations = files.map((file) => ['apply', '--validate=false', '--openapi-patch=false', '-f', file]);
-    // A request whose answer was lost with the leader is an error here; a user would ask again.
+    // A request fails if its response was lost with the leader. Retry it, as a user would.
     for (const failed of await strikeAfter(creations, OBJECTS / 4)) await kubectl(...failed);
     await until('all creations in the watch', () => isToldOf(created));
 

@@ -1,4 +1,7 @@
-/** Moves an etcd with a random history into a cluster by its snapshot, and out again into an etcd, and compares all three, field by field. */
+/**
+ * Migrates a random history by snapshot from etcd to Quorate and back to etcd, and compares all three stores field by
+ * field.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { copyFile } from 'node:fs/promises';
@@ -21,7 +24,7 @@ const ZERO = bytes('\0');
 const REQUESTS = 600;
 const REVISIONS = 25;
 
-test('a cluster goes on where an etcd has ended, and an etcd where the cluster has', async () => {
+test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate export', async () => {
   await using directory = await temporaryDirectory();
   await using ends = new AsyncDisposableStack();
   const etcd = await RealEtcd.start(['--bcrypt-cost=4']);
@@ -111,7 +114,7 @@ async function revisionOf(side: Side): Promise<bigint> {
   return (await side.raw('KV/Range', 'RangeRequest', { key: ZERO }))['header'].revision;
 }
 
-/** etcd's own hash of keys and history. It is asked of a copy, because etcdutl writes to the file. */
+/** etcd's hash of keys and history. It is computed on a copy, because etcdutl writes to the file. */
 async function hashOf(file: string): Promise<Message> {
   await copyFile(file, `${file}.copy`);
   return etcdutl('hashkv', `${file}.copy`);

@@ -1,4 +1,4 @@
-/** Tests that the setting for progress reaches a watch: through a real member, by the gateway. */
+/** Tests the progress notification interval on a real member, through the gateway. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
@@ -8,7 +8,7 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 
 type Line = { readonly result: { readonly created?: boolean; readonly events?: unknown[]; readonly header: unknown } };
 
-test('a quiet watch hears how far it is as often as --watch-progress-notify-interval says', async () => {
+test('an idle watch gets progress notifications at --watch-progress-notify-interval', async () => {
   // Longer than the default of 5 s: unlike an upper bound on the time, a lower bound holds on any machine.
   const cluster = await LocalCluster.form(1, ['--watch-progress-notify-interval=6s']);
   try {

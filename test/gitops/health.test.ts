@@ -1,6 +1,6 @@
 /**
- * Tests what GitOps tools make of a RaftCluster: kstatus, by which Flux and Helm wait, and the health script for Argo
- * CD in examples/argocd/. Both get statuses that the operator's own decision and status functions have made.
+ * Tests how GitOps tools assess a RaftCluster: kstatus (used by Flux and Helm), and the Argo CD health script in
+ * examples/argocd/. The statuses come from the operator's own decision and status functions.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
@@ -46,7 +46,7 @@ function verdictOn(object: object): Verdict {
   return JSON.parse(stdout) as Verdict;
 }
 
-/** The RaftCluster as the API server would hand it out after this pass. */
+/** The RaftCluster as the API server would return it after this reconciliation. */
 function seen(observed: Observed, previous: RaftClusterStatus = observed.cluster.status): RaftCluster {
   const view = viewOf(observed);
   return { ...observed.cluster, status: statusOf(view, decide(view), previous) };
@@ -62,8 +62,7 @@ function withAway(...ordinals: readonly number[]): Observed['slots'] {
 }
 
 /**
- * The RaftCluster after the last of three passes: the second came a minute after the first, and nothing has changed
- * since.
+ * The RaftCluster after three reconciliations. The second ran a minute after the first, and nothing has changed since.
  */
 function seenLater(observed: Observed, minutes: number): RaftCluster {
   const after = (cluster: RaftCluster, passedMinutes: number): RaftCluster =>
@@ -188,14 +187,14 @@ const cases: Readonly<
 };
 
 for (const [name, { see, kstatus, argo, words }] of Object.entries(cases)) {
-  test(`${name}: ${kstatus} to Flux, ${argo} to Argo CD`, () => {
+  test(`${name}: ${kstatus} in Flux, ${argo} in Argo CD`, () => {
     const verdict = verdictOn(see());
     assert.deepEqual([verdict.kstatus, verdict.argo], [kstatus, argo], JSON.stringify(verdict));
     assert.match(verdict.argoMessage, words);
   });
 }
 
-test('whoever has changed the spec waits until the operator has seen it', () => {
+test('a changed spec is in progress until the operator has observed it', () => {
   const cluster = seen(observedOf({ cluster: settledOf({}, {}).cluster }));
   const changed = { ...cluster, metadata: { ...cluster.metadata, generation: 2 } };
   const { kstatus, argo } = verdictOn(changed);

@@ -1,6 +1,6 @@
 /**
- * Tests the image as container runtimes and other people's tools find it. It is made once for all tests here, from what
- * it is really made of.
+ * Tests the image as container runtimes and third-party tools see it. It is built once for this file, from its real
+ * inputs.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -34,8 +34,8 @@ describe('the image', () => {
   });
   after(() => rmSync(directory, { recursive: true }));
 
-  test('made twice has the same bytes', async () => {
-    // The second image has one platform: that says as much as both, in half the time.
+  test('builds reproducibly', async () => {
+    // Rebuilding one platform is sufficient, and takes half the time.
     const again = path.join(directory, 'again');
     await make({ ...parts, platforms: parts.platforms.slice(0, 1) }, again);
     const blobs = readdirSync(path.join(again, 'blobs/sha256'));
@@ -46,7 +46,7 @@ describe('the image', () => {
   });
 
   for (const platform of platforms) {
-    test(`for ${platform.npm} has programs of that platform alone, and every library that they need`, () => {
+    test(`for ${platform.npm} contains only that platform's binaries, and every library that they need`, () => {
       const root = path.join(directory, platform.npm);
       const programs = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => isProgram(root, file));
       const binding = `app/node_modules/rocksdb-native/prebuilds/linux-${platform.npm}/rocksdb-native.node`;
@@ -61,7 +61,7 @@ describe('the image', () => {
         files.map(() => platform.machine),
       );
       for (const name of new Set(files.flatMap(linkedLibraries))) {
-        // The folders in which the loader looks without being told.
+        // The loader's default search directories.
         const directories = [`lib/${platform.triplet}`, 'lib', 'lib64'];
         assert.ok(
           directories.some((one) => existsSync(path.join(root, one, name))),
@@ -71,7 +71,7 @@ describe('the image', () => {
     });
   }
 
-  test('runs the program and its RocksDB with nothing but what is in it', () => {
+  test('runs Quorate and RocksDB with only its own files', () => {
     const { npm, loader, triplet } = platforms.find((one) => one.npm === process.arch)!;
     const root = path.join(directory, npm);
     const run = (...args: readonly string[]): string => {
@@ -85,13 +85,13 @@ describe('the image', () => {
     assert.equal(run('--eval', 'console.log(typeof require("rocksdb-native"))'), 'function');
   });
 
-  test('has its name, by which an import calls it', () => {
+  test('is annotated with the name to import it under', () => {
     const { annotations } = indexOf(layout);
     assert.equal(annotations['io.containerd.image.name'], 'registry.example/team/quorate:1.2.3');
     assert.equal(annotations['org.opencontainers.image.ref.name'], '1.2.3');
   });
 
-  test('has entries for a Docker that reads no index', () => {
+  test('has a manifest.json for Docker versions that do not read the OCI index', () => {
     const entries = JSON.parse(readFileSync(path.join(layout, 'manifest.json'), 'utf8'));
     assert.deepEqual(
       entries.map(({ RepoTags }: { RepoTags: string[] }) => RepoTags.map((tag) => tag.split(':')[1])),
@@ -109,7 +109,7 @@ async function make(from: ImageParts, unpacked: string): Promise<void> {
   const archive = `${unpacked}.tar`;
   const work = `${unpacked}-work`;
   mkdirSync(unpacked);
-  // Smaller layers would show nothing more, and take half a minute of a processor.
+  // Stronger compression would test nothing more, and would take 30 s of CPU time.
   await writeImage(archive, work, from, facts, 1);
   runCommand('tar', ['-xf', archive, '-C', unpacked]);
 }

@@ -1,4 +1,4 @@
-# Three members by hand, without the operator: what a pod of a member needs, and nothing more.
+# A minimal three-member cluster without the operator.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -13,7 +13,7 @@ metadata:
   namespace: quorate-image
 spec:
   clusterIP: None
-  # Members find each other also while they are not ready: none of them is before they have.
+  # Members must resolve each other while unready, because none becomes ready before that.
   publishNotReadyAddresses: true
   selector: { app: m }
   ports:
@@ -37,7 +37,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Longer than --prestop-timeout and --stop-timeout together.
+      # Longer than --prestop-timeout plus --stop-timeout.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true

@@ -1,6 +1,6 @@
 /**
- * Tests each command of `kubectl quorate` with one real member that wants client certificates, and what it does without
- * rights.
+ * Tests each `kubectl quorate` command against one real member that requires client certificates, with and without RBAC
+ * permissions.
  */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -26,7 +26,7 @@ function kubectl(...args: readonly string[]): Promise<Finished> {
   return new Program(MAIN, args, { env: { KUBECONFIG: one.kubeconfig } }).ended;
 }
 
-test('status: the cause first, then the members', async () => {
+test('status prints the cause first, then the members', async () => {
   const { code, stdout, stderr } = await kubectl('status');
   assert.deepEqual([code, stderr], [0, '']);
   const [headline, also, , headers, member] = stdout.split('\n');
@@ -36,7 +36,7 @@ test('status: the cause first, then the members', async () => {
   assert.match(member!, /^db-0 +Leader +\d+ +0 +\d+\.\d+\.\d+ +node-1 +ready$/);
 });
 
-test('status without the right to reach pods says so, and tells what the operator knows', async () => {
+test("status without permission to reach pods says so, and shows the operator's view", async () => {
   one.api.forbidden.add('get pods/portforward');
   const { code, stdout, stderr } = await kubectl('status', 'db');
   assert.equal(code, 0);
@@ -44,7 +44,7 @@ test('status without the right to reach pods says so, and tells what the operato
   assert.match(stderr, /^kubectl quorate: cannot query the members: .*cannot get resource "pods\/portforward"/);
 });
 
-test('without an operator, status says so first, and what members say now counts', async () => {
+test("status reports a missing operator first, and uses the members' live status", async () => {
   one.lease.holderIdentity = '';
   try {
     const { code, stdout } = await kubectl('status');
@@ -62,13 +62,13 @@ test('without an operator, status says so first, and what members say now counts
   }
 });
 
-test('an API server that is busy is asked again', async () => {
+test('a request to a busy API server is retried', async () => {
   one.api.busyFor = 1;
   const { code, stdout } = await kubectl('status');
   assert.deepEqual([code, stdout.split('\n')[0]], [0, 'db: ready. 1 of 1 voters are ready.']);
 });
 
-test('plan: a misspelt field is refused, as kubectl would', async () => {
+test('plan rejects a misspelled field, as kubectl does', async () => {
   const file = join(one.directory, 'misspelt.json');
   await writeFile(file, JSON.stringify({ kind: 'RaftCluster', metadata: { name: 'db' }, spec: { replica: 3 } }));
   const { code, stderr } = await kubectl('plan', '-f', file);
@@ -76,7 +76,7 @@ test('plan: a misspelt field is refused, as kubectl would', async () => {
   assert.match(stderr, /unknown field "spec\.replica"/);
 });
 
-test('plan: the next acts after a change, and no change', async () => {
+test('plan shows the next actions for a change without applying it', async () => {
   const { code, stdout, stderr } = await kubectl('plan', '--replicas=3', '-o', 'json');
   assert.deepEqual([code, stderr], [0, '']);
   const { steps, end } = JSON.parse(stdout) as { steps: { act: { kind: string } }[]; end: string };
@@ -86,12 +86,12 @@ test('plan: the next acts after a change, and no change', async () => {
   assert.deepEqual(Object.keys(JSON.parse(stdout) as object), ['steps', 'end', 'plan', 'operatorActs']);
 });
 
-test('plan of a cluster that is as it shall be: nothing, though this program makes other pods than the operator', async () => {
+test('plan shows no action for a reconciled cluster, even if the plugin would render different pods than the operator', async () => {
   const { stdout } = await kubectl('plan');
   assert.equal(stdout, 'Nothing to do: the cluster matches its spec.\n');
 });
 
-test('plan without the right to what decides falls back on what the operator said', async () => {
+test("plan without permission to read its inputs falls back to the operator's status", async () => {
   one.api.forbidden.add('list persistentvolumeclaims');
   const { code, stdout, stderr } = await kubectl('plan');
   assert.equal(code, 1);
@@ -99,7 +99,7 @@ test('plan without the right to what decides falls back on what the operator sai
   assert.match(stdout, /^db: ready\./);
 });
 
-test('logs: readable, by time', async () => {
+test('logs are readable and sorted by time', async () => {
   const { code, stdout } = await kubectl('logs', '--tail', '4');
   assert.equal(code, 0);
   const lines = stdout.split('\n');
@@ -107,7 +107,7 @@ test('logs: readable, by time', async () => {
   assert.match(lines[2]!, /^2026-01-02 03:04:07\.000 {2}db-0 {2}TypeError: /);
 });
 
-test('snapshot save: whole in a file or on standard output, and never over another file', async () => {
+test('snapshot save writes a complete snapshot to a file or standard output, and never overwrites a file', async () => {
   const file = join(one.directory, 'db.snapshot');
   const saved = await kubectl('snapshot', 'save', file);
   assert.equal(saved.code, 0, saved.stderr);
@@ -132,13 +132,13 @@ test('snapshot save without the token leaves no file', async () => {
   );
 });
 
-test('transfer-leader reaches the member, which says what it thinks', async () => {
+test('transfer-leader reaches the member and prints its response', async () => {
   const { code, stdout, stderr } = await kubectl('transfer-leader', '--to', 'nobody');
   assert.deepEqual([code, stdout], [1, '']);
   assert.match(stderr, /member 'nobody' not found; the members are 1 \(db-0\)/);
 });
 
-test('drill: refused where a fault would be an outage, and nothing is done', async () => {
+test('drill does nothing if a fault would cause an outage', async () => {
   const { code, stdout, stderr } = await kubectl('drill', 'db');
   assert.deepEqual([code, stdout], [1, '']);
   assert.equal(
@@ -147,7 +147,7 @@ test('drill: refused where a fault would be an outage, and nothing is done', asy
   );
 });
 
-test('report: one file with all but secrets, whatever cannot be read', async () => {
+test('report writes one file without secrets, even if some data cannot be read', async () => {
   one.api.forbidden.add('list events');
   const file = join(one.directory, 'report.tar.gz');
   const { code, stderr } = await kubectl('report', '--file', file);
@@ -158,11 +158,11 @@ test('report: one file with all but secrets, whatever cannot be read', async () 
     assert.ok(content.includes(part), `no ${part}`);
   assert.ok(content.includes('quorate_'), 'no metrics of the member');
   for (const [name, secret] of Object.entries(planted)) assert.ok(!content.includes(secret), `it holds the ${name}`);
-  // The planted value is really stored: otherwise there would be nothing to find in the report.
+  // Check that the planted value is stored. Otherwise its absence from the report would prove nothing.
   assert.equal((await one.client.get(planted.storedKey))?.value, planted.storedValue);
 });
 
-test('a mistake is told in one line', async () => {
+test('a user error is reported in one line', async () => {
   const unknown = await kubectl('status', 'none');
   assert.deepEqual(
     [unknown.code, unknown.stderr],

@@ -1,6 +1,6 @@
 /**
- * An API server on localhost that knows as much as `kubectl quorate` asks of one: objects, logs, port forwarding to ports of this
- * machine, and who may not do what.
+ * A fake API server on localhost with the features that `kubectl quorate` uses: objects, logs, port forwarding to local
+ * ports, and authorization failures.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
@@ -21,9 +21,9 @@ export type ObjectJson = {
 export type FakeCluster = {
   /** Objects by the plural of their kind, as in URLs, such as `pods`. */
   readonly objects: Readonly<Record<string, readonly ObjectJson[]>>;
-  /** Log lines by `POD/CONTAINER`, each with its time in front. */
+  /** Log lines by `POD/CONTAINER`, each prefixed with its timestamp. */
   readonly logs: Readonly<Record<string, readonly string[]>>;
-  /** Ports of this machine by `POD:PORT`. */
+  /** Local ports by `POD:PORT`. */
   readonly ports: Readonly<Record<string, number>>;
 };
 
@@ -31,16 +31,16 @@ const PORT_FORWARD = /^\/api\/v1\/namespaces\/[^/]+\/pods\/([^/]+)\/portforward$
 const LOG = /^\/api\/v1\/namespaces\/[^/]+\/pods\/([^/]+)\/log$/;
 const OBJECTS = /^\/(?:api|apis\/[^/]+)\/v1(?:\/namespaces\/([^/]+))?\/([a-z]+)(?:\/([^/]+))?$/;
 
-/** The fields of a spec that it knows; others are dropped unless the request is strict. */
+/** The known spec fields. Others are dropped unless the request uses strict validation. */
 const FIELDS: ReadonlySet<string> = new Set(['replicas', 'readReplicas', 'image', 'podTemplate', 'bootstrap', 'tls']);
 
 export class FakeApiServer {
   readonly #server: Server;
   readonly #cluster: FakeCluster;
   readonly #sockets = new Set<Socket>();
-  /** Requests that are refused, as `VERB PLURAL`; a subresource is written as `pods/log`. */
+  /** Forbidden requests, as `VERB PLURAL`. A subresource is written as `pods/log`. */
   readonly forbidden = new Set<string>();
-  /** How many of the next requests are told to come again later. */
+  /** The number of upcoming requests to reject with 429. */
   busyFor = 0;
 
   static async start(cluster: FakeCluster): Promise<FakeApiServer> {

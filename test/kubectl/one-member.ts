@@ -1,4 +1,4 @@
-/** A RaftCluster of one real member behind a fake API server, with secrets wherever users put them. */
+/** A RaftCluster with one real member behind a fake API server, with secrets planted wherever users might put them. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { FakeApiServer, type ObjectJson } from './fake-api-server.ts';
 
-/** The secrets. Each stands in another place, and none of them may be in a report. */
+/** The planted secrets, each in a different place. None may appear in a report. */
 export const planted = {
   token: 'admin-token-planted-0001',
   variable: 'variable-planted-0002',
@@ -35,7 +35,7 @@ const labels = { 'quorate.dev/cluster': 'db', 'quorate.dev/set': 'voters' };
 export type OneMember = AsyncDisposable & {
   readonly api: FakeApiServer;
   readonly kubeconfig: string;
-  /** Who holds the operator's Lease; an operator that stops leaves it empty. */
+  /** The operator's Lease. A stopping operator clears the holder. */
   readonly lease: { holderIdentity: string; readonly renewTime: string };
   readonly directory: string;
   readonly client: Client;
@@ -80,7 +80,7 @@ export async function startOneMember(): Promise<OneMember> {
     metadata: { name, namespace: 'apps', uid: name, resourceVersion: '1' },
     data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
   });
-  // So late a renewal is recent whenever the test runs.
+  // A renewal time in the far future keeps the Lease current whenever the test runs.
   const lease = { holderIdentity: 'quorate-operator-1', renewTime: '2100-01-02T03:04:05.000000Z' };
   const api = await FakeApiServer.start({
     objects: {
@@ -129,7 +129,7 @@ function operatorLease(spec: object): ObjectJson {
   return { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec };
 }
 
-/** The content of a kubeconfig that leads to an API server. */
+/** A kubeconfig for an API server. */
 export function kubeconfigOf(server: string): string {
   return JSON.stringify({
     'current-context': 'test',

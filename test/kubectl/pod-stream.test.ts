@@ -12,7 +12,7 @@ function serverOf(api: FakeApiServer) {
   return { url: api.url, namespace: 'apps', tls: async () => ({}), credentials: async () => ({}) };
 }
 
-test('a large answer comes whole, though it comes faster than it is read', async (t) => {
+test('a large response arrives completely when the reader is slow', async (t) => {
   const body = Buffer.alloc(20_000_000, 'abcdefg');
   const pod = createServer((_request, response) => response.end(body));
   await new Promise<void>((resolve) => pod.listen(0, '127.0.0.1', resolve));
@@ -28,7 +28,7 @@ test('a large answer comes whole, though it comes faster than it is read', async
   assert.ok(Buffer.from(await answer.arrayBuffer()).equals(body));
 });
 
-test('a port on which nobody listens is told in the words of the node, at once', async (t) => {
+test("a closed port fails immediately with the node's error message", async (t) => {
   const api = await FakeApiServer.start({ objects: {}, logs: {}, ports: {} });
   const members = memberFetch(serverOf(api), null);
   t.after(async () => {
@@ -46,7 +46,7 @@ test('a port on which nobody listens is told in the words of the node, at once',
   assert.equal(members.refusal(), null);
 });
 
-test('a connection that the API server keeps after its refusal is closed: it would hold the process', async (t) => {
+test('a connection that the API server leaves open after a rejection is closed, so that the process can exit', async (t) => {
   const api = createServer();
   api.on('upgrade', (_request, socket) => {
     socket.resume().write('HTTP/1.1 403 Forbidden\r\ncontent-length: 2\r\n\r\n{}');

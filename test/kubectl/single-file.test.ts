@@ -13,7 +13,7 @@ import { startTrustedServer } from './trusted-server.ts';
 
 const version = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version as string;
 
-test('the single file runs where no program is on PATH, not even Node, and is the same each time', async (t) => {
+test('the single-file binary builds reproducibly and runs with nothing on PATH, not even Node', async (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-single-file-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const made = await bundle();
@@ -37,7 +37,7 @@ test('the single file runs where no program is on PATH, not even Node, and is th
   await assert.rejects(status, /no RaftCluster found in namespace default/);
 });
 
-test('packages are told from the files that were bundled, scoped and nested ones too', () => {
+test('package names are derived from the bundled files, including scoped and nested packages', () => {
   const files = [
     'kubectl/main.ts',
     'node_modules/@a/b/c.js',
@@ -47,7 +47,7 @@ test('packages are told from the files that were bundled, scoped and nested ones
   assert.deepEqual(packagesIn(files), ['node_modules/@a/b', 'node_modules/d', 'node_modules/d/node_modules/f']);
 });
 
-test('krew finds each archive by system and processor', () => {
+test('krew finds each archive by OS and architecture', () => {
   const archive = { file: 'a.tar.gz', sha256: 'ab', os: 'linux', arch: 'arm64' } as const;
   const { spec } = parse(
     krewManifest('1.2.3', 'https://downloads', [archive, { ...archive, os: 'darwin', arch: null }]),

@@ -1,4 +1,4 @@
-/** A server behind https whose authority only the system trusts, which answers as a member and as an API server that is empty. */
+/** An HTTPS server whose CA is only in the system trust store. It responds as a member and as an empty API server. */
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 export type TrustedServer = AsyncDisposable & {
   readonly url: string;
   readonly kubeconfig: string;
-  /** Has a program take the authority for one of the system's. */
+  /** Environment variables that add the CA to a program's system trust store. */
   readonly env: Readonly<Record<string, string>>;
 };
 

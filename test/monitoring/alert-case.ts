@@ -1,13 +1,13 @@
-/** Series as Prometheus has seen them, minute by minute, and whether an alert fires on them. */
+/** Series with one sample per minute, and whether an alert fires on them. */
 
 export type AlertCase = {
   readonly alert: string;
-  /** When to look, in minutes after the start; the same for both lists of series. */
+  /** The evaluation time in minutes, for both sets of series. */
   readonly atMinutes: number;
-  /** Series on which the alert fires, as promtool writes them: labelled name, values. */
+  /** Series on which the alert fires, in promtool's format: labeled name and values. */
   readonly firing: Readonly<Record<string, string>>;
-  /** Series that come as near to firing as they may without doing so. */
+  /** Series that come as close as possible to firing the alert without firing it. */
   readonly quiet: Readonly<Record<string, string>>;
-  /** Labels of the alert that fires, beside its name and severity. */
+  /** Labels of the firing alert, other than its name and severity. */
   readonly labels: Readonly<Record<string, string>>;
 };

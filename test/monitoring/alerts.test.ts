@@ -1,4 +1,4 @@
-/** Tests with promtool that every alert fires when it should, and is quiet when it should be. */
+/** Uses promtool to test that every alert fires on its firing case and not on its quiet case. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ test('every alert has one case', () => {
   assert.deepEqual(cases.map(({ alert }) => alert).sort(), alerts.map(({ name }) => name).sort());
 });
 
-describe('fires, and is quiet', () => {
+describe('fires only on its firing case', () => {
   for (const example of cases) {
     test(example.alert, () => {
       const alert = alerts.find(({ name }) => name === example.alert)!;
@@ -33,7 +33,7 @@ describe('fires, and is quiet', () => {
   }
 });
 
-test('of a scoped alert every series is scoped', () => {
+test('every series of a scoped alert is scoped', () => {
   const scope = 'namespace="shop",quorate_dev_cluster="db"';
   for (const alert of memberAlerts) {
     const metrics = alert.expr(scope).match(/\b(?:quorate_\w+|up)\{[^}]*\}/g) ?? [];
@@ -43,7 +43,7 @@ test('of a scoped alert every series is scoped', () => {
   }
 });
 
-test('every alert names only labels that it has', () => {
+test('every alert refers only to labels that it has', () => {
   for (const { name, summary, description } of alerts) {
     const { labels } = cases.find(({ alert }) => alert === name)!;
     for (const [, label] of `${summary}${description}`.matchAll(/\$labels\.(\w+)/g)) {
@@ -89,7 +89,7 @@ function writeTests(rules: string, alert: Alert, example: AlertCase): string {
   return file;
 }
 
-/** Runs promtool and returns its complaints. */
+/** Runs promtool and returns its errors. */
 function promtool(command: 'test', file: string): string {
   const { status, stdout, stderr } = spawnSync('promtool', [command, 'rules', file], { encoding: 'utf8' });
   return status === 0 ? '' : `${stdout}${stderr}`;

@@ -1,4 +1,4 @@
-/** For each alert of members: series on which it fires, and series on which it does not. */
+/** Firing and non-firing series for each member alert. */
 import type { AlertCase } from './alert-case.ts';
 
 const CLUSTER = { namespace: 'shop', quorate_dev_cluster: 'db' };
@@ -15,7 +15,7 @@ const text = (labels: Readonly<Record<string, string>>): string =>
 const of = (pod: string, metric: string, more: Readonly<Record<string, string>> = {}): string =>
   `${metric}{${text({ ...CLUSTER, pod, ...more })}}`;
 const ofFirst = (metric: string, more: Readonly<Record<string, string>> = {}): string => of('db-0', metric, more);
-/** A histogram into which `perMinute` observations a minute fall, all just below `bound` and above half of it. */
+/** A histogram with `perMinute` observations per minute, all between `bound / 2` and `bound`. */
 const histogram = (metric: string, bound: number, perMinute: number): Readonly<Record<string, string>> => ({
   [ofFirst(`${metric}_bucket`, { le: String(bound / 2) })]: '0x60',
   [ofFirst(`${metric}_bucket`, { le: String(bound) })]: `0+${perMinute}x60`,
@@ -27,7 +27,7 @@ export const memberAlertCases: readonly AlertCase[] = [
     alert: 'QuorateNoLeader',
     atMinutes: 10,
     firing: { [of('db-0', 'quorate_leader_known')]: '1x4 0x20', [of('db-1', 'quorate_leader_known')]: '1x5 0x20' },
-    // One member that is cut off does not make a cluster without a leader.
+    // One partitioned member does not mean that the cluster has no leader.
     quiet: { [of('db-0', 'quorate_leader_known')]: '0x20', [of('db-1', 'quorate_leader_known')]: '1x20' },
     labels: CLUSTER,
   },
@@ -49,7 +49,7 @@ export const memberAlertCases: readonly AlertCase[] = [
     alert: 'QuorateMemberDown',
     atMinutes: 10,
     firing: { [of('db-0', 'up', { job: 'db' })]: '1x2 0x20' },
-    // Quiet: a member that was down and is back within the time, and something else that is down.
+    // Quiet: a member that recovers in time, and an unrelated target that is down.
     quiet: { [of('db-0', 'up', { job: 'db' })]: '1x3 0x3 1x20', 'up{namespace="shop",job="other"}': '0x20' },
     labels: { ...MEMBER, job: 'db' },
   },
@@ -67,7 +67,7 @@ export const memberAlertCases: readonly AlertCase[] = [
     alert: 'QuorateMemberParked',
     atMinutes: 15,
     firing: { [ofFirst('quorate_parked', { reason: 'NoData' })]: '1x30' },
-    // Quiet: the member joins after a while; a damaged one has an alert of its own.
+    // Quiet: the member joins after a while. A damaged member has its own alert.
     quiet: {
       [ofFirst('quorate_parked', { reason: 'NoData' })]: '1x8 0x30',
       [ofFirst('quorate_parked', { reason: 'Damaged' })]: '1x30',
@@ -102,7 +102,7 @@ export const memberAlertCases: readonly AlertCase[] = [
       [ofFirst('quorate_http_requests_total', { route: '/v1/kv/:key', code: '200' })]: '0+94x30',
       [ofFirst('quorate_http_requests_total', { route: '/v1/kv/:key', code: '503' })]: '0+6x30',
     },
-    // Quiet: few failures; and probes, which are answered with 503 while a member is parked.
+    // Quiet: few failures, and probes, which return 503 while a member is parked.
     quiet: {
       [ofFirst('quorate_http_requests_total', { route: '/v1/kv/:key', code: '200' })]: '0+96x30',
       [ofFirst('quorate_http_requests_total', { route: '/v1/kv/:key', code: '503' })]: '0+4x30',
@@ -159,7 +159,7 @@ export const memberAlertCases: readonly AlertCase[] = [
       [ofFirst('quorate_prefix_keys', { prefix: 'a/' })]: '1x60',
       [ofFirst('quorate_prefix_keys_limit', { prefix: 'a/' })]: '100x60',
     },
-    // Quiet: another prefix has more than this one may have, and this one made room.
+    // Quiet: another prefix exceeds this prefix's quota, and this prefix frees space.
     quiet: {
       [ofFirst('quorate_prefix_keys', { prefix: 'a/' })]: '95x20 80x40',
       [ofFirst('quorate_prefix_keys_limit', { prefix: 'a/' })]: '100x60',
@@ -171,7 +171,7 @@ export const memberAlertCases: readonly AlertCase[] = [
     alert: 'QuorateStandbyBehind',
     atMinutes: 20,
     firing: { [ofFirst('quorate_follow_behind_seconds')]: '5 65+60x30' },
-    // Quiet: it gets everything again.
+    // Quiet: the standby catches up.
     quiet: { [ofFirst('quorate_follow_behind_seconds')]: '5 65+60x3 3x30' },
     labels: CLUSTER,
   },
@@ -193,7 +193,7 @@ export const memberAlertCases: readonly AlertCase[] = [
     alert: 'QuorateSnapshotLoop',
     atMinutes: 40,
     firing: { [ofFirst('quorate_snapshots_sent_total', { outcome: 'Installed' })]: '0x5 1+0.5x40' },
-    // Quiet: a cluster that grows by two.
+    // Quiet: a cluster that adds two members.
     quiet: { [ofFirst('quorate_snapshots_sent_total', { outcome: 'Installed' })]: '0x20 1x5 2x40' },
     labels: CLUSTER,
   },

@@ -1,6 +1,5 @@
 /**
- * Tests that every query of the members' dashboard finds data in a Prometheus that has scraped a cluster to which
- * things happened.
+ * Tests that every query of the members' dashboard returns data from a Prometheus that has scraped an active cluster.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,14 +13,14 @@ import { until } from '../harness/until.ts';
 import { panelQueries } from './panel-queries.ts';
 import { Prometheus, type Target } from './prometheus.ts';
 
-describe('the dashboard of members', () => {
+describe("the members' dashboard", () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-certificates-'));
   let cluster: LocalCluster | undefined;
   let prometheus: Prometheus | undefined;
 
   before(async () => {
     cluster = await LocalCluster.form(3, ['--request-timeout=1s', ...(await peerTls(directory))]);
-    // From when it has joined, this member refuses growth, for the whole cluster.
+    // Once this member has joined, the whole cluster rejects writes that need more space.
     const newcomer = await cluster.add(['--min-free-space=1TiB', '--resume-free-space=1TiB']);
     prometheus = await Prometheus.start(cluster.members.map(targetOf));
     await live(cluster, newcomer, prometheus);
@@ -44,8 +43,8 @@ describe('the dashboard of members', () => {
 });
 
 /**
- * Makes things happen: writes, a watch, a snapshot, a leader that hands over, one that dies, a quorum that is lost,
- * refused writes.
+ * Generates activity: writes, a watch, a snapshot, a leadership transfer, a leader crash, quorum loss and rejected
+ * writes.
  */
 async function live(cluster: LocalCluster, newcomer: Member, prometheus: Prometheus): Promise<void> {
   const [client, founders] = [cluster.client(), cluster.members.filter((member) => member !== newcomer)];
@@ -54,7 +53,7 @@ async function live(cluster: LocalCluster, newcomer: Member, prometheus: Prometh
   await client.get('key/1');
   const range = { method: 'POST', body: JSON.stringify({ key: Buffer.from('key/1').toString('base64') }) };
   for (const { url } of founders) await fetch(`${url}/v3/kv/range`, range);
-  // The hand-over is repeated: it is in vain where the next leader gets no processor for an election timeout.
+  // Retry the leadership transfer, because it fails if the target gets no CPU for an election timeout.
   await until('the hand-over', () =>
     client.transferLeader().then(
       () => true,
@@ -64,7 +63,7 @@ async function live(cluster: LocalCluster, newcomer: Member, prometheus: Prometh
       },
     ),
   );
-  // A member's counts end with its process, so it must have been scraped twice before.
+  // A member's counters are lost when its process exits, so it must be scraped twice first.
   await until('a scraped step down', () => dataOf(prometheus, 'increase(quorate_step_downs_total[5m])'));
   await joinCluster(client, cluster.client([newcomer]), { asLearner: true });
   await until('a scraped snapshot', () => dataOf(prometheus, 'increase(quorate_snapshots_sent_total[5m])'));
@@ -72,7 +71,7 @@ async function live(cluster: LocalCluster, newcomer: Member, prometheus: Prometh
   await cluster.kill(first);
   const second = await cluster.leader(founders.filter((member) => member !== first));
   await cluster.kill(second);
-  // The third member is alone, so it stands for election in vain.
+  // The third member is alone, so it loses its elections.
   await until('a lost election', () => dataOf(prometheus, 'quorate_elections_lost_total{reason="TimedOut"}'));
   for (const member of [first, second]) cluster.restart(member);
   await cluster.settled();
@@ -87,7 +86,7 @@ async function dataOf(prometheus: Prometheus, expr: string): Promise<true | null
   return (await prometheus.query(expr)).length > 0 ? true : null;
 }
 
-/** A member as a target, labelled as by the operator's PodMonitor. */
+/** A member as a scrape target, with the labels of the operator's PodMonitor. */
 function targetOf({ url, name }: Member): Target {
   return { address: new URL(url).host, labels: { namespace: 'shop', quorate_dev_cluster: 'db', pod: name } };
 }

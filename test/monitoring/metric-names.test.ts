@@ -1,4 +1,4 @@
-/** Tests that no panel and no alert asks for a metric, or a label of it, that does not exist. */
+/** Tests that all metrics and labels used by panels and alerts exist. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Registry } from 'prom-client';
@@ -13,12 +13,12 @@ const targetLabels = ['namespace', 'pod', 'quorate_dev_cluster', 'instance', 'jo
 const queriesOf = (dashboard: 'members' | 'operator'): string[] =>
   panelQueries(dashboard, '1m').map(({ expr }) => expr);
 
-test('members have what is asked of them', () => {
+test('members export every queried metric and label', () => {
   const queries = [...memberAlerts.map(({ expr }) => expr('')), ...queriesOf('members')];
   assertKnown(createMetrics().registry, queries, ['up']);
 });
 
-test('operators have what is asked of them', () => {
+test('the operator exports every queried metric and label', () => {
   const queries = [...operatorAlerts.map(({ expr }) => expr('')), ...queriesOf('operator')];
   assertKnown(createOperatorMetrics().registry, queries, []);
 });

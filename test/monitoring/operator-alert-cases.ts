@@ -1,16 +1,16 @@
-/** For each alert of the operator: series on which it fires, and series on which it does not. */
+/** Firing and non-firing series for each operator alert. */
 import type { AlertCase } from './alert-case.ts';
 
 const CLUSTER = { namespace: 'shop', name: 'db' };
 
-/** One status of one condition of the cluster. */
+/** The series for one status of a cluster condition. */
 const condition = (type: string, status: string, reason: string, name = 'db'): string =>
   `quorate_operator_cluster_condition{namespace="shop",name="${name}",pod="operator-1",type="${type}",status="${status}",reason="${reason}"}`;
 
 /**
- * A case for an alert that fires once a condition has had a status for `afterMinutes`, whatever the reasons.
+ * A case for an alert that fires when a condition has had a status for `afterMinutes`, even if its reason changes.
  *
- * @param wanted reasons for which nobody is told
+ * @param wanted reasons that do not fire the alert
  */
 function conditionCase(
   alert: string,
@@ -19,7 +19,7 @@ function conditionCase(
   afterMinutes: number,
   wanted: readonly string[] = [],
 ): AlertCase {
-  // A status that the condition does not have has no series.
+  // Only a condition's current status has a series.
   const other = status === 'True' ? 'False' : 'True';
   const asWanted = wanted.map((reason) => [condition(type, status, reason, `wanted-${reason}`), '1x1500']);
   return {
@@ -30,7 +30,7 @@ function conditionCase(
       [condition(type, status, 'Second')]: `_x3 1x${afterMinutes + 10}`,
       [condition(type, other, 'Otherwise')]: '1x2 stale',
     },
-    // Quiet: the status has not lasted.
+    // Quiet: the status does not last long enough.
     quiet: {
       [condition(type, status, 'First')]: `_x6 1x${afterMinutes + 10}`,
       [condition(type, other, 'Otherwise')]: '1x6 stale',
@@ -54,7 +54,7 @@ export const operatorAlertCases: readonly AlertCase[] = [
     firing: {
       'quorate_operator_leader{namespace="a",pod="operator-1"}': '1x4 0x30',
       'quorate_operator_leader{namespace="a",pod="operator-2"}': '0x30',
-      // Quiet: the leader is of another release, and does not act for this one.
+      // Quiet: the leader belongs to another Helm release, and does not act for this one.
       'quorate_operator_leader{namespace="b",pod="operator-1"}': '1x40',
     },
     quiet: {
@@ -75,7 +75,7 @@ export const operatorAlertCases: readonly AlertCase[] = [
     alert: 'QuorateOperatorQueueStuck',
     atMinutes: 30,
     firing: { 'quorate_operator_queue_oldest_seconds{pod="operator-1"}': '0+60x40' },
-    // Quiet: the work takes long, and is then done.
+    // Quiet: the work is slow but completes.
     quiet: { 'quorate_operator_queue_oldest_seconds{pod="operator-1"}': '0+60x12 0+60x8 0x40' },
     labels: {},
   },
@@ -93,7 +93,7 @@ export const operatorAlertCases: readonly AlertCase[] = [
     alert: 'QuorateLogNotArchived',
     atMinutes: 20,
     firing: { 'quorate_operator_log_archived{namespace="shop",name="db"}': '1x5 0x20' },
-    // It was away for some minutes, as during a rollout.
+    // Quiet: archiving stops for a few minutes, as during a rollout.
     quiet: { 'quorate_operator_log_archived{namespace="shop",name="db"}': '1x5 0x8 1x20' },
     labels: CLUSTER,
   },

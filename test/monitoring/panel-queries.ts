@@ -1,4 +1,4 @@
-/** Reads the queries of a dashboard's panels from the file that Grafana is given. */
+/** Reads the panel queries from a Grafana dashboard file. */
 import { readFileSync } from 'node:fs';
 
 type Panel = { readonly type: string; readonly title: string; readonly targets?: readonly { readonly expr: string }[] };

@@ -1,4 +1,4 @@
-/** Runs a Prometheus that scrapes what it is told, for tests of dashboards. */
+/** Runs a Prometheus with the given scrape targets, for dashboard tests. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ export class Prometheus {
   readonly #directory: string;
   readonly #process: ChildProcess;
 
-  /** @param honorLabels has the meaning that it has in the chart's PodMonitor */
+  /** @param honorLabels as in the chart's PodMonitor */
   static async start(targets: readonly Target[], honorLabels = false): Promise<Prometheus> {
     const directory = await makeDirectory();
     const config = {
@@ -36,7 +36,7 @@ export class Prometheus {
     return Prometheus.startWith(file, directory);
   }
 
-  /** @param directory for its data; removed when it is stopped */
+  /** @param directory the data directory, which is removed on stop */
   static async startWith(configFile: string, directory?: string): Promise<Prometheus> {
     const dataDirectory = directory ?? (await makeDirectory());
     const port = await freePorts(1);
@@ -58,7 +58,7 @@ export class Prometheus {
     this.#process = child;
   }
 
-  /** @throws Error with the answer of Prometheus when it refuses the query */
+  /** @throws Error with Prometheus's response if it rejects the query */
   async query(expr: string): Promise<readonly Sample[]> {
     const response = await fetch(`${this.#url}/api/v1/query?${new URLSearchParams({ query: expr })}`);
     const answer = (await response.json()) as { status: string; error?: string; data?: { result: Sample[] } };

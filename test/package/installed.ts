@@ -1,4 +1,4 @@
-/** An empty project outside of the checkout, in which users install packages with npm. */
+/** An empty project outside the checkout, for installing packages with npm as a user would. */
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -28,12 +28,12 @@ export class Project implements AsyncDisposable {
     return writeFile(this.path(name), content);
   }
 
-  /** Installs packages. npm takes from its cache what is there, as everything of an earlier run is. */
+  /** Installs packages, preferring npm's cache from earlier runs. */
   async install(...packages: readonly string[]): Promise<void> {
     await this.run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', ...packages]);
   }
 
-  /** Runs a command and returns what it printed. @throws {Error} with what it wrote as an error, when it fails */
+  /** Runs a command and returns its output. @throws {Error} with its standard error if it fails */
   async run(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
     const { stdout } = await runFile(command, [...args], { cwd: this.directory, env: { ...process.env, ...env } });
     return stdout;

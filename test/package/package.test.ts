@@ -1,4 +1,4 @@
-/** Tests the npm packages as users get them: installed in an empty folder, and run there by a Node of their own. */
+/** Tests the npm packages as users get them: installed in an empty directory and run with the user's own Node. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { freePorts } from '../harness/free-ports.ts';
 import { Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
-/** The oldest Node that gives modules to `require()`. */
+/** The oldest Node that can `require()` ES modules. */
 const OLDEST_NODE = '20.19.0';
 
 describe('the npm packages', {
@@ -27,7 +27,7 @@ describe('the npm packages', {
     project = await Project.create();
     tarballs = packPackages(project.path('tarballs'));
     const node = `node-linux-${process.arch}`;
-    // An old Node is installed under another name, beside the one that the package brings.
+    // Install an old Node under an alias, next to the one that the package includes.
     await project.install(tarballs.quorate, tarballs.client, `oldest-node@npm:${node}@${OLDEST_NODE}`);
     oldestNode = project.path('node_modules/oldest-node/bin/node');
     const port = await freePorts(6);
@@ -45,11 +45,11 @@ describe('the npm packages', {
     await project?.[Symbol.asyncDispose]();
   });
 
-  /** Runs the command with the oldest Node as the system's. */
+  /** Runs the command with the oldest Node as the system Node. */
   const quorate = (...args: string[]): Promise<string> =>
     project.run(oldestNode, ['node_modules/quorate/bin/quorate.cjs', ...args], { QUORATE_ENDPOINTS: endpoint });
 
-  test('the commands run from the package: a cluster with its page, the operator, kubectl quorate', async () => {
+  test('the packaged commands run: a cluster with its web UI, the operator, and kubectl quorate', async () => {
     await quorate('put', 'greeting', 'hello');
     assert.equal((await quorate('get', 'greeting')).trim(), 'hello');
     assert.match(await (await fetch(`${endpoint}/ui`)).text(), /<title>Quorate/);
@@ -58,7 +58,7 @@ describe('the npm packages', {
   });
 
   for (const name of ['quorate/client', 'quorate-client']) {
-    test(`${name} runs on Node ${OLDEST_NODE}, as a module and by require(), as one copy`, async () => {
+    test(`${name} runs on Node ${OLDEST_NODE}, and import and require() load the same instance`, async () => {
       const body = `
         const client = createClient({ endpoints: [process.env.ENDPOINT], fetch: tlsFetch({}) });
         await client.put('${name}', process.version);
@@ -78,7 +78,7 @@ describe('the npm packages', {
     });
   }
 
-  test('tools that cannot require() a module are given the client as CommonJS', async () => {
+  test('tools that cannot require() an ES module get the client as CommonJS', async () => {
     for (const directory of ['quorate/dist/client/commonjs', 'quorate-client/commonjs']) {
       const program = `
         const { createClient } = require('./node_modules/${directory}/index.js');
@@ -88,7 +88,7 @@ describe('the npm packages', {
     }
   });
 
-  test('strict TypeScript takes the client without types of Node, in modules and in CommonJS', async () => {
+  test("the client compiles under strict TypeScript without Node's types, as ESM and as CommonJS", async () => {
     const program = (name: string): string => `
       import { type Client, createClient, QuorateError } from '${name}';
       import { tlsFetch } from '${name}/tls';
@@ -104,7 +104,7 @@ describe('the npm packages', {
     for (const module of ['nodenext', 'node16']) await compile(project, files, { module, types: [] });
   });
 
-  test("what the client's README shows compiles", async () => {
+  test("the examples in the client's README compile", async () => {
     const blocks = readFileSync(path.join(root, 'client/README.md'), 'utf8').matchAll(/```ts\n(.*?)```/gs);
     const files: string[] = [];
     for (const [, block] of blocks) {
@@ -121,7 +121,7 @@ describe('the npm packages', {
     });
   });
 
-  test('the packages hold what runs, and no tests or sources', () => {
+  test('the packages contain the runtime files, and no tests or sources', () => {
     const [product, client] = [filesOf(tarballs.quorate), filesOf(tarballs.client)];
     for (const file of [...product, ...client]) {
       assert.doesNotMatch(file, /\.test\.|\/(?:testing|test|bench|tools|examples)\/|(?<!\.d)\.ts$|tsconfig/);
@@ -136,10 +136,10 @@ describe('the npm packages', {
     assert.deepEqual(Object.keys(manifest.dependencies).sort(), ['eventsource-parser', 'undici']);
   });
 
-  test('npm makes the same package of a git URL', async () => {
+  test('npm builds the same package from a git URL', async () => {
     const repository = project.path('repository');
     copyCheckout(repository);
-    // Only the compiler is installed, which is enough for packing: the rest takes half a minute of a processor.
+    // Install only the compiler, which is enough for packing. The other dependencies take 30 s of CPU time.
     const manifest = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
     const { typescript, '@types/node': types } = manifest.devDependencies;
     Object.assign(manifest, {
@@ -163,7 +163,7 @@ describe('the npm packages', {
     assert.deepEqual(filesOf(packed), filesOf(tarballs.quorate));
   });
 
-  test('a checkout runs its sources as they are now, whatever a broken-off pack has left there', async () => {
+  test('a checkout runs its current sources, even after an interrupted pack', async () => {
     const checkout = project.path('checkout');
     copyCheckout(checkout);
     symlinkSync(path.join(root, 'node_modules'), path.join(checkout, 'node_modules'));
@@ -175,7 +175,7 @@ describe('the npm packages', {
       "import { edited } from 'quorate/client'; console.log(edited);",
     );
     assert.equal((await project.run(process.execPath, ['checkout/examples/try.ts'])).trim(), 'edited');
-    // The package is linked, as npm does it for a folder.
+    // Link the package, as npm does for a directory.
     symlinkSync(checkout, project.path('node_modules/linked'));
     const program = "import { edited } from 'linked/client'; console.log(edited);";
     const output = await project.run(process.execPath, ['--input-type=module', '--eval', program]);
@@ -198,7 +198,7 @@ async function compile(project: Project, files: readonly string[], options: obje
   });
 }
 
-/** The names of files below the tarball's one folder, sorted. */
+/** The sorted file names under the tarball's top-level directory. */
 function filesOf(tarball: string): string[] {
   const list = execFileSync('tar', ['--list', '--gzip', '--file', tarball], { encoding: 'utf8' });
   return list
@@ -208,7 +208,7 @@ function filesOf(tarball: string): string[] {
     .sort();
 }
 
-/** Copies the files that git knows, as they are in the work tree, without those that no package is made of. */
+/** Copies the tracked files from the work tree, except those that no package needs. */
 function copyCheckout(directory: string): void {
   const args = ['-c', 'safe.directory=*', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
   const names = execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0').slice(0, -1);

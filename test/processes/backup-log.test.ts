@@ -1,4 +1,4 @@
-/** Tests that a cluster can be restored to each revision that the archive of its log covers. */
+/** Tests that a cluster can be restored to every revision that its log archive covers. */
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -17,7 +17,7 @@ import { type VerifiedChunk, verifiedChunks } from '../../node/storage/verified-
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 
-test('the archive leads from a backup to each revision after it, with the keys that members had then', async (t) => {
+test('a backup and the archive restore each later revision with the keys that members had then', async (t) => {
   const cluster = await LocalCluster.form(3, ['--auto-compaction-retention=0']);
   t.after(() => cluster.remove());
   const followed = await cluster.leader();
@@ -56,7 +56,7 @@ test('the archive leads from a backup to each revision after it, with the keys t
   ending.abort();
   await Promise.all(followers);
 
-  /** Checks that it is the state that members had, and resolves with its revision. */
+  /** Restores a state, checks it against the members' state, and resolves with its revision. */
   const restoreTo = async (to: number | Date): Promise<number> => {
     const directory = await newDirectory(`restore-${Number(to)}`);
     const file = join(directory, 'restored.snapshot');
@@ -70,7 +70,7 @@ test('the archive leads from a backup to each revision after it, with the keys t
   for (const to of [record.revision, record.revision + 1, record.revision + 170, revision, Number.POSITIVE_INFINITY]) {
     assert.equal(await restoreTo(to), Math.min(to, revision));
   }
-  // Among the times is one at which nobody led.
+  // One of these times falls in a period without a leader.
   for (const at of [0, 10, 151, 200, 299]) {
     const timeMs = writes[at]!.sentMs;
     const restored = await restoreTo(new Date(timeMs));

@@ -1,7 +1,4 @@
-/**
- * Makes a build like another one that speaks another format, for members that write before all of them have been
- * upgraded.
- */
+/** Copies a build and changes its supported data format, to test clusters that write during a mixed-version upgrade. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -11,7 +8,7 @@ import { join } from 'node:path';
 const SOURCES = ['backup', 'bin', 'node', 'client', 'cli', 'package.json'];
 
 export type Build = AsyncDisposable & {
-  /** The file of the command `quorate`, to be run by Node. */
+  /** The Node script for the `quorate` command. */
   readonly program: string;
 };
 
@@ -30,7 +27,7 @@ export async function buildOfFormat(tree: string, format: number): Promise<Build
   return { program: join(root, 'bin/quorate.cjs'), [Symbol.asyncDispose]: () => rm(root, { recursive: true }) };
 }
 
-/** The file that says which formats a tree's build speaks, which 0.1.0 had elsewhere. */
+/** The file that declares a tree's supported formats. Its path was different in 0.1.0. */
 function formatsFile(tree: string): string {
   const file = join(tree, 'node/store/formats.ts');
   return existsSync(file) ? file : join(tree, 'node/server/format.ts');

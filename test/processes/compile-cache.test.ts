@@ -1,4 +1,4 @@
-/** Tests that a start after a crash is as quick as any other. */
+/** Tests that a start after a crash is as fast as any other. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
@@ -12,13 +12,13 @@ import { freePorts } from '../harness/free-ports.ts';
 
 const CLI = join(import.meta.dirname, '../../cli/main.ts');
 
-test('a member that is killed has left what it compiled for its next start', async (t) => {
+test('a killed member has already saved its compile cache for the next start', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-'));
   t.after(() => rm(directory, { recursive: true }));
   const cache = join(directory, 'cache');
   const port = await freePorts(2);
   const settings = [`--listen-client=127.0.0.1:${port}`, `--listen-peer=127.0.0.1:${port + 1}`];
-  // With the flags of a member the process does not begin anew, which would give it the cache of the tree.
+  // With a member's Node flags, the process does not re-execute itself, which would make it use the tree's cache.
   const member = spawn(
     process.execPath,
     [...memberNodeFlags, CLI, 'node', `--data-dir=${directory}/data`, ...settings],

@@ -1,4 +1,4 @@
-/** Tests a member whose store holds something else than the log has brought it. */
+/** Tests a member whose store has diverged from its log. */
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { until } from '../harness/until.ts';
 
 type Alarm = { readonly memberID?: string; readonly alarm: string };
 
-test('a value that was changed behind its member is found at the next compaction, and writes wait for a decision', async () => {
+test('a value modified on disk is detected at the next compaction, and writes are blocked until the user acts', async () => {
   const cluster = await LocalCluster.form(3);
   try {
     const client = cluster.client();
@@ -19,7 +19,8 @@ test('a value that was changed behind its member is found at the next compaction
     const leader = await cluster.leader();
     const victim = cluster.members.find((member) => member !== leader)!;
     const victimId = (await cluster.answerOf(victim)).member_id!;
-    // Stopped, not killed: after a crash RocksDB begins with what was last flushed, and the log brings the rest.
+    // Stop the member cleanly. After a crash, RocksDB would start from its last flush and the log would replay the
+    // rest.
     await cluster.stop(victim);
     await changeValue(victim, 'key/7');
     cluster.restart(victim);
@@ -68,7 +69,7 @@ async function alarms(member: Member, request: object): Promise<readonly Alarm[]
   return answer.alarms ?? [];
 }
 
-/** Changes the row that reads are answered from. */
+/** Modifies the row that serves reads. */
 async function changeValue(member: Member, key: string): Promise<void> {
   const directory = (await readdir(member.directory)).find((name) => name.startsWith('state'));
   const engine = await openRocksDbEngine(join(member.directory, directory!));

@@ -1,4 +1,4 @@
-/** Tests a member that its clients reach and the other members do not. */
+/** Tests a member that is partitioned from its peers but reachable by clients. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acquireLock, type Client, createClient, joinCluster, type QuorateError } from '../../client/index.ts';
@@ -7,7 +7,7 @@ import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { TcpRelay } from '../harness/tcp-relay.ts';
 import { until } from '../harness/until.ts';
 
-test('whoever listens to a member that is cut off hears of it, and goes on at another one without a gap', async () => {
+test('watchers on a partitioned member are notified, and resume on another member without a gap', async () => {
   const cluster = await LocalCluster.form(2, ['--election-timeout=500ms', '--heartbeat-interval=50ms']);
   const advertisedPort = await freePorts(1);
   let relay: TcpRelay | undefined;
@@ -47,7 +47,7 @@ test('whoever listens to a member that is cut off hears of it, and goes on at an
   }
 });
 
-/** Asserts that the member refuses the call with `no_leader`. The client's retries end at the first such refusal. */
+/** Asserts that the member rejects the call with `no_leader`. The client stops retrying at the first such error. */
 async function assertNoLeader(
   { url }: Member,
   call: (client: Client, signal: AbortSignal) => Promise<unknown>,

@@ -1,4 +1,4 @@
-/** Tests that members give back the disk space of what was deleted and compacted, without being asked. */
+/** Tests that members automatically reclaim the disk space of deleted and compacted data. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { until } from '../harness/until.ts';
 
 const MIB = 1024 * 1024;
 
-test('after a deletion and a compaction a member takes no more disk space than what is left needs', async (t) => {
+test('after a delete and a compaction, a member uses only the disk space that the remaining data needs', async (t) => {
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());
   const [member] = cluster.members;

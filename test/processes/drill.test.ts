@@ -1,4 +1,4 @@
-/** `quorate drill` passes where members die, and finds it out when they break their word. */
+/** Tests that `quorate drill` passes when members crash, and fails when they violate consistency. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
@@ -21,7 +21,7 @@ async function assertNothingIsLeft(): Promise<void> {
   assert.deepEqual(await client.leases(), []);
 }
 
-test('the leader dies: told, proved, and nothing is left behind', async () => {
+test('a drill reports a leader crash, verifies the data, and cleans up', async () => {
   const file = `${cluster.directory}/report.json`;
   await using program = start(['drill', endpoints(), `--report-file=${file}`]);
   await program.printed('4 writers and as many readers are running on m1, m2, m3');
@@ -55,7 +55,7 @@ test('the leader dies: told, proved, and nothing is left behind', async () => {
   await assertNothingIsLeft();
 });
 
-test('it hands leadership over by itself, and tells programs what happens', async () => {
+test('a drill transfers leadership periodically, and reports events as JSON', async () => {
   await using program = start(['drill', endpoints(), '--transfer-leader-every=200ms', '--json']);
   await program.printed(/"LeaderAsked".* is the leader"/);
   program.child.kill('SIGINT');
@@ -85,9 +85,9 @@ const lies: readonly { readonly lie: Lie; readonly found: RegExp }[] = [
 ];
 
 for (const { lie, found } of lies) {
-  test(`members that break their word: ${lie}`, async () => {
+  test(`a drill detects a consistency violation: ${lie}`, async () => {
     await using relay = await LyingRelay.start(cluster.members[0]!.url, lie, '/v1/kv/quorate-drill');
-    // It ends by itself, at the first thing that it finds.
+    // The drill exits at the first violation.
     const args = ['drill', `--endpoints=${relay.url}`, '--writers=1', `--report-file=${cluster.directory}/${lie}.json`];
     const { code, stdout, stderr } = await run(args);
     assert.deepEqual([code, stderr], [1, ''], stdout);
@@ -97,8 +97,8 @@ for (const { lie, found } of lies) {
   });
 }
 
-// The last one: its lease, and with it the lock of drills, outlives it.
-test('a quorum that stays away ends it, and the time until then is told', async () => {
+// This test must be last, because the drill's lease and lock outlive it.
+test('a lasting quorum loss fails the drill, which reports the write gap', async () => {
   await using program = start(['drill', endpoints(), '--timeout=5s', '--json']);
   await program.printed(/"Progress","time_ms":\d+,"writes":[1-9]/);
   await Promise.all(cluster.members.slice(1).map((member) => cluster.kill(member)));

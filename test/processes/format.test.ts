@@ -1,4 +1,4 @@
-/** Tests upgrades across formats, with a build that speaks one more. */
+/** Tests data format upgrades, using a build that supports one more format. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { buildOfFormat } from './build-of-format.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-test('the format rises when the last member speaks it; until then the old build may come back, afterwards it stops', async () => {
+test('the format advances when all members support it, and the old build can start only before that', async () => {
   await using build = await buildOfFormat(ROOT, NEWEST_FORMAT + 1);
   const newer = build.program;
   const cluster = await LocalCluster.form(3);
@@ -50,7 +50,7 @@ test('the format rises when the last member speaks it; until then the old build 
     await replace(first, newer);
     assert.equal((await client.get('upgraded'))?.value, first.name);
 
-    // The old build saves and checks a backup of such a cluster, and says at once that it cannot begin with one.
+    // The old build can save and verify a backup in the new format, but immediately refuses to restore it.
     const [backup, restored] = [join(cluster.directory, 'backup'), join(cluster.directory, 'restored')];
     const saved = await run(['snapshot', 'save', backup, `--endpoints=${first.url}`]);
     assert.equal(saved.code, 0, saved.stderr);

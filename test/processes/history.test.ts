@@ -1,7 +1,4 @@
-/**
- * Tests that whatever members answer between kills (-9), of the present and of the past, is of one history: the one
- * that watches tell.
- */
+/** Tests that current and historical reads across `kill -9` crashes all match the history that watches report. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, type KeyValue, QuorateError, type RangePage } from '../../client/index.ts';
@@ -12,7 +9,7 @@ const KEYS = Array.from({ length: 12 }, (_, n) => `key/${n % 3}/${n}`);
 const PREFIXES = ['', 'key/', 'key/1/', 'none/'];
 const WRITES_BETWEEN = 60;
 
-/** A page as it was answered; `at` is the revision that was asked for. */
+/** A returned page. `at` is the requested revision. */
 type Read = { readonly prefix: string; readonly limit: number; readonly at: number; readonly page: RangePage };
 type State = ReadonlyMap<string, KeyValue>;
 
@@ -34,7 +31,7 @@ class Traffic {
     return this.acknowledged.reduce((newest, { revision }) => Math.max(newest, revision), 1);
   }
 
-  /** Reads the first pages of every prefix from each member, of the present and then of some of the past. */
+  /** Reads the first pages of every prefix from each member, at the current revision and at some past ones. */
   async readAll(): Promise<void> {
     for (let n = 0; n < PREFIXES.length * this.#clients.length * 3; n += 1) await this.#read(n);
   }
@@ -72,7 +69,7 @@ class Traffic {
     for (const at of [0, past]) {
       const options = { prefix, limit, ...(at === 0 ? {} : { revision: at }) };
       for await (const page of client.pages(options)) {
-        // Further pages are of the revision of the first, and count only what is left, so their items alone are
+        // Later pages use the first page's revision and count only the remaining keys, so only their items are
         // compared.
         this.reads.push({ prefix, limit, at, page });
         break;
@@ -103,7 +100,7 @@ function textOf(items: readonly KeyValue[]): string[] {
   return items.map(({ key, value, modRevision, version }) => `${key}=${value}@${modRevision}.${version}`);
 }
 
-test('what members answer between kills, of the present and the past, is of one history', async () => {
+test('current and historical reads across crashes match a single history', async () => {
   const cluster = await LocalCluster.form(3);
   try {
     const traffic = new Traffic(cluster.members.map((member) => cluster.client([member])));

@@ -1,4 +1,4 @@
-/** Tests members that die at once (kill -9), or stand still, under load. */
+/** Tests members that are killed (`kill -9`) or frozen under load. */
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
@@ -6,7 +6,7 @@ import { Load } from './load.ts';
 
 const ROUNDS = 5;
 
-// Each test leaves all members running, so one cluster serves them all: members take most of their time to start.
+// Each test leaves all members running, so the tests share one cluster. Starting members takes most of the time.
 let cluster: LocalCluster;
 let load: Load;
 let loads = 0;
@@ -20,12 +20,12 @@ beforeEach(() => {
   load = new Load(cluster.client(), `load-${++loads}/`);
 });
 afterEach(async () => {
-  // A test that has failed may have left a member dead or standing still, and the next would fail for that alone.
+  // A failed test may have left a member dead or frozen, which would fail the next test.
   for (const member of cluster.members) if (!member.process.kill('SIGCONT')) cluster.restart(member);
   await load.stop();
 });
 
-/** Kills a member, sees that writes go on without it, and waits until it is back. */
+/** Kills a member, checks that writes continue, and waits until it is back. */
 async function loseAndRegain(member: Member): Promise<void> {
   await cluster.kill(member);
   await load.untilMoreWrites();
@@ -34,7 +34,7 @@ async function loseAndRegain(member: Member): Promise<void> {
   await cluster.settled();
 }
 
-test('the leader dies again and again: nothing acknowledged is lost, reads never go back', async () => {
+test('repeated leader crashes lose no acknowledged write and cause no stale read', async () => {
   for (let round = 0; round < ROUNDS; round++) {
     await load.untilMoreWrites();
     await loseAndRegain(await cluster.leader());
@@ -42,7 +42,7 @@ test('the leader dies again and again: nothing acknowledged is lost, reads never
   await load.verify();
 });
 
-test('each member dies in turn, the leader among them', async () => {
+test('each member is killed in turn, including the leader', async () => {
   for (const member of cluster.members) {
     await load.untilMoreWrites();
     await loseAndRegain(member);
@@ -50,7 +50,7 @@ test('each member dies in turn, the leader among them', async () => {
   await load.verify();
 });
 
-test('all members die at the same moment, three times: what was acknowledged is there after each', async () => {
+test('acknowledged writes survive three simultaneous crashes of all members', async () => {
   for (let round = 0; round < 3; round++) {
     await load.untilMoreWrites();
     await Promise.all(cluster.members.map((member) => cluster.kill(member)));
@@ -61,7 +61,7 @@ test('all members die at the same moment, three times: what was acknowledged is 
   await load.verify();
 });
 
-test('the leader stands still, as while its disk stalls: the others go on without it, and it follows when it wakes', async () => {
+test('the cluster continues while the leader is frozen, and it resumes as a follower', async () => {
   for (let round = 0; round < 2; round++) {
     await load.untilMoreWrites();
     const leader = await cluster.leader();

@@ -1,6 +1,6 @@
 /**
- * Tests that members with the heap of a small container survive what `npm run bench -- large` does, at a size that takes
- * seconds: every load checks itself that nothing is lost, missing or there twice.
+ * Runs a short version of `npm run bench -- large` against members with a small container's heap. Each workload checks
+ * that no data is lost or duplicated.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -13,7 +13,9 @@ import { peakResidentBytes } from '../../bench/process-usage.ts';
 import { GrpcClient, type Message } from '../../node/etcd/testing/grpc-client.ts';
 
 const KEYS = 3000;
-/** The loads by their names, in the order of the full run: those that need many keys follow the one that writes them. */
+/**
+ * Workload sizes by name, in the order of the full run. Workloads that need many keys follow the one that writes them.
+ */
 const sizes: Readonly<Record<string, number>> = {
   fill: KEYS,
   restart: KEYS,
@@ -32,7 +34,7 @@ const sizes: Readonly<Record<string, number>> = {
   connections: 100,
   limits: 1,
 };
-/** V8 gets half of what the container has: cli/memory-flags.ts. */
+/** V8 gets half of the container's memory; see cli/memory-flags.ts. */
 const CONTAINER_MIB = 512;
 
 let cluster: RunningCluster;
@@ -53,7 +55,7 @@ for (const [name, size] of Object.entries(sizes)) {
   });
 }
 
-test('after all of this the members have the same keys', async (t) => {
+test('members have the same keys after all large workloads', async (t) => {
   const hashOf = async (client: GrpcClient, revision: bigint): Promise<Message> =>
     client.call('/etcdserverpb.Maintenance/HashKV', ['etcdserverpb.HashKVRequest', 'etcdserverpb.HashKVResponse'], {
       revision,

@@ -1,6 +1,6 @@
 /**
- * Writers and readers that run while a test breaks things. They check that nothing acknowledged is lost, and that no
- * linearizable read goes back.
+ * Background writers and readers for fault tests. They check that no acknowledged write is lost and no linearizable
+ * read is stale.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { type Client, QuorateError } from '../../client/index.ts';
 import { until } from '../harness/until.ts';
 
 const WRITERS = 6;
-/** How long each writer and reader rests between two requests while the load is light. */
+/** The pause between two requests of each writer and reader while the load is light. */
 const REST_MS = 250;
 
 export class Load {
@@ -19,12 +19,12 @@ export class Load {
   readonly #running: Promise<void>[] = [];
   #isRunning = true;
   #reads = 0;
-  /** Resolves when the load is to be full again; null while it is. */
+  /** Resolves when full load should resume; null at full load. */
   #lightUntil: Promise<unknown> | null = null;
 
   /**
-   * @param client of all members; its writes carry idempotency keys and are retried on the next member
-   * @param prefix of its keys, which no other load may have written
+   * @param client a client for all members; its writes have idempotency keys and are retried on the next member
+   * @param prefix a key prefix that no other load has used
    */
   constructor(client: Client, prefix = 'load/') {
     this.#client = client;
@@ -32,7 +32,7 @@ export class Load {
     for (let writer = 0; writer < WRITERS; writer++) this.#running.push(this.#write(writer), this.#read(writer));
   }
 
-  /** How many writes of all writers together were acknowledged. */
+  /** The total number of acknowledged writes. */
   get acknowledged(): number {
     return this.#acknowledged.reduce((sum, count) => sum + count, 0);
   }
@@ -44,8 +44,8 @@ export class Load {
   }
 
   /**
-   * Keeps the load light during a wait that no load changes, such as that for a member which still loads its code. A
-   * full one would take all processors for as long, and make the wait longer.
+   * Reduces the load during a wait that does not depend on it, such as a member's startup. Full load would use all CPUs
+   * and prolong the wait.
    */
   async lightUntil(end: Promise<unknown>): Promise<void> {
     this.#lightUntil = end.catch(() => null);
@@ -56,13 +56,13 @@ export class Load {
     }
   }
 
-  /** Ends the load without a check: after a failed test it would go on for as long as the process does. */
+  /** Stops the load without checking it. Otherwise it would keep running after a failed test. */
   async stop(): Promise<void> {
     this.#isRunning = false;
     await Promise.all(this.#running);
   }
 
-  /** Ends the load and checks that everything acknowledged is there. */
+  /** Stops the load and checks that all acknowledged writes are present. */
   async verify(): Promise<void> {
     await this.stop();
     assert.ok(this.acknowledged > 0, 'no write was acknowledged');
@@ -73,8 +73,8 @@ export class Load {
       const found = Number(item?.value ?? 0);
       assert.ok(found >= acknowledged, `writer ${writer}: ${acknowledged} was acknowledged, ${found} is there`);
       assert.ok(found <= this.#attempted[writer]!, `writer ${writer}: ${found} is there and was never written`);
-      // Each value was written once, whatever was retried, so a higher version means that an idempotency key was
-      // applied twice.
+      // Each value is written once despite retries, so a higher version means that an idempotent request was applied
+      // twice.
       assert.ok((item?.version ?? 0) <= found, `writer ${writer}: value ${found} after ${item?.version} writes`);
     }
   }

@@ -1,4 +1,4 @@
-/** Tests that an archive can be made of the log: every entry, long after the member itself has cut it. */
+/** Tests that a member can serve every log entry to an archiver, long after it has truncated its log. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -24,7 +24,7 @@ async function readLog(url: string, from: number, through: number): Promise<stri
 
 const cutAtOnce = ['--max-log-size=1MiB', '--log-tail-size=0'];
 
-test('a member that keeps an archive hands out all that was ever written, also after a kill', async (t) => {
+test('a member with a log archive serves all entries ever written, also after a crash', async (t) => {
   const cluster = await LocalCluster.form(1, [...cutAtOnce, '--log-archive-size=1GiB']);
   t.after(() => cluster.remove());
   const [member] = cluster.members as [(typeof cluster.members)[0]];
@@ -38,7 +38,7 @@ test('a member that keeps an archive hands out all that was ever written, also a
   assert.deepEqual(await readLog(member.url, 30, applied!), entries.slice(28));
 });
 
-test('a member that keeps none says from where on it has the log', async (t) => {
+test('a member without a log archive reports its first available entry', async (t) => {
   const cluster = await LocalCluster.form(1, cutAtOnce);
   t.after(() => cluster.remove());
   const [member] = cluster.members;

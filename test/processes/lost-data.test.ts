@@ -1,4 +1,4 @@
-/** Tests data folders that are wiped, damaged or on a full disk. */
+/** Tests data directories that are wiped, damaged or on a full disk. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { appendFile, mkdir, open, readdir, readFile, rm, stat, statfs } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from './load.ts';
 
-test('a member that lost its data does not act under its old id, and takes its place again when told to', async () => {
+test('a member that lost its data does not use its old ID, and rejoins when it is replaced', async () => {
   const cluster = await LocalCluster.form(3);
   try {
     const load = new Load(cluster.client());
@@ -43,7 +43,7 @@ test('a member that lost its data does not act under its old id, and takes its p
   }
 });
 
-/** RocksDB draws an id for each database that it makes, and keeps it among the files that make up the state. */
+/** RocksDB generates an ID for each new database and stores it with the database files. */
 async function databaseIdOf({ directory }: Member): Promise<string> {
   const { current } = (await readDirectoryRecord(systemDisk, directory))!;
   return readFile(join(directory, current!.folder, 'IDENTITY'), 'latin1');
@@ -73,7 +73,7 @@ test('a follower that is too far behind for the log gets a snapshot', async () =
   }
 });
 
-test('a member whose log is damaged parks as Damaged and serves nothing; the others go on', async () => {
+test('a member with a damaged log parks as Damaged and serves nothing, while the others continue', async () => {
   const cluster = await LocalCluster.form(3);
   try {
     const client = cluster.client();
@@ -100,7 +100,7 @@ test('a member whose log is damaged parks as Damaged and serves nothing; the oth
   }
 });
 
-test('on a full disk growth is refused with 507 while deletes work, and accepted again when there is space', async () => {
+test('a full disk rejects puts with 507 but allows deletes, and accepts puts again once there is space', async () => {
   const cluster = await LocalCluster.form(1, ['--min-free-space=64MiB', '--resume-free-space=96MiB']);
   const small = join(cluster.directory, 'small');
   await mkdir(small);
@@ -111,7 +111,7 @@ test('on a full disk growth is refused with 507 while deletes work, and accepted
     await joinCluster(cluster.client([cluster.members[0]!]), cluster.client([member]));
     const client = cluster.client();
     await client.put('before', 'x');
-    // A member takes space ahead of what it writes, and gives it back: up to 40 MiB, which must fit in on both sides.
+    // A member preallocates and releases up to 40 MiB, so leave that margin on both sides of the threshold.
     await fillUpTo(small, 48 * 1024 * 1024);
 
     const put = () => fetch(`${cluster.members[0]!.url}/v1/kv/grow`, { method: 'PUT', body: 'x' });
@@ -131,7 +131,7 @@ test('on a full disk growth is refused with 507 while deletes work, and accepted
 
 const ballastIn = (directory: string): string => join(directory, 'ballast');
 
-/** Fills the disk piece by piece: the member writes there too, and would meet a file system without any space. */
+/** Fills the disk in steps, so that the member's concurrent writes never hit a completely full file system. */
 async function fillUpTo(directory: string, freeBytes: number): Promise<void> {
   const piece = Buffer.alloc(1024 * 1024);
   for (;;) {
@@ -147,7 +147,7 @@ async function flipByteInLog(member: Member): Promise<void> {
   const path = join(directory, files[0]!);
   const file = await open(path, 'r+');
   try {
-    // The damage is in the middle of what was written early: far from the tail, where a crash could have left anything.
+    // Damage early data, far from the tail, where the damage could be mistaken for a torn write.
     const position = Math.min(10_000, Math.floor((await stat(path)).size / 4));
     const { buffer } = await file.read(Buffer.alloc(1), 0, 1, position);
     buffer[0]! ^= 0xff;

@@ -1,13 +1,13 @@
 /**
- * A way to a member that breaks the member's word once, after it has kept it for a while: as a store would that loses a write, carries
- * one out twice, or answers from the past.
+ * A proxy for a member that violates consistency once, after some correct responses: it loses a write, applies a write
+ * twice, or returns a stale read.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export type Lie = 'LosesWrite' | 'WritesTwice' | 'ReadsThePast';
 
-/** How many writes, and reads, it hands on as they are. */
+/** The number of writes and reads that are forwarded unchanged. */
 const HONEST = 10;
 
 type Answer = { readonly status: number; readonly headers: Headers; readonly body: Buffer };
@@ -16,13 +16,13 @@ export class LyingRelay implements AsyncDisposable {
   readonly #server: Server;
   readonly #target: string;
   readonly #lie: Lie;
-  /** How many writes and reads there were of each path. */
+  /** The number of writes and reads per path. */
   readonly #counts = new Map<string, number>();
-  /** The first answer to each of them. */
+  /** The first response for each of them. */
   readonly #first = new Map<string, Answer>();
   #hasLied = false;
 
-  /** @param below lies only about keys whose path begins so */
+  /** @param below the path prefix of the affected keys */
   static async start(target: string, lie: Lie, below: string): Promise<LyingRelay> {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -1,4 +1,4 @@
-/** Tests a cluster that grows and shrinks under load. */
+/** Tests scaling a cluster up and down under load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
@@ -6,11 +6,11 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from './load.ts';
 
-test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost, reads never go back', async () => {
+test('scaling 1 → 3 → 5 → 3 → 1 under load loses no acknowledged write and causes no stale read', async () => {
   const cluster = await LocalCluster.form(1);
   try {
     for (let i = 0; i < 4; i++) await cluster.add();
-    // The load would take the processors from members that still load their code, and show nothing meanwhile.
+    // Wait for the members to start. Load would only take CPU from them.
     for (const member of cluster.members) await cluster.answerOf(member);
     const client = cluster.client();
     const load = new Load(client);
@@ -18,8 +18,7 @@ test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost
     const voters = async (): Promise<number> =>
       (await client.cluster()).members.filter(({ role }) => role === 'Voter').length;
 
-    // Both learners catch up first; then one joint change makes them voters, so that there is never a fragile cluster
-    // of two.
+    // Both learners catch up first. One joint change then promotes them, which avoids a fragile two-voter cluster.
     const ids = [];
     for (const member of [second!, third!]) {
       ids.push(await joinCluster(client, cluster.client([member]), { asLearner: true }));
@@ -38,7 +37,7 @@ test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost
     for (const member of [fourth!, fifth!]) ids.push(await joinCluster(client, cluster.client([member])));
     assert.equal(await voters(), 5);
 
-    // The leader is among the members that leave: it hands over first.
+    // The leader is one of the removed members, and transfers leadership first.
     for (const count of [4, 3, 2, 1]) {
       const leader = await cluster.leader();
       const { member_id } = await cluster.answerOf(leader);
@@ -60,7 +59,7 @@ test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost
         return status?.state === 'Parked' && status.reason === 'Removed' ? 'it parks' : null;
       });
       assert.equal(await Promise.race([refused, parked]), 'it refuses clients');
-      // It parks some seconds later, and meanwhile nothing happens to the others.
+      // The removed member parks a few seconds later. The others are unaffected meanwhile.
       await load.lightUntil(parked);
     }
     await load.verify();
@@ -70,7 +69,7 @@ test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost
   }
 });
 
-test('all voters give place to new ones at once', async () => {
+test('all voters are replaced in one change', async () => {
   const cluster = await LocalCluster.form(2);
   try {
     const leaving = [...cluster.members];

@@ -1,4 +1,4 @@
-/** Tests a quorum that is lost for good, and the one member that is left. */
+/** Tests recovery from permanent quorum loss with one surviving member. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
@@ -9,7 +9,7 @@ import { until } from '../harness/until.ts';
 const NEW_CLUSTER = 'a1b2c3d4e5f60718';
 const REVISION_GAP = 1_000_000_000_000;
 
-test('quorate recover says what is given up, and does it when told that the others are stopped', async () => {
+test('quorate recover explains the data loss, and proceeds after confirmation that the other members are stopped', async () => {
   const cluster = await LocalCluster.form(2);
   try {
     const [survivor, other] = cluster.members as [Member, Member];
@@ -39,7 +39,7 @@ test('quorate recover says what is given up, and does it when told that the othe
   }
 });
 
-test('the survivor of a lost quorum goes on under a new cluster id with all that it had, acknowledged last or not', async () => {
+test('the survivor of a quorum loss continues under a new cluster ID with its entire log, including the last write', async () => {
   const cluster = await LocalCluster.form(3);
   try {
     const leader = await cluster.leader();
@@ -47,7 +47,7 @@ test('the survivor of a lost quorum goes on under a new cluster id with all that
     const client = cluster.client();
     for (let i = 0; i < 100; i++) await client.put(`key/${i}`, String(i));
     const before = await client.get('key/99');
-    // As far as the survivor can tell, only its own log has this write: the leader dies at once after it has answered.
+    // The leader dies right after it responds, so as far as the survivor knows, only its own log has this write.
     await cluster.kill(other);
     await client.put('last', 'acknowledged');
     await cluster.kill(leader);
@@ -71,7 +71,7 @@ test('the survivor of a lost quorum goes on under a new cluster id with all that
     assert.equal((await only.get('key/99'))?.modRevision, before?.modRevision);
     assert.ok((await only.put('after', 'x')).revision > before!.modRevision + REVISION_GAP);
 
-    // The old members' data is of another cluster for ever, so they get nowhere with it.
+    // The old members' data belongs to a different cluster now, so they cannot rejoin with it.
     cluster.restart(other);
     await until('the old member is turned away', async () => {
       const old = await cluster.statusOf(other);

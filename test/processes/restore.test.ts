@@ -1,4 +1,4 @@
-/** Tests a new cluster that begins with another one's snapshot, fetched by each founder. */
+/** Tests a new cluster that is bootstrapped from a snapshot, which each initial member fetches. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
@@ -21,7 +21,7 @@ async function serve(t: TestContext, content: Buffer): Promise<FileServer> {
   return served;
 }
 
-test('founders that fetch one snapshot begin with the same state, and other content is refused', async (t) => {
+test('initial members that fetch the same snapshot start with the same state, and different content is rejected', async (t) => {
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());
   const [source] = cluster.members as [(typeof cluster.members)[0]];

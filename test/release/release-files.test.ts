@@ -1,4 +1,4 @@
-/** Tests the files of a release beside the image as its users look at them: with tools that are not ours. */
+/** Tests the release files other than the image with the third-party tools that users would run. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -42,7 +42,7 @@ describe('a release', () => {
   });
   after(() => rmSync(directory, { recursive: true }));
 
-  test('made twice has the same bytes', () => {
+  test('builds reproducibly', () => {
     const names = readdirSync(again);
     assert.deepEqual([...names, 'SHA256SUMS'].sort(), readdirSync(release).sort());
     for (const name of names) {
@@ -50,7 +50,7 @@ describe('a release', () => {
     }
   });
 
-  test('names the same image in chart, manifest and list', () => {
+  test('names the same image in the chart, the manifest and the SBOM', () => {
     assert.equal(read('images.txt'), `${reference}\n`);
     const archive = path.join(release, `quorate-chart-${facts.version}.tgz`);
     const chart = runCommand('helm', ['template', archive, '--kube-version', '1.33.0']);
@@ -62,13 +62,13 @@ describe('a release', () => {
     }
   });
 
-  test('has one manifest with all that it takes, what others are made in first', () => {
+  test('has one complete manifest that starts with the Namespace and the CRDs', () => {
     const kinds = objectsOf(read('operator.yaml')).map(({ kind }) => kind);
     assert.deepEqual(kinds.slice(0, 2), ['Namespace', 'CustomResourceDefinition']);
     for (const kind of ['ServiceAccount', 'ClusterRole', 'Deployment']) assert.ok(kinds.includes(kind), kind);
   });
 
-  test('has a valid list of what others have made of it, each once', async () => {
+  test('has a valid SBOM that lists each third-party component once', async () => {
     const text = read('sbom.cdx.json');
     assert.equal(await new Validation.JsonStrictValidator(Spec.Version.v1dot6).validate(text), null);
     const purls: string[] = JSON.parse(text).components.map(({ purl }: { purl: string }) => purl);
@@ -81,7 +81,7 @@ describe('a release', () => {
     }
   });
 
-  test('says whether members restart, and what has changed', () => {
+  test('has release notes that list the changes and say whether members restart', () => {
     assert.match(read('release-notes.md'), /\*\*Yes\*\*, when the operator is upgraded from \d+\.\d+\.\d+/);
     assert.match(read('release-notes.md'), /^- \*\*/m);
   });

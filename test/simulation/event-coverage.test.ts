@@ -4,7 +4,7 @@ import { assertSeedsPass } from './passing-seeds.ts';
 
 test('200 seeds keep the invariants and exercise every kind of event', async () => {
   const outcomes = await assertSeedsPass(200);
-  // A simulation in which nothing happens finds nothing, so each kind of event must have occurred.
+  // Every kind of event must have occurred, or the simulation would pass vacuously.
   for (const what of EXERCISED) {
     const count = outcomes.reduce((sum, { counts }) => sum + (counts[what] ?? 0), 0);
     assert.ok(count > 0, `nothing was seen of: ${what}`);

@@ -1,6 +1,6 @@
 /**
- * Makes a Debian with nothing but the README's prerequisites, in which an ordinary user runs commands. Building it
- * takes more than a minute, so it is kept in the cache folder of whoever runs the tests.
+ * Builds a Debian root file system with only the README's prerequisites, and runs commands in it as an ordinary user.
+ * The build takes more than a minute, so it is kept in the user's cache directory.
  */
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -10,7 +10,7 @@ import path from 'node:path';
 import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 const SUITE = 'bookworm';
-/** The packages that the README asks for. Debian's own Node is an old one. */
+/** The packages that the README requires. Debian's Node is an old version. */
 const PREREQUISITES = ['nodejs', 'npm', 'libatomic1', 'ca-certificates'];
 const options = [
   '--variant=minbase',
@@ -22,7 +22,7 @@ const options = [
   '--customize-hook=chroot "$1" useradd --create-home --shell /bin/bash newcomer',
 ];
 
-/** Folder of the ordinary user, as seen from inside. */
+/** The ordinary user's home directory inside the root file system. */
 const HOME = '/home/newcomer';
 
 export type Network = 'host' | 'loopback';
@@ -42,7 +42,7 @@ export class BareRoot {
     this.#directory = directory;
   }
 
-  /** Copies the tracked files of a work tree to a folder of the user's home. */
+  /** Copies the tracked files of a work tree to a directory in the user's home. */
   copyWorkTree(tree: string, name: string): void {
     this.#asRoot(
       `mkdir "$1${HOME}/$3" && cd "$2" &&
@@ -53,7 +53,7 @@ export class BareRoot {
     );
   }
 
-  /** Copies one file to a path below the user's home, in folders that belong to the user. */
+  /** Copies one file to a path in the user's home, creating directories owned by the user. */
   copyFile(file: string, name: string): void {
     this.#asRoot(
       `chroot --userspec=newcomer:newcomer "$1" bash -c 'mkdir -p "$(dirname "$0")" && cat > "$0"' "${HOME}/$3" < "$2"`,
@@ -61,7 +61,7 @@ export class BareRoot {
     );
   }
 
-  /** Copies the host's way to the package registry: npm's configuration, names, certificates. */
+  /** Copies the host's registry access: npm configuration, name resolution and certificates. */
   copyRegistryAccess(): void {
     const configs = ['globalconfig', 'userconfig'].map((key) => npmConfig(key)).filter((file) => existsSync(file));
     const npmrc = configs.map((file) => readFileSync(file, 'utf8')).join('\n');
@@ -81,7 +81,7 @@ export class BareRoot {
     }
   }
 
-  /** Runs a script of bash as the ordinary user, in a process tree that ends with it. */
+  /** Runs a Bash script as the ordinary user. All its child processes end with it. */
   run(script: string, network: Network, timeoutMs: number): { status: number | null; output: string } {
     const enter = `
       mount --rbind /dev "$1/dev"
@@ -105,7 +105,7 @@ export class BareRoot {
     return { status: result.status, output: `${result.stdout}${result.stderr}` };
   }
 
-  /** Runs a script as root, for what only root may change. `$1` is the folder of the bare root. */
+  /** Runs a script as root. `$1` is the directory of the root file system. */
   change(script: string): void {
     this.#asRoot(script, [this.#directory]);
   }
@@ -130,13 +130,13 @@ function isRoot(): boolean {
   return process.getuid?.() === 0;
 }
 
-/** Options by which an ordinary user on the host becomes root in a namespace of its own. */
+/** Options that map an ordinary host user to root in a user namespace. */
 function mapUsers(): string[] {
   return isRoot() ? [] : ['--user', '--map-auto', '--map-root-user'];
 }
 
 function environment(): string[] {
-  // GOGC says only how often the compiler and the linter, which are written in Go, collect their garbage.
+  // GOGC only tunes garbage collection in the compiler and the linter, which are written in Go.
   const passedOn = Object.entries(process.env).filter(([name]) =>
     /^(?:https?_proxy|no_proxy|npm_config_registry|GOGC)$/i.test(name),
   );

@@ -48,11 +48,11 @@ test('tests run under the pinned Node', {
   assert.equal(process.version, `v${pinnedVersion()}`);
 });
 
-test('an old Node is no problem where the pinned one is installed', () => {
+test('an old Node works if the pinned Node is installed', () => {
   assert.equal(findProblem(host, true), null);
 });
 
-test('an old Node without the pinned one gets one line with the command that mends it', () => {
+test('an old Node without the pinned Node gets a one-line error with the command that fixes it', () => {
   assert.equal(
     findProblem({ ...host, pinnedNode: null }, false),
     'this is Node v20.1.0 and Quorate needs 24, which npm has not installed here. Run: npm install --include=optional',
@@ -63,11 +63,11 @@ test('an old Node without the pinned one gets one line with the command that men
   );
 });
 
-test('where no Node is pinned, any from 24 on will do', () => {
+test('without a pinned Node, Node 24 or later is accepted', () => {
   assert.equal(findProblem({ ...host, platform: 'darwin', version: 'v26.0.0', pinnedNode: null }, true), null);
 });
 
-test('a missing libatomic gets one line with the command that mends it', () => {
+test('a missing libatomic gets a one-line error with the command that fixes it', () => {
   const bare: Host = {
     ...host,
     exists: (file) => file === '/usr/bin/apt-get',
@@ -84,12 +84,12 @@ test('a libatomic in an unusual place is found by loading the binding', () => {
   assert.equal(findProblem({ ...host, exists: () => false, loadBinding: () => null }, true), null);
 });
 
-test('the libatomic is not looked for by loading the binding where the file is in its usual place', () => {
+test('the binding is not loaded if libatomic is in its usual place', () => {
   const loadBinding = (): never => assert.fail('loaded');
   assert.equal(findProblem({ ...host, loadBinding }, true), null);
 });
 
-test('the launcher can be parsed by a Node of ten years ago', () => {
+test('a ten-year-old Node can parse the launcher', () => {
   for (const file of ['bin/quorate.cjs', 'bin/launch.cjs', 'tools/run.cjs']) {
     const code = readFileSync(path.join(root, file), 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
     const modern = /=>|`|\b(?:let|const|class|async|await)\b|\?\.|\?\?|\.\.\.|\bimport\b/.exec(code);
@@ -97,7 +97,7 @@ test('the launcher can be parsed by a Node of ten years ago', () => {
   }
 });
 
-test('a package that npm made of a git URL without running scripts gets one line with the command that mends it', async () => {
+test('a package installed from a git URL without scripts gets a one-line error with the command that fixes it', async () => {
   const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
   try {
     await cp(path.join(root, 'bin'), path.join(directory, 'bin'), { recursive: true });
@@ -129,7 +129,7 @@ async function withProgram(source: string, body: (file: string) => Promise<void>
   }
 }
 
-test('under another Node the program runs with the pinned one, its arguments and its exit code', async () => {
+test('another Node runs the program under the pinned Node, and forwards its arguments and exit code', async () => {
   assert.notEqual(findPinnedNode(process.platform, process.arch), null);
   const source = `console.log(JSON.stringify([process.version, process.argv.slice(2)])); process.exitCode = 7;`;
   await withProgram(source, async (file) => {
@@ -140,7 +140,7 @@ test('under another Node the program runs with the pinned one, its arguments and
   });
 });
 
-test('under another Node a signal reaches the program, and the one that ends it comes back', async () => {
+test('another Node forwards signals to the program, and exits with the signal that ended it', async () => {
   const source = `
     process.on('SIGTERM', () => {
       console.log('told');

@@ -1,4 +1,4 @@
-/** Tests that both programs trust the authorities that the system trusts, as kubectl and curl do. */
+/** Tests that both programs use the system trust store, as kubectl and curl do. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { startTrustedServer } from '../kubectl/trusted-server.ts';
 
 const bin = (name: string): string => join(import.meta.dirname, '../../bin', name);
 
-test("a server with a certificate of the company's own authority is trusted where the system trusts it", async () => {
+test('a server certificate from a private CA is accepted if the system trusts that CA', async () => {
   await using server = await startTrustedServer();
   const { env, url, kubeconfig } = server;
   const version = await new Program(bin('quorate.cjs'), ['version', `--endpoints=${url}`, '--timeout=10s'], { env })

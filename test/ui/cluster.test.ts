@@ -1,6 +1,6 @@
 /**
- * Tests the tab of the page at /ui that shows the members and what happens to them. With QUORATE_UI_SCREENSHOT=FILE and
- * QUORATE_UI_URL=http://HOST:PORT it takes a picture of a running cluster instead.
+ * Tests the cluster tab of the web UI at /ui. With QUORATE_UI_SCREENSHOT=FILE and QUORATE_UI_URL=http://HOST:PORT, it
+ * takes a screenshot of a running cluster instead.
  */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
@@ -10,7 +10,7 @@ import { startTestApi, type TestApi } from '../../node/api/testing/start-test-ap
 import type { RunningStatus } from '../../node/server/member-status.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
-/** Starts three members as the page sees them: each with an API of its own, and a status that the test sets. */
+/** Starts three fake members, each with its own API and a status that the test controls. */
 async function startThree(t: TestContext) {
   const apis: TestApi[] = [];
   for (let id = 1; id <= 3; id++) {
@@ -47,14 +47,14 @@ const peer = (id: number, match: number) => ({
 
 const eventText = (page: Page, text: string) => page.locator('#event-list li', { hasText: text }).waitFor();
 
-// This runs only when it is asked for by name, with a running cluster: it makes docs/images/ui.png, and tests nothing.
+// This runs only on request, against a running cluster. It creates docs/images/ui.png and asserts nothing.
 const picture = process.env['QUORATE_UI_SCREENSHOT'];
 if (picture !== undefined) {
-  test('a picture of a running cluster', inBrowser, async (t) => {
+  test('takes a screenshot of a running cluster', inBrowser, async (t) => {
     const page = await openPage(t, process.env['QUORATE_UI_URL'] ?? 'http://127.0.0.1:2379', '#cluster');
     await page.locator('#ring .role-leader').waitFor();
     await page.locator('#metric-tiles dd').nth(3).waitFor();
-    // The wait is long enough for rates and for what the cluster is doing to show.
+    // Wait long enough for rates and cluster activity to appear.
     await page.waitForTimeout(Number(process.env['QUORATE_UI_WAIT_MS'] ?? 6000));
     await page.screenshot({ path: picture });
   });
@@ -82,7 +82,7 @@ test('every member is drawn with its role, term and log', inBrowser, async (t) =
   assert.equal(await page.locator('#connection').textContent(), 'live');
 });
 
-test('an election is followed as it happens, down to the member that is gone', inBrowser, async (t) => {
+test('an election is shown live, including the member that failed', inBrowser, async (t) => {
   const { apis, set, url } = await startThree(t);
   const page = await openPage(t, apis[1]!.url, '#cluster');
   await page.locator('#ring .role-leader', { hasText: 'm1' }).waitFor();
@@ -100,7 +100,7 @@ test('an election is followed as it happens, down to the member that is gone', i
   assert.notEqual(url, apis[1]!.url);
 });
 
-test('what has happened before the page was opened is told, too, and once', inBrowser, async (t) => {
+test('events from before the page was opened are shown exactly once', inBrowser, async (t) => {
   const { apis, set, url } = await startThree(t);
   const { member } = apis[0]!;
   member.emit({ kind: 'ElectionStarted', term: 3, reason: 'the leader is silent' });
@@ -122,7 +122,7 @@ test('what has happened before the page was opened is told, too, and once', inBr
   assert.equal(await told.count(), 3);
 });
 
-test('logs move as entries are committed', inBrowser, async (t) => {
+test('the log display advances as entries are committed', inBrowser, async (t) => {
   const { set, url } = await startThree(t);
   const page = await openPage(t, url, '#cluster');
   const first = page.locator('tr[data-member="m1"]');
@@ -132,7 +132,7 @@ test('logs move as entries are committed', inBrowser, async (t) => {
   await page.locator('tr[data-member="m3"]', { hasText: 'entries behind' }).waitFor();
 });
 
-test('a member that is not there yet, or any more, is said to be so', inBrowser, async (t) => {
+test('a member that has not started or has stopped is shown as such', inBrowser, async (t) => {
   const { apis, url } = await startThree(t);
   apis[2]!.member.parked = { name: 'm3', reason: 'NoData', message: 'waits to be told' };
   const page = await openPage(t, url, '#cluster');
@@ -142,7 +142,7 @@ test('a member that is not there yet, or any more, is said to be so', inBrowser,
   await page.locator('#connection:not(.live)', { hasText: 'lost the connection' }).waitFor();
 });
 
-test('a member that hangs is not called live, and nobody is drawn as if well', inBrowser, async (t) => {
+test('a hanging member is not shown as live, and no member is shown as healthy', inBrowser, async (t) => {
   const { apis, url } = await startThree(t);
   const page = await openPage(t, url, '#cluster');
   await page.locator('#ring .role-follower', { hasText: 'm3' }).waitFor();
@@ -156,7 +156,7 @@ test('a member that hangs is not called live, and nobody is drawn as if well', i
   assert.equal(await page.locator('.strip').first().isVisible(), false);
 });
 
-test('the theme follows the system until it is chosen, and is remembered', inBrowser, async (t) => {
+test('the theme follows the system until the user chooses one, which is remembered', inBrowser, async (t) => {
   const { url } = await startThree(t);
   const page = await openPage(t, url, '#cluster', { colorScheme: 'dark' });
   const background = () => page.evaluate('getComputedStyle(document.body).backgroundColor');
@@ -170,7 +170,7 @@ test('the theme follows the system until it is chosen, and is remembered', inBro
   assert.notEqual(await background(), dark);
 });
 
-test('the page comes back after an answer that is no stream', inBrowser, async (t) => {
+test('the page reconnects after a response that is not a stream', inBrowser, async (t) => {
   let refusals = 2;
   const { url } = await startTestApi(t, {
     before: (api) => ({
@@ -187,7 +187,7 @@ test('the page comes back after an answer that is no stream', inBrowser, async (
   assert.equal(refusals, 0);
 });
 
-test('a browser’s EventSource resumes without a gap and without a repeat', inBrowser, async (t) => {
+test("a browser's EventSource resumes without gaps or duplicates", inBrowser, async (t) => {
   const { apis, url } = await startThree(t);
   const { put, member } = apis[0]!;
   const page = await openPage(t, url, '#cluster');
@@ -209,7 +209,7 @@ test('a browser’s EventSource resumes without a gap and without a repeat', inB
     for (let at = 0; at < 5; at++) await put('/v1/kv/a', String(at));
     member.store.close();
     for (let at = 0; at < 5; at++) await put('/v1/kv/a', String(at));
-    // This is written while nobody listens: the browser waits a second before it comes back.
+    // These writes happen while the browser is disconnected. It waits a second before it reconnects.
     await page.evaluate(`window.until(${10 * (round + 1)})`);
   }
   assert.deepEqual(

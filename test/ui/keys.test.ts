@@ -1,4 +1,4 @@
-/** Tests the tab of the page at /ui that lists the keys, and the dialog that changes one. */
+/** Tests the keys tab of the web UI at /ui, and its edit dialog. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
@@ -22,7 +22,7 @@ async function openKey(page: Page, key: string): Promise<void> {
   await page.locator('#editor[open]').waitFor();
 }
 
-test('keys come first, in folders and in pages, and stay text', inBrowser, async (t) => {
+test('keys are the first tab, grouped by prefix, paginated, and rendered as text', inBrowser, async (t) => {
   const many = Array.from({ length: 60 }, (_, at) => [`app/eu/${String(at).padStart(2, '0')}`, `value ${at}`]);
   const api = await startWith(t, {
     ...Object.fromEntries(many),
@@ -50,7 +50,7 @@ test('keys come first, in folders and in pages, and stay text', inBrowser, async
   await rowOf(page, 'us/').waitFor();
 });
 
-test('a page ends after some folders, and reads no more of them than it shows', inBrowser, async (t) => {
+test('a page is limited to a number of prefixes, and reads no more than it shows', inBrowser, async (t) => {
   const api = await startTestApi(t);
   for (let directory = 10; directory < 40; directory++) {
     const then = Array.from({ length: 60 }, (_, at) => ({ put: { key: `${directory}/${at}`, value: 'x' } }));
@@ -69,7 +69,7 @@ test('a page ends after some folders, and reads no more of them than it shows', 
   assert.equal(await page.locator('#key-rows tr').count(), 10);
 });
 
-test('a search finds keys in all folders, with their values', inBrowser, async (t) => {
+test('a search finds keys under all prefixes, with their values', inBrowser, async (t) => {
   const api = await startWith(t, {
     'a/Orders/1': 'first',
     'b/orders': 'second',
@@ -83,7 +83,7 @@ test('a search finds keys in all folders, with their values', inBrowser, async (
   assert.deepEqual(await rowTexts(page), ['a/Orders/1first2', 'b/orderssecond3', '\\xffordersodd5']);
 });
 
-test('the list follows what others change, with one watch', inBrowser, async (t) => {
+test('the list shows changes from other clients, using one watch', inBrowser, async (t) => {
   const api = await startWith(t, { a: '1', b: '1', 'c/d': '1' });
   const page = await openPage(t, api.url);
   await noteOf(page, '3 keys');
@@ -98,7 +98,7 @@ test('the list follows what others change, with one watch', inBrowser, async (t)
   assert.ok(api.member.watchesOpen <= 1);
 });
 
-test('a key is made, changed and deleted by keyboard alone', inBrowser, async (t) => {
+test('a key can be created, edited and deleted with only the keyboard', inBrowser, async (t) => {
   const api = await startWith(t, { 'app/a': '1' });
   const page = await openPage(t, api.url, '#prefix=app/');
   await rowOf(page, 'a').waitFor();
@@ -130,7 +130,7 @@ test('a key is made, changed and deleted by keyboard alone', inBrowser, async (t
   await noteOf(page, '1 key,');
 });
 
-test('a conflict shows both values, and keeps what was typed', inBrowser, async (t) => {
+test("a conflict shows both values, and keeps the user's input", inBrowser, async (t) => {
   const api = await startWith(t, { a: 'old' });
   const page = await openPage(t, api.url);
   const typed = () => page.locator('#editor-value').inputValue();
@@ -163,7 +163,7 @@ test('a conflict shows both values, and keeps what was typed', inBrowser, async 
   await rowOf(page, 'again').waitFor();
 });
 
-test('what a key was before can be put back, page by page', inBrowser, async (t) => {
+test("a key's history is paginated, and an earlier value can be restored", inBrowser, async (t) => {
   const api = await startWith(t, { a: 'first' });
   await api.put('/v1/kv/a', '\0binary');
   for (let at = 0; at < 10; at++) await api.put('/v1/kv/a', `value ${at}`);
@@ -181,7 +181,7 @@ test('what a key was before can be put back, page by page', inBrowser, async (t)
   assert.equal(await storedUnder(api, 'a'), '\0binary');
 });
 
-test('JSON is laid out to be read, and written as it was', inBrowser, async (t) => {
+test('JSON is formatted for display, and written in its original layout', inBrowser, async (t) => {
   const api = await startWith(t, { a: '{"id":12345678901234567890,"list":[1,{}],"text":"a, \\"b\\": {"}' });
   const page = await openPage(t, api.url);
   await openKey(page, 'id');
@@ -196,14 +196,14 @@ test('JSON is laid out to be read, and written as it was', inBrowser, async (t) 
   assert.equal(await storedUnder(api, 'a'), '{"id":12345678901234567890,"list":[2,{}],"text":"a, \\"b\\": {"}');
 });
 
-test('who holds a lock is told, who waits, and since when', inBrowser, async (t) => {
+test('a lock shows its holder, its waiters and their start times', inBrowser, async (t) => {
   const api = await startTestApi(t);
   for (const [id, value] of [
     ['9', 'worker 1'],
     ['255', 'worker 2'],
   ]) {
     await api.post('/v1/leases', { id, ttl_seconds: 60 });
-    // One is named as our client does it, the other as those of etcd do.
+    // One key is named as by Quorate's client, the other as by etcd's clients.
     await api.put(`/v1/kv/locks/job/${id === '255' ? 'ff' : id}?lease=${id}`, value!);
   }
   // The revisions were written ten minutes ago, and history goes back for a day.
@@ -220,7 +220,7 @@ test('who holds a lock is told, who waits, and since when', inBrowser, async (t)
   await rowOf(page, `worker 2waiting, position 1 in the queue ${since}`).waitFor();
 });
 
-test('bytes that are no text are shown alike in the list and in the dialog', inBrowser, async (t) => {
+test('binary data is shown the same way in the list and in the dialog', inBrowser, async (t) => {
   const api = await startWith(t, { '%FFk': 'a\0\r\n' });
   const page = await openPage(t, api.url);
   await rowOf(page, 'a\\x00\\x0d\\x0a').click();
@@ -229,7 +229,7 @@ test('bytes that are no text are shown alike in the list and in the dialog', inB
   assert.equal(await page.locator('#editor-save').isDisabled(), true);
 });
 
-test('on a phone the values are on the screen, and long keys do not hide them', inBrowser, async (t) => {
+test('on a phone, values stay visible next to long keys', inBrowser, async (t) => {
   const api = await startWith(t, { [`a${'x'.repeat(500)}`]: 'the value', b: 'y'.repeat(900) });
   for (const width of [390, 1280]) {
     const page = await openPage(t, api.url, '', { viewport: { width, height: 844 } });

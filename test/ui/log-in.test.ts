@@ -1,10 +1,10 @@
-/** Tests that the page at /ui shows a user's keys to nobody else. */
+/** Tests that the web UI at /ui shows a user's keys only to that user. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
-test('in a cluster with users one logs in, and out', inBrowser, async (t) => {
+test('a user logs in and out when authentication is enabled', inBrowser, async (t) => {
   const etcd = await enableAuth(t);
   const changePassword = (password: string) =>
     etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'app', password });
@@ -32,7 +32,7 @@ test('in a cluster with users one logs in, and out', inBrowser, async (t) => {
   await note('1 key,');
   assert.equal(await page.locator('#log-in').isVisible(), false);
 
-  // A grant makes the token void: the page logs in again by itself, in the middle of a write.
+  // A grant invalidates the token, so the page logs in again automatically during a write.
   await page.locator('#key-rows tr').click();
   await page.fill('#editor-value', 'changed');
   await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'app', role: 'root' });

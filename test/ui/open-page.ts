@@ -1,4 +1,6 @@
-/** Opens the page at /ui in a real browser, and fails the test when the page has errors or breaks its policy. */
+/**
+ * Opens the web UI at /ui in a real browser, and fails the test on page errors or Content Security Policy violations.
+ */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
@@ -13,7 +15,7 @@ export const inBrowser = {
 let browser: Browser | null = null;
 test.after(() => browser?.close());
 
-/** @param place the part of the address that says what is shown: `#cluster`, `#prefix=app/` */
+/** @param place the URL fragment that selects the view, such as `#cluster` or `#prefix=app/` */
 export async function openPage(
   t: TestContext,
   url: string,
@@ -22,7 +24,7 @@ export async function openPage(
 ): Promise<Page> {
   browser ??= await chromium.launch({
     executablePath,
-    // The last flags keep Chromium from looking for hosts of its own.
+    // The last flags disable Chromium's background network requests.
     args: [
       '--no-sandbox',
       '--disable-gpu',

@@ -1,9 +1,9 @@
-/** Data that users keep in a cluster: written to members of a release, and looked for, whole, after the upgrade. */
+/** Sample user data that is written to members of a release, and verified after the upgrade. */
 import assert from 'node:assert/strict';
 import { type Client, CompactedError, compare, operation } from '../../client/index.ts';
 
 const PREFIX = 'kept/';
-/** The largest lease id there is: one that passed through a JavaScript number would come back as another. */
+/** The largest lease ID. It would change if it passed through a JavaScript number. */
 const LARGEST_LEASE = '9223372036854775807';
 const LEASES = [
   { id: LARGEST_LEASE, ttlSeconds: 3600 },
@@ -15,9 +15,9 @@ const NOT_TEXT = Uint8Array.of(0, 255, 128, 10);
 export type KeptData = {
   readonly compacted: number;
   readonly last: number;
-  /** Every key as it was at each revision that can be read. */
+  /** All keys at each readable revision. */
   readonly states: ReadonlyMap<number, unknown>;
-  /** Every change since the compaction, as a watch tells it. */
+  /** The watch events since the compaction. */
   readonly changes: unknown;
   readonly repeatedAt: number;
   readonly grantedAtMs: number;
@@ -58,10 +58,7 @@ export async function writeData(client: Client): Promise<KeptData> {
   };
 }
 
-/**
- * Checks that the data is there, with its history. It changes nothing, so that it may be called again; no lease is
- * prolonged.
- */
+/** Checks the data and its history. It changes nothing and renews no lease, so it can be called repeatedly. */
 export async function assertDataIsThere(client: Client, kept: KeptData): Promise<void> {
   await assertNewestDataIsThere(client, kept);
   for (const [revision, state] of kept.states) assert.deepEqual(await stateAt(client, revision), state);
@@ -69,7 +66,7 @@ export async function assertDataIsThere(client: Client, kept: KeptData): Promise
   await assert.rejects(client.get(`${PREFIX}overwritten`, { revision: kept.compacted - 1 }), CompactedError);
 }
 
-/** Checks the data that a restored backup has, too: it begins without history. */
+/** Checks only the latest data, because a restored backup has no history. */
 export async function assertNewestDataIsThere(client: Client, kept: KeptData): Promise<void> {
   assert.deepEqual(await stateAt(client), kept.states.get(kept.last));
   const passedSeconds = Math.ceil((Date.now() - kept.grantedAtMs) / 1000);
@@ -77,7 +74,7 @@ export async function assertNewestDataIsThere(client: Client, kept: KeptData): P
     const lease = await client.lease(id, { keys: true });
     assert.deepEqual([lease.ttl_seconds, lease.keys], [ttlSeconds, [`${PREFIX}lease/${id}`]]);
     const left = lease.remaining_seconds;
-    // A new leader gives back what has passed since the last checkpoint: a lease may last longer, never shorter.
+    // A new leader resets a lease to its last checkpoint, so the lease may last longer but never shorter.
     assert.ok(left <= ttlSeconds && left >= ttlSeconds - passedSeconds - 1, `${left} of ${ttlSeconds} s are left`);
   }
   const repeated = await client.put(...REPEATED);

@@ -1,18 +1,18 @@
-/** Makes users with rights on members of a release. They log in and have the same rights after the upgrade. */
+/** Creates users on members of a release, and checks their logins and permissions after the upgrade. */
 import assert from 'node:assert/strict';
 import { type Client, createClient } from '../../client/index.ts';
 import { until } from '../harness/until.ts';
 
 const ROOT = { name: 'root', password: 'of the administrator' };
 const READER = { name: 'reader', password: 'of somebody who may read' };
-/** How long a token is used, of the five minutes that it lasts. */
+/** How long a token is reused. It is valid for five minutes. */
 const TOKEN_USE_MS = 120_000;
 const READABLE = 'public/';
 
 /**
- * Enables authentication: every call needs a user from then on.
+ * Enables authentication, after which every call needs a user.
  *
- * @param send shows what the members want to see of an administrator
+ * @param send a `fetch` that adds the admin credentials
  */
 export async function enableUsers(endpoint: string, send: typeof fetch = fetch): Promise<void> {
   const call = (path: string, body: object): Promise<unknown> => authCall(endpoint, path, body, send);
@@ -27,7 +27,9 @@ export async function enableUsers(endpoint: string, send: typeof fetch = fetch):
   await call('enable', {});
 }
 
-/** Logs in as the administrator, and again before the token ends: on a busy machine an upgrade takes longer than that. */
+/**
+ * Logs in as the administrator, and again before the token expires, because an upgrade on a busy machine takes longer.
+ */
 export async function administrator(endpoints: readonly string[]): Promise<Client> {
   let token = await logIn(endpoints);
   let renewAtMs = performance.now() + TOKEN_USE_MS;
@@ -43,7 +45,7 @@ export async function administrator(endpoints: readonly string[]): Promise<Clien
   return createClient({ endpoints, fetch: fetchAsRoot });
 }
 
-/** Logs in. It tries again while there is no leader, because nobody can log in then. */
+/** Logs in, and retries while there is no leader. */
 function logIn(endpoints: readonly string[]): Promise<string> {
   const tries = () => endpoints.map((endpoint) => tokenOf(endpoint, ROOT));
   return until('the administrator to be logged in', () => Promise.any(tries()).catch(() => null));
@@ -60,7 +62,7 @@ export async function assertUsersAreThere(endpoint: string, send: typeof fetch =
   await assert.rejects(reader.get('private'), { code: 'permission_denied' });
 }
 
-/** The hash of all keys as they were at a revision, as this one member has them. */
+/** This member's hash of all keys at a revision. */
 export async function hashOfKeys(endpoint: string, revision: number): Promise<string> {
   const token = await tokenOf(endpoint, ROOT);
   const answer = await fetch(`${endpoint}/v3/maintenance/hashkv`, {

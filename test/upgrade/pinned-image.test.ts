@@ -1,7 +1,4 @@
-/**
- * Tests that an operator of this version starts members of a release, in clusters whose image is pinned: they know all
- * that it tells them.
- */
+/** Tests that the current operator passes only known flags and variables to members pinned to a release's image. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -17,7 +14,7 @@ type ReleasedConfig = { parseConfig(flags: Flags, env: Environment, readFile: ()
 type ReleasedSettings = { settingNames: readonly string[]; aboutSetting(name: string): { readonly flag: string } };
 
 for (const release of releasesUnderTest) {
-  test(`a member of ${releaseName(release)} takes the flags and variables of any pod`, async () => {
+  test(`a member of ${releaseName(release)} accepts the flags and variables of any pod`, async () => {
     const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
     const { parseConfig } = (await import(new URL('parse-config.ts', directory).href)) as ReleasedConfig;
     const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
@@ -42,7 +39,7 @@ for (const release of releasesUnderTest) {
 
 function memberOf(cluster: ReturnType<typeof clusterOf>): { args: readonly string[]; env: Environment } {
   const member = podTemplate(cluster, desired, 'Voters').spec!.containers[0]!;
-  // The kubelet would put in these variables.
+  // The kubelet would substitute these variables.
   const args = member.args!.map((arg) => arg.replace('$(POD_NAME)', 'db-0').replace('$(POD_NAMESPACE)', 'apps'));
   return { args, env: Object.fromEntries(member.env!.map(({ name, value }) => [name, value])) };
 }

@@ -1,6 +1,6 @@
 /**
- * Tests programs of a release with members of this version: the release's own tests of client, examples and commands,
- * with all that they use from its tree, but for the members.
+ * Runs a release's own tests of its client, examples and commands against members of this version. Everything except
+ * the members comes from the release's tree.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -25,7 +25,7 @@ for (const release of releasesUnderTest) {
     await symlink(join(tree, 'node_modules'), join(directory.path, 'node_modules'));
     await runPresentMembers(directory.path);
 
-    // The files run one by one: their commands are given seconds, and other tests run beside this one.
+    // Run the files sequentially, because their commands have short timeouts and other tests run concurrently.
     for (const file of TESTS) {
       await t.test(file, async () => {
         const { code, output } = await runTest(directory.path, file);
@@ -36,10 +36,7 @@ for (const release of releasesUnderTest) {
   });
 }
 
-/**
- * Makes the tests start members of this version, by `quorate up` and `quorate node`; every other command stays the
- * release's.
- */
+/** Makes `quorate up` and `quorate node` start members of this version. All other commands remain the release's. */
 async function runPresentMembers(tree: string): Promise<void> {
   await rename(join(tree, 'cli/main.ts'), join(tree, 'cli/released-main.ts'));
   const choice = `
@@ -51,7 +48,7 @@ async function runPresentMembers(tree: string): Promise<void> {
 }
 
 async function runTest(tree: string, file: string): Promise<{ readonly code: number | null; readonly output: string }> {
-  // The variable is left out: with it the run would report to the runner of this test, and not in words.
+  // Remove this variable, or the child would report to this test's runner instead of printing text.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   const child = spawn(process.execPath, ['tools/run.cjs', file], { cwd: tree, env });
   const texts = [text(child.stdout), text(child.stderr)];

@@ -1,4 +1,4 @@
-/** Tests that a RaftCluster that was made with a release means the same to this version's operator. */
+/** Tests that a RaftCluster created with a release has the same meaning for the current operator. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,20 +11,20 @@ import fc from '../fast-check.ts';
 import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
 for (const release of releasesUnderTest) {
-  test(`what a RaftCluster of ${releaseName(release)} says, and leaves unsaid, means the same`, async () => {
+  test(`the explicit and default fields of a RaftCluster of ${releaseName(release)} keep their meaning`, async () => {
     const file = pathToFileURL(join(await releasedTree(release), 'operator/api/spec.ts'));
     const released = ((await import(file.href)) as { raftClusterSpec: typeof raftClusterSpec }).raftClusterSpec;
     assert.partialDeepStrictEqual(raftClusterSpec.parse({}), released.parse({}));
     fc.assert(
       fc.property(anySpec, (any) => {
         const stored = released.safeParse(any);
-        // What the release has refused is in no cluster of it.
+        // A spec that the release rejects cannot exist in its clusters.
         fc.pre(stored.success);
         assert.partialDeepStrictEqual(raftClusterSpec.parse(stored.data), stored.data);
       }),
     );
   });
-  test(`an upgrade of the operator restarts no member of ${releaseName(release)} whose image stays`, async () => {
+  test(`an operator upgrade restarts no member of ${releaseName(release)} whose image is unchanged`, async () => {
     const file = pathToFileURL(join(await releasedTree(release), 'operator/resources/pod-template.ts'));
     const released = (await import(file.href)) as { templateHash: typeof templateHash };
     fc.assert(

@@ -1,7 +1,4 @@
-/**
- * Makes the sources of a release with their packages, from git's history and the npm registry; they are kept from run
- * to run.
- */
+/** Checks out a release from git history and installs its packages. The tree is cached between runs. */
 import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,8 +10,8 @@ import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
- * A script that makes the tree. One test runs it while the others wait; a making that was broken off leaves nothing
- * under the final name.
+ * A script that builds the tree. One test runs it while the others wait. An interrupted build leaves nothing under the
+ * final name.
  */
 const MAKE = `
   test -e "$2" && exit
@@ -38,7 +35,7 @@ export async function releasedTree({ commit }: Release): Promise<string> {
   return directory;
 }
 
-/** The command `quorate` of a tree, a file for any Node. */
+/** The path of a tree's `quorate` launcher, which runs under any Node. */
 export function programOf(tree: string): string {
   return join(tree, 'bin/quorate.cjs');
 }

@@ -1,4 +1,4 @@
-/** Tests that members of each release become members of this version, one by one, under load, without any loss. */
+/** Tests a lossless rolling upgrade under load, from each release to this version. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, joinCluster } from '../../client/index.ts';
@@ -24,7 +24,7 @@ for (const release of releasesUnderTest) {
 
     const [first, second, third] = cluster.members as [Member, Member, Member];
     await upgrade(cluster, load, first);
-    // Members of either version lead in turn, and take in a member of the other.
+    // Each version leads in turn, and adds a member of the other version.
     for (const [leader, newcomerRuns] of [
       [first, released],
       [third, undefined],
@@ -32,7 +32,7 @@ for (const release of releasesUnderTest) {
       await lead(client, cluster, leader);
       await assertDataIsThere(client, kept);
       if (release.newestFormat < 5) {
-        // Members that do not know the entry would stop at it.
+        // Members that do not understand this entry would stop at it.
         const follow = client.at(first.url).followCluster({ source: 'f0f0f0f0f0f0f0f0', revision: null });
         await assert.rejects(follow, /upgrade all members to this version first/);
         const limit = client.at(first.url).setLimit('a/', { keys: 1 });
@@ -56,10 +56,7 @@ for (const release of releasesUnderTest) {
   });
 }
 
-/**
- * Upgrades a member as a supervisor does: it is told to stop, then started from the new version with the same flags and
- * data.
- */
+/** Upgrades a member as a supervisor does: stops it, then starts the new version with the same flags and data. */
 async function upgrade(cluster: LocalCluster, load: Load, member: Member): Promise<void> {
   await cluster.stop(member);
   cluster.restart(member);
@@ -76,7 +73,7 @@ async function lead(client: Client, cluster: LocalCluster, member: Member): Prom
   });
 }
 
-/** Compares what both versions have made of the same log. */
+/** Compares the state that both versions derived from the same log. */
 async function assertSameKeys(client: Client, cluster: LocalCluster, members: readonly Member[]): Promise<void> {
   const { revision } = await client.put('compared', 'x');
   await cluster.settled(members);

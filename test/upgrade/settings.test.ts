@@ -1,4 +1,4 @@
-/** Tests that flags, variables and settings files of a release mean the same to a member of this version. */
+/** Tests that a release's flags, variables and configuration files have the same meaning in this version. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ type ReleasedSettings = {
   aboutSetting(name: string): { readonly flag: string; readonly placeholder: string | null };
 };
 
-/** Values that are tried with every setting: those that the release accepted for it count. */
+/** Candidate values for every setting. Only those that the release accepts are compared. */
 const VALUES = [
   ...['0', '1', '3', '64', '2.5', 'true', 'false', 'simple', 'debug', 'warn'],
   ...['100ms', '250ms', '1s', '1.5s', '5m', '1h', '30d', '1048576', '1MiB', '1.5MiB', '64MB', '2GiB'],
@@ -25,11 +25,11 @@ const VALUES = [
   'm1=http://10.0.0.1:2379,m2=http://10.0.0.2:2379',
 ];
 
-/** Paths. The release accepted any text for one, even a mistake. */
+/** Candidate paths. The release accepted any text as a path, even a mistake. */
 const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt'];
 
 for (const release of releasesUnderTest) {
-  test(`settings of ${releaseName(release)} are taken, and mean the same`, async () => {
+  test(`settings of ${releaseName(release)} are accepted with the same meaning`, async () => {
     const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
     const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
       parseConfig: Parse;
@@ -41,7 +41,7 @@ for (const release of releasesUnderTest) {
         const ways: readonly [Flags, Environment, string][] = [
           [{ [flag]: value }, {}, ''],
           [{}, { [variableOf(flag)]: value }, ''],
-          // In the file values are written as people do: numbers and true without quotes.
+          // Write numbers and booleans without quotes, as users do.
           [{ config: 'settings.yaml' }, {}, `${flag}: ${/^[\w.]+$/.test(value) ? value : JSON.stringify(value)}\n`],
         ];
         for (const [flags, env, file] of ways) {
@@ -61,7 +61,7 @@ for (const release of releasesUnderTest) {
   });
 }
 
-/** The settings; null when they are refused. */
+/** The parsed settings; null if they are rejected. */
 function outcome(parse: Parse, flags: Flags, env: Environment, file: string): Config | null {
   try {
     return parse(flags, env, () => file);

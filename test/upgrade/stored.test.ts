@@ -1,4 +1,4 @@
-/** Tests that what a release has stored opens whole, in each format that it can have: data folders and backups. */
+/** Tests that a release's data directories and backups open without loss, in every format that it supports. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ import { assertDataIsThere, assertNewestDataIsThere, type KeptData, writeData } 
 import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
 for (const release of releasesUnderTest) {
-  test(`data and backups of ${releaseName(release)} open, whatever format its cluster spoke`, async () => {
+  test(`data and backups of ${releaseName(release)} open in every format that it supports`, async () => {
     const tree = await releasedTree(release);
     for (const format of Array.from({ length: release.newestFormat }, (_, index) => index + 1)) {
       await using build = await buildOfFormat(tree, format);
@@ -29,7 +29,7 @@ for (const release of releasesUnderTest) {
         const saved = await new Program(build.program, ['snapshot', 'save', backup, `--endpoints=${member.url}`]).ended;
         assert.equal(saved.code, 0, saved.stderr);
 
-        // The member is killed, as by a power loss: what the state had not kept comes from the log.
+        // Kill the member, so that unflushed state must be replayed from the log.
         await cluster.kill(member);
         cluster.restart(member);
         await cluster.leader();

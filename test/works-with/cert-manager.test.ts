@@ -1,4 +1,4 @@
-/** Tests the example with cert-manager: what cert-manager issues for it lets in all who ask a member by a name of theirs. */
+/** Tests that the certificate from the cert-manager example is valid for every name that clients use for a member. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ const EXAMPLE = new URL('../../examples/kubernetes/cert-manager.yaml', import.me
 type Manifest = { readonly apiVersion: string };
 type Secret = Readonly<Record<'tls.crt' | 'tls.key' | 'ca.crt', string>>;
 
-test('a member with the certificate of the example is known by all its names', async () => {
+test("the example's certificate is valid for all names of a member", async () => {
   const objects = parseAllDocuments(readFileSync(EXAMPLE, 'utf8')).map((one) => one.toJS() as Manifest);
   const isTheirs = ({ apiVersion }: Manifest): boolean => apiVersion.startsWith('cert-manager.io/');
   const [cluster] = objects.filter((object) => !isTheirs(object)) as unknown as readonly RaftCluster[];
@@ -42,7 +42,7 @@ test('a member with the certificate of the example is known by all its names', a
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
     ...['ca', 'cert', 'key'].map((file) => `--client-tls-${file}=${directory.path}/${file}`),
-    // The operator shows the same certificate.
+    // The operator presents the same certificate.
     '--client-tls-require-client-cert',
   ]);
   const ask = async (servername: string): Promise<string> => {
@@ -61,7 +61,7 @@ test('a member with the certificate of the example is known by all its names', a
   await assert.rejects(ask('elsewhere'), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
 });
 
-/** The data of the Secrets that cert-manager makes of its objects, by name. */
+/** The data of the Secrets that cert-manager creates for these objects, by name. */
 function issued(objects: readonly object[]): Promise<Readonly<Record<string, Secret>>> {
   return new Promise((resolve, reject) => {
     const program = execFile('go', ['run', '.'], { cwd: SOURCE }, (error, stdout, stderr) => {

@@ -1,4 +1,7 @@
-/** Programs of other people from conda-forge, which builds them from their sources; installed once, and kept from run to run. */
+/**
+ * Third-party programs from conda-forge, which builds them from source. They are installed once and cached between
+ * runs.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -12,12 +15,12 @@ import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 export type CondaProgram = {
   readonly package: string;
   readonly version: string;
-  /** The name of the program, which is the one file that counts. */
+  /** The name of the executable, which is the only file used. */
   readonly program: string;
   readonly sha256: string;
 };
 
-/** @returns the path of the program, whose content is the one that was tried */
+/** @returns the path of the program, after verifying its checksum */
 export async function installed({ package: name, version, program, sha256 }: CondaProgram): Promise<string> {
   const directory = join(cacheDirectory, `${name}-${version}`);
   await mkdir(cacheDirectory, { recursive: true });

@@ -1,4 +1,4 @@
-/** Tests CoreDNS with its records in Quorate: docs/migration/compatible-software.md says how it is configured. */
+/** Tests CoreDNS with its records in Quorate, configured as in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
@@ -11,10 +11,10 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { installed } from './conda-program.ts';
 
-/** The UDP ports of 127.0.0.1 are taken: `freePorts` reserves a number by them. */
+/** The UDP ports of 127.0.0.1 are in use, because `freePorts` binds them to reserve port numbers. */
 const ADDRESS = '127.0.0.2';
 
-test('CoreDNS answers with the records of the moment, also after the leader was lost', async (t) => {
+test('CoreDNS serves the current records, also after a leader failure', async (t) => {
   const coredns = await installed({
     package: 'coredns',
     version: '1.8.4',

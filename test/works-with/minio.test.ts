@@ -1,4 +1,4 @@
-/** Tests MinIO with its users in Quorate: docs/migration/compatible-software.md says how it is configured. */
+/** Tests MinIO with its users in Quorate, configured as in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ type User = { readonly accessKeyId: string; readonly secretAccessKey: string };
 const ROOT: User = { accessKeyId: 'root', secretAccessKey: 'root-password' };
 const ANN: User = { accessKeyId: 'ann', secretAccessKey: 'ann-password' };
 
-test('two MinIO servers share their users, also after the store was away', async (t) => {
+test('two MinIO servers share their users, also after a store outage', async (t) => {
   const minio = await installed({
     package: 'minio-server',
     version: '2024.12.18.13.15.44',
@@ -39,7 +39,7 @@ test('two MinIO servers share their users, also after the store was away', async
       MINIO_ROOT_USER: ROOT.accessKeyId,
       MINIO_ROOT_PASSWORD: ROOT.secretAccessKey,
       MINIO_BROWSER: 'off',
-      // Otherwise the server asks on the internet for a newer version.
+      // Otherwise the server checks the internet for updates.
       MINIO_UPDATE: 'off',
     };
     const args = ['server', `--address=127.0.0.1:${port}`, join(cluster.directory, `minio-${port}`)];
@@ -75,7 +75,7 @@ test('two MinIO servers share their users, also after the store was away', async
   await untilTold('InvalidAccessKeyId', ANN, first);
 });
 
-/** Waits until the server on this port gives the user this answer. */
+/** Waits until the server on this port gives the user this response. */
 async function untilTold(answer: string, user: User, port: number): Promise<void> {
   await until(`${answer} for ${user.accessKeyId}`, async () => ((await answerTo(user, port)) === answer ? true : null));
 }

@@ -1,4 +1,4 @@
-/** Tests the example of an Ingress: Traefik reads it from an API server that has its objects, and leads clients to a member. */
+/** Tests the Ingress example: Traefik reads it from a fake API server and routes clients to a member. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,7 @@ const kinds: Readonly<Record<string, string>> = {
   services: 'Service',
 };
 
-test('gRPC and HTTP come through the Ingress of the example', async (t) => {
+test("the example's Ingress routes gRPC and HTTP", async (t) => {
   const program = await installedTraefik();
   const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
   const authority = await issueCa('test', validity);
@@ -69,7 +69,7 @@ test('gRPC and HTTP come through the Ingress of the example', async (t) => {
       '--global.sendAnonymousUsage=false',
       '--log.level=ERROR',
     ],
-    // Without the variables by which it would find a Kubernetes cluster of its own accord.
+    // Use an empty environment, so that Traefik does not discover a real Kubernetes cluster.
     { stdio: ['ignore', 'inherit', 'inherit'], env: {} },
   );
   t.after(() => endProcess(proxy));
@@ -90,13 +90,13 @@ test('gRPC and HTTP come through the Ingress of the example', async (t) => {
     const [{ value }] = (await change) as [{ value: Buffer }];
     assert.equal(String(value), 'hello');
   } finally {
-    // A watch that is not cancelled looks for a connection for ever, though its client is closed, and holds this process.
+    // Unless it is canceled, a watch keeps reconnecting after its client is closed, and keeps this process alive.
     await watcher.cancel();
     etcd.close();
   }
 });
 
-/** The Ingress of the example, and the Service that the operator makes of its RaftCluster. */
+/** The example's Ingress, and the Service that the operator creates for its RaftCluster. */
 function exampleObjects(): readonly KubeObject[] {
   const file = new URL('../../examples/kubernetes/ingress.yaml', import.meta.url);
   const [ingress, cluster] = parseAllDocuments(readFileSync(file, 'utf8')).map((one) => one.toJS());
@@ -109,7 +109,7 @@ function exampleObjects(): readonly KubeObject[] {
   return [{ ...ingress, metadata: { ...ingress.metadata, namespace } }, service];
 }
 
-/** An API server as far as Traefik asks it: it lists its objects, and nothing happens to them. @returns its URL */
+/** Starts a minimal API server for Traefik that lists static objects. @returns its URL */
 async function startApiServer(t: TestContext, objects: readonly KubeObject[]): Promise<string> {
   const server = createServer((asked, response) => {
     const { pathname, searchParams } = new URL(asked.url ?? '', 'http://localhost');
@@ -120,7 +120,7 @@ async function startApiServer(t: TestContext, objects: readonly KubeObject[]): P
     const kind = kinds[pathname.split('/').at(-1)!];
     const refused = { kind: 'Status', apiVersion: 'v1', status: 'Failure' };
     if (kind === undefined) return answer(404, { ...refused, reason: 'NotFound', code: 404 });
-    // Clients that would rather have the list as a watch ask for it as a list then.
+    // Clients that prefer a streaming list then fall back to a regular list.
     if (searchParams.has('sendInitialEvents')) return answer(422, { ...refused, reason: 'Invalid', code: 422 });
     if (searchParams.has('watch')) {
       response.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
@@ -138,7 +138,7 @@ async function startApiServer(t: TestContext, objects: readonly KubeObject[]): P
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** @throws when it is not answered with 200 */
+/** @throws if the response status is not 200 */
 async function ask(port: number, path: string, ca: string): Promise<string> {
   const asked = request({ host: '127.0.0.1', port, path, ca, servername: HOST, headers: { host: HOST } }).end();
   const [response] = await once(asked, 'response');

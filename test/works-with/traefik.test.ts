@@ -1,4 +1,4 @@
-/** Tests Traefik with its routes in Quorate: docs/migration/compatible-software.md says how it is configured. */
+/** Tests Traefik with its routes in Quorate, configured as in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';
@@ -10,7 +10,7 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { installedTraefik } from './traefik-program.ts';
 
-test('Traefik follows its routes, also after the store was away', async (t) => {
+test('Traefik applies route changes, also after a store outage', async (t) => {
   const traefik = await installedTraefik();
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());
@@ -53,7 +53,7 @@ test('Traefik follows its routes, also after the store was away', async (t) => {
   await leadsTo('blue');
 });
 
-/** A service that answers with its name. @returns its URL */
+/** Starts a service that responds with its name. @returns its URL */
 async function startService(t: TestContext, name: string): Promise<string> {
   const server = createServer((_request, response) => response.end(name));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -1,4 +1,4 @@
-/** A cluster from `quorate up`, on free ports and in a temporary folder. */
+/** A cluster started by `quorate up`, on free ports and in a temporary directory. */
 import { type Client, createClient } from '../../../client/client.ts';
 import { freePorts } from '../../harness/free-ports.ts';
 import { type Finished, type Program, run, start } from './program.ts';

@@ -1,4 +1,4 @@
-/** `quorate` and other programs as a user runs them: processes of their own, ended with the test. */
+/** Runs `quorate` and other programs as child processes that end with the test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -39,7 +39,7 @@ export class Program implements AsyncDisposable {
     return this.#stderr;
   }
 
-  /** Resolves when standard output holds `text`; rejects when the program ends before. */
+  /** Resolves when standard output contains `text`. Rejects if the program exits first. */
   async printed(text: string | RegExp): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.push({ text, resolve });

@@ -1,4 +1,4 @@
-/** A temporary folder that is gone after the test. */
+/** A temporary directory that is removed after the test. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

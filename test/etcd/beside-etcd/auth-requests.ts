@@ -1,4 +1,4 @@
-/** Requests about users and roles, of which there are few. */
+/** Random auth requests over a small set of users and roles. */
 
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
 import fc from '../../fast-check.ts';

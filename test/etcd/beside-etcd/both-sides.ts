@@ -1,18 +1,15 @@
-/** An etcd and a member, each with a caller of its own, for the tests of one file. */
+/** An etcd and a Quorate member, each with its own client, shared by the tests of one file. */
 import { LocalCluster } from '../../harness/local-cluster.ts';
 import { RealEtcd } from '../../harness/real-etcd.ts';
 import { Side } from './side.ts';
 
-/**
- * The seed of the requests. It is the same each time, so that a run fails only because of a change; QUORATE_SEED sets
- * another.
- */
+/** The seed for requests. It is fixed so that only a code change can make a run fail. QUORATE_SEED overrides it. */
 export const seed = Number(process.env['QUORATE_SEED'] ?? 1);
 
 export class BothSides {
   readonly theirs: Side;
   readonly ours: Side;
-  /** Whether the etcd on PATH is older than the version whose answers members give. */
+  /** Whether the etcd on PATH is older than the version that Quorate emulates. */
   readonly isEtcdOlder: boolean;
   readonly #etcd: RealEtcd;
   readonly #cluster: LocalCluster;
@@ -31,7 +28,7 @@ export class BothSides {
     this.ours = ours;
   }
 
-  /** Resolves when watches of the past have told enough of it that a compaction ends none of them. */
+  /** Resolves when all watches on past revisions have caught up, so that a compaction cancels none of them. */
   async watchesInSync(): Promise<void> {
     await this.#etcd.watchesInSync();
   }

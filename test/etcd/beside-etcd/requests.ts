@@ -1,4 +1,4 @@
-/** Random requests of every kind, odd ones too, in which few keys meet often. */
+/** Random requests of every kind, including unusual ones, over a small set of keys. */
 
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
 import fc from '../../fast-check.ts';
@@ -17,7 +17,7 @@ const rangeEnd = fc.oneof(
 const value = fc.constantFrom('', '1', '2', '10', 'x').map(bytes);
 const seldom = (weight: number): fc.Arbitrary<boolean> =>
   fc.oneof({ weight, arbitrary: fc.constant(false) }, { weight: 1, arbitrary: fc.constant(true) });
-/** A revision; 0 stands for none, or for the newest. */
+/** A revision; 0 means none or the latest. */
 const revision = fc.oneof(
   { weight: 8, arbitrary: fc.constant(0) },
   { weight: 8, arbitrary: fc.integer({ min: 0, max: 12 }).map((at) => ({ at })) },
@@ -51,14 +51,14 @@ const range = fc.record({
 });
 const put = fc
   .record({ key, value, lease, prev_kv: fc.boolean(), ignore_value: seldom(6), ignore_lease: seldom(6) })
-  // Such a request names no lease: where there is neither the key nor the lease, etcd misses the lease first.
+  // Omit the lease, because etcd reports a missing lease before a missing key.
   .map((one) => (one.ignore_value ? { ...one, lease: 0n } : one));
 const deleteRange = fc.record({ key, range_end: rangeEnd, prev_kv: fc.boolean() });
-// Deletes within a transaction. etcd overlooks some conflicts between the puts and deletes of a branch, which are
-// refused here (docs/reference/etcd-api.md), so these are not asked for.
+// Deletes within a transaction. etcd misses some conflicts between a branch's puts and deletes that Quorate rejects
+// (docs/reference/etcd-api.md), so those cases are excluded.
 const deleteInTxn = deleteRange.filter(({ range_end }) => !range_end.equals(bytes('\0')));
-// Reads within a transaction. A revision below 0 means the newest, but counts as compacted in a transaction of etcd's,
-// so it is not asked for.
+// Reads within a transaction. A negative revision means the latest, but etcd treats it as compacted in a transaction,
+// so it is excluded.
 const rangeInTxn = range.filter(({ revision: one }) => one !== -1);
 const putInTxn = put.filter(({ key: one }) => one.compare(bytes('c')) !== 0);
 const deleteInNested = deleteRange.map((one) => ({ ...one, key: bytes('c'), range_end: bytes('') }));
@@ -74,7 +74,7 @@ const compare: fc.Arbitrary<Message> = fc
     ),
     union: fc.oneof(
       { weight: 10, arbitrary: fc.constant(true) },
-      // Some compares lack their target's field, or have another's: both mean a comparison with zero.
+      // Some compares omit their target's field or set another target's. Both cases compare with zero.
       { weight: 1, arbitrary: fc.constantFrom('none' as const, 'other' as const) },
     ),
     version: fc.integer({ min: -1, max: 3 }),
@@ -165,8 +165,8 @@ export function bytes(text: string): Buffer {
 }
 
 /**
- * The answer without differences that mean nothing: the order where there is none, the time that has passed on leases,
- * and the leases of keys that are asked for alone, which etcd leaves out (docs/reference/etcd-api.md).
+ * Normalizes a response by removing irrelevant differences: unspecified order, elapsed lease time, and the leases in
+ * keys-only reads, which etcd omits (docs/reference/etcd-api.md).
  */
 export function comparable(answer: Answer, request: Request): Answer {
   if ('error' in answer) return answer;
@@ -181,7 +181,7 @@ export function comparable(answer: Answer, request: Request): Answer {
   return { message };
 }
 
-/** Whether a message asks for no key at all, because its range ends before it begins. */
+/** Whether a message has an empty range, which ends before it starts. */
 export function hasEmptyRange(message: unknown): boolean {
   if (typeof message !== 'object' || message === null || Buffer.isBuffer(message)) return false;
   const { key: from, range_end: to } = message as Message;

@@ -1,4 +1,4 @@
-/** Empties a store, so that many runs can use it. */
+/** Empties a store so that runs can share it. */
 import assert from 'node:assert/strict';
 import type { Side } from './side.ts';
 

@@ -1,11 +1,10 @@
 /**
- * One of the two systems that are compared. It takes requests whose revisions are written as distances from where the
- * run began, and gives answers in which revisions are such distances again, so that runs are alike whatever has been
- * before.
+ * One of the two compared systems. Revisions in its requests and responses are relative to the start of the run, so
+ * runs are independent of earlier ones.
  */
 import { GrpcClient, type GrpcStream, type Message } from '../../../node/etcd/testing/grpc-client.ts';
 
-/** A revision in a request, as the distance from the first of the run. */
+/** A revision in a request, relative to the first revision of the run. */
 export type At = { readonly at: number };
 
 /** A request: its method, such as `KV/Range`, its type and its message. */
@@ -22,8 +21,8 @@ const REVISIONS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Fields that mean nothing to the other side. `authRevision` is among them, because granting a role twice is a change
- * here and none in etcd.
+ * Fields that are not compared. `authRevision` differs because granting a role twice is a change in Quorate but not in
+ * etcd.
  */
 const NAMELESS: ReadonlySet<string> = new Set(['cluster_id', 'member_id', 'raft_term', 'authRevision']);
 
@@ -32,8 +31,8 @@ export class Side {
   base = 0n;
 
   static async connect(url: string): Promise<Side> {
-    // Only the end of a test's context is used, and nothing has to be done there: the connection ends with the process
-    // at the other end.
+    // Only the test context's `after` is used, and it needs no cleanup: the connection ends when the server process
+    // exits.
     const context = { after: () => undefined } as unknown as Parameters<typeof GrpcClient.connect>[0];
     return new Side(await GrpcClient.connect(context, url));
   }
@@ -57,7 +56,7 @@ export class Side {
     return { message: this.relative(outcome.replies[0]) };
   }
 
-  /** Sends a request and returns the answer as it came. @throws Error when it fails */
+  /** Sends a request and returns the unmodified response. @throws Error if the request fails */
   async raw(path: string, type: string, message: Message, token?: string): Promise<Message> {
     const outcome = await this.client.outcome(
       `/etcdserverpb.${path}`,
@@ -95,7 +94,7 @@ function isAt(value: unknown): value is At {
   return typeof value === 'object' && value !== null && Object.hasOwn(value, 'at');
 }
 
-/** @param change gives the new value of a field; undefined: look into the field, or leave it as it is */
+/** @param change returns a field's new value, or undefined to recurse into the field or keep it */
 function mapped(value: unknown, change: (name: string, value: unknown) => unknown, name = ''): unknown {
   const changed = change(name, value);
   if (changed !== undefined) return changed;

@@ -1,19 +1,19 @@
-/** Everything that one side's watches have told in a run, watch by watch. */
+/** Records all watch responses of one side during a run, per watch. */
 import type { GrpcStream, Message } from '../../../node/etcd/testing/grpc-client.ts';
 import type { Side } from './side.ts';
 
 type Told = {
   readonly request: Message;
-  /** The first revision that the watch tells of. */
+  /** The watch's start revision. */
   readonly start: bigint;
-  /** Whether the watch begins before what is left of history. */
+  /** Whether the start revision is already compacted. */
   readonly isLost: boolean;
   readonly events: Message[];
-  /** The messages that ended the watch: after a compaction, by its caller, or first by one and then by the other. */
+  /** The responses that ended the watch: a compaction, a cancellation, or both in sequence. */
   readonly ends: Message[];
 };
 
-/** How long to wait for what must come on a busy machine. */
+/** How long to wait for an expected response on a busy machine. */
 const PATIENCE_MS = 20_000;
 const ALL = 1000n;
 const ZERO = Buffer.from([0]);
@@ -22,14 +22,14 @@ export class WatchLog {
   readonly #side: Side;
   readonly #stream: GrpcStream;
   readonly #told = new Map<bigint, Told>();
-  /** Watches that have ended, whose ids may be given again. */
+  /** Ended watches, whose IDs may be reused. */
   readonly #ended: Told[] = [];
   readonly #created: Message[] = [];
   #failure: Error | null = null;
   #wake: () => void = () => {};
   compacted: bigint;
 
-  /** Opens a stream with one watch that is told of everything. */
+  /** Opens a stream with one watch on all keys. */
   static async open(side: Side): Promise<WatchLog> {
     const log = new WatchLog(side);
     await log.create({ key: ZERO, range_end: ZERO, watch_id: Number(ALL), start_revision: { at: 1 } });
@@ -54,8 +54,8 @@ export class WatchLog {
       const isLost = start < this.compacted;
       const told: Told = { request: wanted, start, isLost, events: [], ends: [] };
       this.#take(answer['watch_id'], told);
-      // The end is waited for: etcd looks only once a second for such watches, and lets one be cancelled, or see a
-      // later compaction, before.
+      // Wait for the watch to end. etcd checks for compacted watches only once per second, and until then the watch
+      // could be canceled or see a later compaction.
       if (isLost) await this.#until(`the end of watch ${answer['watch_id']}`, () => told.ends[0] ?? null);
     }
     return this.#side.relative(answer);
@@ -71,7 +71,7 @@ export class WatchLog {
     this.#ended.push(told);
   }
 
-  /** Waits until everything was told that is to be told through this revision. */
+  /** Waits until all events through this revision have been delivered. */
   async settled(revision: bigint): Promise<void> {
     const all = this.#told.get(ALL)!.events;
     const last = (): bigint => all.at(-1)?.['kv'].mod_revision ?? this.#side.base;
@@ -107,7 +107,7 @@ export class WatchLog {
     }
   }
 
-  /** Messages that came before `create` went on. */
+  /** Messages that arrived before `create` resumed. */
   readonly #early: Message[] = [];
 
   #take(id: bigint, told: Told): void {

@@ -1,5 +1,5 @@
-// Drives etcd's own Go client through one scenario against the members whose endpoints are given, and fails when
-// anything is not as etcd promises. Where a scenario wants a leader killed, it prints "strike" and goes on.
+// Runs one scenario with etcd's Go client against the given endpoints, and fails if any of etcd's guarantees is
+// violated. When a scenario needs the leader killed, it prints "strike" and continues.
 package main
 
 import (
@@ -93,7 +93,8 @@ func keys(ctx context.Context, endpoints []string) {
 	check(errors.Is(err, rpctypes.ErrCompacted), "a compacted revision: %v", err)
 }
 
-// leases: kept alive across the loss of a leader; expires when nobody keeps it; is refused when it is not there.
+// leases checks that a renewed lease survives a leader failure, an unrenewed one expires, and a missing one is
+// rejected.
 func leases(ctx context.Context, endpoints []string) {
 	client := connect(endpoints)
 	defer client.Close()
@@ -134,7 +135,8 @@ func awaitDelete(ctx context.Context, client *clientv3.Client, key string, lease
 	check(false, "lease %x never expired", lease)
 }
 
-// watch: one writer counts up, with its own retries; many watches on one stream see each number once and in order.
+// watch checks that many watches on one stream see each value of a counter once and in order. The writer does its own
+// retries.
 func watch(ctx context.Context, endpoints []string) {
 	const writes, watches = 300, 20
 	writer, reader := connect(endpoints), connect(endpoints)
@@ -151,7 +153,7 @@ func watch(ctx context.Context, endpoints []string) {
 			for next <= writes {
 				answer, open := <-events
 				if !open || errors.Is(answer.Err(), rpctypes.ErrNoLeader) {
-					// It asked to be told; it goes on where it was: each number is one revision.
+					// The watch asked for this error. Resume at the same position: each number is one revision.
 					events = reader.Watch(ctx, "watch/", clientv3.WithPrefix(), clientv3.WithRev(began+int64(next)), clientv3.WithPrevKV())
 					continue
 				}
@@ -175,7 +177,7 @@ func watch(ctx context.Context, endpoints []string) {
 	watching.Wait()
 }
 
-// countUp is idempotent: a write whose fate is unknown shows in the value.
+// countUp is idempotent: the stored value shows whether a write with an unknown outcome was applied.
 func countUp(ctx context.Context, client *clientv3.Client, n int) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -186,7 +188,7 @@ func countUp(ctx context.Context, client *clientv3.Client, n int) bool {
 	return err == nil
 }
 
-// mutex: what is read and written back under the lock is never lost, whoever leads.
+// mutex checks that read-modify-write under the lock loses no update across leader changes.
 func mutex(ctx context.Context, endpoints []string) {
 	const workers, rounds = 4, 10
 	first := connect(endpoints)
@@ -230,7 +232,7 @@ func mutex(ctx context.Context, endpoints []string) {
 	check(string(got.Kvs[0].Value) == strconv.Itoa(workers*rounds), "%d counted as %q", workers*rounds, got.Kvs[0].Value)
 }
 
-// election: the second waits until the first resigns, also when a leader of the members dies in between.
+// election checks that the second candidate waits until the first resigns, even if the Raft leader fails meanwhile.
 func election(ctx context.Context, endpoints []string) {
 	candidate := func() (*clientv3.Client, *concurrency.Election) {
 		client := connect(endpoints)
@@ -254,7 +256,7 @@ func election(ctx context.Context, endpoints []string) {
 	}
 	select {
 	case err := <-won:
-		// The client does not repeat a transaction whose connection broke; it is asked again below.
+		// The client does not retry a transaction whose connection broke, so it is retried below.
 		check(err != nil, "both lead")
 		won <- err
 	default:
@@ -267,7 +269,7 @@ func election(ctx context.Context, endpoints []string) {
 	check(string(leader.Kvs[0].Value) == "second", "after the first resigned %q leads", leader.Kvs[0].Value)
 }
 
-// services: locks and elections that the members hold themselves, for clients that have no recipe of their own.
+// services checks the server-side lock and election services, for clients without their own recipes.
 func services(ctx context.Context, endpoints []string) {
 	client := connect(endpoints)
 	defer client.Close()
@@ -304,7 +306,7 @@ func awaitKeys(ctx context.Context, client *clientv3.Client, prefix string, coun
 	}
 }
 
-// restarts: members are stopped and started one after the other, as an upgrade does it, and no call fails.
+// restarts checks that no call fails during a rolling restart, as in an upgrade.
 func restarts(ctx context.Context, endpoints []string) {
 	const workers, strikes = 8, 3
 	var working sync.WaitGroup
@@ -344,7 +346,7 @@ func members(ctx context.Context, endpoints []string) {
 	list := must(client.MemberList(ctx))
 	check(len(list.Members) == len(endpoints), "%d members", len(list.Members))
 	leaders := map[uint64]bool{}
-	// An election may come between the questions.
+	// An election may happen between the requests.
 	for deadline := time.Now().Add(30 * time.Second); (len(leaders) != 1 || leaders[0]) && time.Now().Before(deadline); {
 		leaders = map[uint64]bool{}
 		for _, member := range list.Members {
@@ -356,12 +358,12 @@ func members(ctx context.Context, endpoints []string) {
 		}
 	}
 	check(len(leaders) == 1 && !leaders[0], "leaders %v", leaders)
-	// The client asks whom the list names.
+	// The client switches to the endpoints in the member list.
 	check(client.Sync(ctx) == nil && len(client.Endpoints()) == len(endpoints), "synced to %v", client.Endpoints())
 	must(client.Put(ctx, "members/after-sync", "1"))
 }
 
-// snapshot: the stream is whole, and says so.
+// snapshot checks that the snapshot stream is complete.
 func snapshot(ctx context.Context, endpoints []string) {
 	client := connect(endpoints[:1])
 	defer client.Close()

@@ -1,5 +1,5 @@
-"""Drives the PyPI package aetcd against the members whose endpoints are given; fails when anything is not as promised.
-Prints "strike" where it wants the first of them killed."""
+"""Runs the PyPI package aetcd against the given endpoints, and fails if any guarantee is violated.
+Prints "strike" when the first member should be killed."""
 
 import asyncio
 import io
@@ -87,7 +87,7 @@ async def snapshot(client):
 
 
 async def survive(endpoints):
-    """What was acknowledged is there, and a watch from the revision after the last seen has no gap."""
+    """Acknowledged writes survive, and a watch resumed after its last seen revision has no gap."""
     doomed, survivor = connect(endpoints[0]), connect(endpoints[1])
     began = (await doomed.put(b'survive/counter', b'0')).header.revision
     await count_resolutely(survivor, b'survive/counter', 1, 10)

@@ -3,10 +3,10 @@ import { type Launch, type Member, ProcessCluster } from '../../harness/process-
 import { until } from '../../harness/until.ts';
 
 const SIZE = 3;
-/** On a machine with much else to do, three members may take more than a minute to start, and clients get on slowly. */
+/** On a busy machine, three members may take more than a minute to start, and clients progress slowly. */
 export const PATIENCE_MS: number = 10 * 60_000;
 
-/** What a member says of itself, in etcd's words, which both stores speak. */
+/** A member's status in etcd's format, which both stores support. */
 type Status = { readonly id: string; readonly leader: string; readonly revision: number };
 
 export class Cluster extends ProcessCluster {
@@ -23,7 +23,7 @@ export class Cluster extends ProcessCluster {
     return cluster;
   }
 
-  /** Waits until one of these leads. */
+  /** Waits until one of these members is the leader. */
   leader(among: readonly Member[] = this.members): Promise<Member> {
     const ask = async (): Promise<Member | null> => {
       for (const member of among) {
@@ -40,7 +40,7 @@ export class Cluster extends ProcessCluster {
     return this.members.filter((member) => member !== leader);
   }
 
-  /** Waits until these follow one leader, and have all that one of them had when this was called. */
+  /** Waits until these members have the same leader and have reached the highest revision that any had at the call. */
   async settled(among: readonly Member[] = this.members): Promise<void> {
     let furthest = 0;
     const haveCaughtUp = async (): Promise<true | null> => {
@@ -53,7 +53,7 @@ export class Cluster extends ProcessCluster {
     await until('all members to have caught up', haveCaughtUp, { timeoutMs: PATIENCE_MS });
   }
 
-  /** Waits until clients have made this many revisions more. */
+  /** Waits until clients have created this many more revisions. */
   async progress(revisions: number): Promise<void> {
     let wanted = Number.POSITIVE_INFINITY;
     const hasCome = async (): Promise<true | null> => {
@@ -66,7 +66,7 @@ export class Cluster extends ProcessCluster {
   }
 }
 
-/** Null while the member does not answer, and while it knows no leader. */
+/** Returns null if the member does not respond or has no leader. */
 async function statusOf({ url }: Member): Promise<Status | null> {
   try {
     const request = { method: 'POST', body: '{}', signal: AbortSignal.timeout(10_000) };
@@ -75,7 +75,7 @@ async function statusOf({ url }: Member): Promise<Status | null> {
       header: { member_id: string; revision: string };
       leader?: string;
     };
-    // The gateway leaves out what is 0.
+    // The gateway omits zero values.
     if (leader === undefined || leader === '0') return null;
     return { id: header.member_id, leader, revision: Number(header.revision) };
   } catch {

@@ -1,4 +1,4 @@
-/** Runs the Go program in etcd-tests/, which holds the parts of etcd's robustness tests. */
+/** Runs the Go program in etcd-tests/, which wraps etcd's robustness tests. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
@@ -12,14 +12,14 @@ import { endProcess } from '../../harness/end-process.ts';
 const SOURCE = fileURLToPath(new URL('etcd-tests', import.meta.url));
 
 export type Verdict = {
-  /** `unknown`: the judge ran out of time. */
+  /** `unknown` means that the checker timed out. */
   readonly outcome: 'passed' | 'violated' | 'unknown';
   readonly reason: string;
   readonly requests: number;
   readonly failed: number;
   /** How many events the watches have seen. */
   readonly events: number;
-  /** Shows the requests in the order that explains them, or where none does. */
+  /** A visualization of the linearization, or of the point where none exists. */
   readonly page: string;
 };
 
@@ -28,7 +28,7 @@ export type Liar = { readonly url: string; readonly stop: () => Promise<void> };
 export class EtcdTests {
   readonly #program: string;
 
-  /** @param directory for the program */
+  /** @param directory where the binary is written */
   static async build(directory: string): Promise<EtcdTests> {
     const program = join(directory, 'etcd-tests');
     await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
@@ -39,26 +39,26 @@ export class EtcdTests {
     this.#program = program;
   }
 
-  /** The names of all traffic that etcd tests itself with. */
+  /** The names of etcd's traffic profiles. */
   async profiles(): Promise<string[]> {
     const { stdout } = await promisify(execFile)(this.#program, ['profiles']);
     return stdout.trim().split('\n');
   }
 
-  /** Begins the traffic; what its clients see goes into the folder when it is told to finish. */
+  /** Starts the traffic. When it finishes, it writes the client histories to the directory. */
   traffic(profile: string, urls: readonly string[], directory: string, isRestored: boolean): Traffic {
     const args = [isRestored ? 'traffic-restored' : 'traffic', profile, urls.join(','), directory];
     return new Traffic(this.#start(args, join(directory, 'traffic.log')));
   }
 
-  /** Answers for a member from an address of its own, and wrongly now and then: `stale-read` or `lost-event`. */
+  /** Starts a proxy for a member that sometimes falsifies responses: `stale-read` or `lost-event`. */
   async lie(kind: string, url: string): Promise<Liar> {
     const liar = spawn(this.#program, ['lie', kind, url], { stdio: ['pipe', 'pipe', 'inherit'] });
     const [line] = (await once(createInterface({ input: liar.stdout }), 'line')) as [string];
     return { url: line, stop: () => endProcess(liar) };
   }
 
-  /** Judges what lies in the folder, and writes beside it what it says. */
+  /** Checks the histories in the directory, and writes the results there. */
   async judge(directory: string, persisted: readonly string[]): Promise<Verdict> {
     const log = join(directory, 'judge.log');
     const code = await exitCode(this.#start(['judge', directory, ...persisted], log));
@@ -86,7 +86,7 @@ export class Traffic {
     this.#ended = exitCode(process);
   }
 
-  /** Ends the traffic once every member has told its watches all of it; false when that failed, and traffic.log says why. */
+  /** Stops the traffic once all watches have received every event. Returns false on failure; see traffic.log. */
   async finish(): Promise<boolean> {
     this.#process.stdin!.end();
     return (await this.#ended) === 0;

@@ -1,6 +1,6 @@
 /**
- * What is broken while clients are busy, and mended again. Compaction needs no fault: most profiles of traffic compact
- * all the time.
+ * Faults that are injected under traffic and then repaired. Compaction needs no fault, because most traffic profiles
+ * compact continuously.
  */
 import { rm } from 'node:fs/promises';
 import { type ApiStatus, compare, createClient, operation, QuorateError } from '../../../client/index.ts';
@@ -11,28 +11,29 @@ import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
 import { type Cluster, PATIENCE_MS } from './cluster.ts';
 import { etcd, quorate, type Store } from './stores.ts';
 
-/** Revisions that clients make while something is broken. */
+/** The number of revisions that clients create during a fault. */
 const REVISIONS_MEANWHILE = 100;
-/** As many of ours; clients are refused at the same time. */
+/** The number of the test's own writes that must be rejected. Client writes are rejected at the same time. */
 const REFUSED_WRITES = 50;
 const SLOW_MS = 20;
 
-/** The oldest version that hands out its log from the beginning, as the judge wants it. */
+/** The oldest release that can serve its log from the beginning, which the checker needs. */
 const UPGRADED_FROM = releases.find(({ newestFormat }) => newestFormat === 4)!;
 /**
- * That version tells a watch of the future of progress before its beginning, from where etcd's client goes on after a restart
- * (docs/guides/upgrading.md). The judge would end with that fault, which no later version can mend, so those members tell of no progress.
+ * That release sends progress notifications below the start revision of a future watch, and etcd's client resumes from
+ * there after a restart (docs/guides/upgrading.md). The checker would fail on this old bug, so those members send no
+ * progress notifications.
  */
 const NO_PROGRESS = '--watch-progress-notify-interval=1h';
 
 export type Fault = {
-  /** Ends when everything that was broken works again. */
+  /** Resolves when the fault is repaired. */
   readonly strike: (cluster: Cluster) => Promise<void>;
-  /** The store that can have it. */
+  /** The store that this fault applies to. */
   readonly store: () => Store | Promise<Store>;
 };
 
-/** Faults of any store that runs as processes. */
+/** Faults that apply to any store that runs as processes. */
 const common: Readonly<Record<string, Fault['strike']>> = {
   'leader-killed': async (cluster) => {
     const leader = await cluster.leader();
@@ -82,7 +83,7 @@ const common: Readonly<Record<string, Fault['strike']>> = {
   },
 };
 
-/** Faults whose making and mending is Quorate's own. */
+/** Faults that are specific to Quorate. */
 const ofQuorate: Readonly<Record<string, Fault>> = {
   'follower-behind-the-log': {
     store: () => quorate(['--max-log-size=1MiB', '--log-tail-size=0']),
@@ -154,7 +155,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** The faults of a store by their names, in the order in which they are tried. */
+/** A store's faults by name, in execution order. */
 export function faultsOf(name: Store['name']): ReadonlyMap<string, Fault> {
   const store = name === 'etcd' ? () => etcd : quorate;
   const all = Object.entries(common).map(([fault, strike]): [string, Fault] => [fault, { strike, store }]);
@@ -184,7 +185,7 @@ async function isRefused(members: readonly Member[]): Promise<boolean> {
   }
 }
 
-/** Takes place in the log and changes nothing, which the judge could not explain: the condition does not hold. */
+/** Fills the log with a transaction whose compare fails, so that there is no change for the checker to explain. */
 async function writeInVain(members: readonly Member[], bytes: number): Promise<void> {
   await createClient({ endpoints: members.map(({ url }) => url) }).txn({
     if: [compare.version('ballast', '=', 1)],

@@ -1,6 +1,6 @@
 /**
- * `npm run robustness`: judges Quorate, or an etcd, by the tests with which etcd judges itself. It ends at the first
- * violation, and says where that can be seen.
+ * `npm run robustness`: runs etcd's robustness tests against Quorate or etcd. It stops at the first violation and
+ * prints the report's path.
  */
 import { globSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { faultsOf } from './faults.ts';
 import { runPhase } from './phase.ts';
 import { runRestoredPhase } from './restored.ts';
 
-/** Ends one cluster and begins another, and so is no fault like the others. */
+/** Unlike the other faults, a restore replaces the cluster. */
 const RESTORED = 'restored';
 
 const options = new Command('robustness')
@@ -49,13 +49,13 @@ const profiles = chosen('profile', options.profile, await tests.profiles());
 const faults = faultsOf(options.etcd ? 'etcd' : 'Quorate');
 const faultNames = chosen('fault', options.fault, [...faults.keys(), ...(options.etcd ? [] : [RESTORED])]);
 
-// The first build of the judge takes minutes, in which nothing is judged.
+// Start the clock after the checker's first build, which takes minutes.
 const endsAtMs = performance.now() + options.minutes * 60_000;
 const counts = { passed: 0, unknown: 0 };
 for (let n = 0; performance.now() < endsAtMs; n++) {
   const place = n % faultNames.length;
   const fault = faultNames[place]!;
-  // One further with each round of the faults, so that in the end each has met every profile.
+  // Shift by one in each round of faults, so that every fault eventually runs with every profile.
   const profile = profiles[(place + Math.floor(n / faultNames.length)) % profiles.length]!;
   const directory = join(histories, `${String(n + 1).padStart(3, '0')}-${fault}-${profile}`);
   const { outcome, reason, requests, failed, events, page } = await run(fault, profile, directory);
@@ -81,7 +81,7 @@ async function run(fault: string, profile: string, directory: string): Promise<V
     const { strike, store } = faults.get(fault)!;
     return await runPhase(tests, { store: await store(), profile, strike, revisions, directory });
   } catch (error) {
-    // Members that do not come back, or hold different keys, are a violation, too.
+    // Members that do not recover or that hold different keys are also a violation.
     console.error(`${profile}, ${fault}: ${(error as Error).message}\nsee ${directory}`);
     process.exit(1);
   }

@@ -1,13 +1,13 @@
 /**
- * What the log holds, as the requests of etcd's model (robustness/model/types.go): the judge compares watches and reads
- * of the past with them.
+ * Converts the log to the requests of etcd's model (robustness/model/types.go). The checker compares watches and
+ * historical reads with them.
  */
 import { writeFile } from 'node:fs/promises';
 import { readPieces } from '../../../node/storage/log/piece-codec.ts';
 import { decodeProposal } from '../../../node/store/codec/codec.ts';
 import type { Command, Compare, LeaseId, TxnOperation } from '../../../node/store/types.ts';
 
-/** Entry 1 founds the cluster; it is in no log. */
+/** Entry 1 bootstraps the cluster and is not stored in any log. */
 const FIRST_INDEX = 2;
 
 type Operation =
@@ -31,9 +31,9 @@ export type ModelRequest =
   | { readonly Type: 'leaseRevoke'; readonly LeaseRevoke: { readonly LeaseID: number } };
 
 /**
- * All that these members have committed, from the first of them that has the log from its beginning.
+ * Reads all committed requests from the first member that has the complete log.
  *
- * @param through the last entry; default: the last that is committed now
+ * @param through the last entry; defaults to the current commit index
  */
 export async function persistedRequests(urls: readonly string[], through?: number): Promise<ModelRequest[]> {
   for (const url of urls) {
@@ -44,7 +44,7 @@ export async function persistedRequests(urls: readonly string[], through?: numbe
   throw new Error(`no member has the whole log: ${urls.join(', ')}`);
 }
 
-/** Writes them as the judge reads them. */
+/** Writes the requests in the checker's format. */
 export async function writeRequests(file: string, requests: readonly ModelRequest[]): Promise<void> {
   await writeFile(file, requests.map((request) => JSON.stringify(request)).join('\n'));
 }
@@ -65,7 +65,7 @@ async function readRequests(chunks: AsyncIterable<Uint8Array>, through: number):
   throw new Error(`the log ended before entry ${through}`);
 }
 
-/** What a command does in the model: nothing where it leaves keys and leases as they are. */
+/** The model requests for a command; none if it changes neither keys nor leases. */
 export function requestsOf(command: Command): ModelRequest[] {
   switch (command.kind) {
     case 'Put':
@@ -102,7 +102,7 @@ function operationOf(operation: TxnOperation): Operation {
     case 'Put': {
       const { key, value, lease } = operation;
       if (value === 'Keep' || lease === 'Keep') throw new Error("etcd's model knows no put that keeps something");
-      // The model wants a hash of 20 bytes and more; etcd's clients write numbers.
+      // The model hashes values of 20 bytes or more, but etcd's clients write short numbers.
       const written = { Value: value.toString() };
       return { Type: 'put-operation', Put: { Key: key.toString(), Value: written, LeaseID: leaseIdOf(lease) } };
     }
@@ -125,7 +125,7 @@ function conditionOf(compare: Compare): Condition {
   throw new Error(`etcd's model knows no condition ${compare.comparison} of ${compare.target}`);
 }
 
-/** Rounded, which the random ids survive as ids: the model only asks whether two are the same. */
+/** Rounds the ID. Random IDs stay distinct, and the model only compares them for equality. */
 function leaseIdOf(id: LeaseId): number {
   return Number(id);
 }

@@ -1,4 +1,4 @@
-/** One history: three new members, one profile of traffic, one fault in its middle, and the verdict. */
+/** One history: three new members, one traffic profile, one fault in the middle, and the verdict. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Cluster } from './cluster.ts';
@@ -8,14 +8,14 @@ import type { Store } from './stores.ts';
 export type Phase = {
   readonly store: Store;
   readonly profile: string;
-  /** Breaks something while traffic runs, and mends it. */
+  /** Injects a fault under traffic, then repairs it. */
   readonly strike: (cluster: Cluster) => Promise<void>;
   /**
-   * How many revisions clients make before the fault, and again after it. A count and no time: how long the judge takes
-   * grows with the history, and a quick machine would make one that it cannot judge.
+   * The number of revisions that clients create before the fault, and again after it. It is not a duration, because
+   * checking time grows with the history, and a fast machine would create one that is too long to check.
    */
   readonly revisions: number;
-  /** For the history and the members' data. */
+  /** The directory for the history and the members' data. */
   readonly directory: string;
 };
 
@@ -41,15 +41,15 @@ export async function runPhase(tests: EtcdTests, phase: Phase): Promise<Verdict>
 
 export type Recording = {
   readonly profile: string;
-  /** Whom the clients ask. */
+  /** The clients' endpoints. */
   readonly urls: readonly string[];
-  /** For what the clients see. */
+  /** The directory for the client histories. */
   readonly directory: string;
-  /** Whether the members hold something already. */
+  /** Whether the members start with restored data. */
   readonly isRestored?: boolean;
 };
 
-/** Writes down what the clients of a profile see until `meanwhile` has ended. */
+/** Records the client histories of a traffic profile until `meanwhile` completes. */
 export async function recordTraffic(
   tests: EtcdTests,
   { profile, urls, directory, isRestored = false }: Recording,

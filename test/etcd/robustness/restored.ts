@@ -1,6 +1,6 @@
 /**
- * A cluster that is restored from a snapshot while clients are busy. What came after the snapshot is undone, which no
- * model of one cluster allows, so that these are two histories: the second begins with all that the snapshot holds.
+ * Restores a cluster from a snapshot under traffic. A restore undoes later writes, which no single-cluster model
+ * allows, so this creates two histories. The second starts with the snapshot's content.
  */
 import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -15,8 +15,9 @@ import { type Phase, recordTraffic } from './phase.ts';
 import { quorate } from './stores.ts';
 
 /**
- * A restored cluster counts on from a much later revision, without history before it. In the model that revision is the next one, and
- * made by a write that no client looks at: a watch that begins there must not be expected to tell of the last write before the snapshot.
+ * A restored cluster starts at a much higher revision, with no earlier history. The model represents the jump as one
+ * write that no client reads, so that a watch from that revision is not expected to deliver the last write before the
+ * snapshot.
  */
 const JUMP: readonly ModelRequest[] = requestsOf({
   kind: 'Put',
@@ -26,7 +27,10 @@ const JUMP: readonly ModelRequest[] = requestsOf({
   returnPrevious: false,
 });
 
-/** Clients make these revisions before the snapshot, again until the cluster is lost, and again once it is restored. */
+/**
+ * Clients create the given number of revisions three times: before the snapshot, before the cluster is lost, and after
+ * the restore.
+ */
 export async function runRestoredPhase(
   tests: EtcdTests,
   { profile, revisions, directory }: Pick<Phase, 'profile' | 'revisions' | 'directory'>,
@@ -83,7 +87,10 @@ async function runCommand(...args: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [CLI, ...args])).stdout;
 }
 
-/** Takes the jump's width from all revisions. What clients ask of one within it is compacted, as all is that came before the snapshot. */
+/**
+ * Subtracts the revision jump from all revisions. Revisions inside the gap are compacted, like those before the
+ * snapshot.
+ */
 async function closeGap(directory: string): Promise<void> {
   const files = await readdir(directory, { recursive: true });
   const close = (_: string, name: string, revision: string): string =>

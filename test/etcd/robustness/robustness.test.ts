@@ -1,4 +1,4 @@
-/** Tests members by the robustness tests of etcd, and these tests by members that lie. */
+/** Runs etcd's robustness tests against Quorate, and checks that they detect falsified responses. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test("while the leader is killed, clients see what etcd's model allows", async () => {
+test("client histories match etcd's model while the leader is killed", async () => {
   const { strike } = faultsOf('Quorate').get('leader-killed')!;
   const history = join(directory, 'killed');
   const phase = { store: quorate(), profile: 'EtcdTrafficDeleteLeases', strike, revisions: 100, directory: history };
@@ -34,7 +34,7 @@ for (const [lie, broken] of [
   ['stale-read', /^linearization: Failure/],
   ['lost-event', /^watch: Failure/],
 ] as const) {
-  test(`the judge finds a ${lie}`, async () => {
+  test(`the checker detects a ${lie}`, async () => {
     const { outcome, reason } = await judgeLiar(lie);
     assert.equal(outcome, 'violated');
     assert.match(reason, broken);

@@ -1,4 +1,4 @@
-/** The two stores that the judge can be put to: Quorate, and etcd itself, which shows that the judge works. */
+/** The two stores that can be checked: Quorate, and etcd as a control. */
 import { join } from 'node:path';
 import { CLI, etcdCommand, quorateCommand } from '../../harness/member-commands.ts';
 import type { Launch } from '../../harness/process-cluster.ts';
@@ -12,14 +12,14 @@ export type Store = {
   readonly name: 'Quorate' | 'etcd';
   readonly launch: Launch;
   /**
-   * Gives the judge what the members have persisted. `directory` is that of the history.
+   * Passes the members' persisted requests to the checker. `directory` is the history's directory.
    *
-   * @returns what the judge is told besides the folder
+   * @returns additional arguments for the checker
    */
   readonly handOver: (cluster: Cluster, directory: string) => Promise<string[]>;
 };
 
-/** @param program the file for Node that members run */
+/** @param program the Node script that members run */
 export function quorate(flags: readonly string[] = [], program: string = CLI): Store {
   return {
     name: 'Quorate',

@@ -1,5 +1,5 @@
-// Reads objects, one JSON a line, and prints what GitOps tools make of each: the status that kstatus computes (Flux, Helm), and
-// the health that a script in Lua finds in Argo CD, whose scripts get no libraries but these and one second.
+// Reads one JSON object per line and prints how GitOps tools assess it: the kstatus result (Flux, Helm), and the result
+// of an Argo CD Lua health script. As in Argo CD, the script gets a limited set of libraries and one second to run.
 package main
 
 import (

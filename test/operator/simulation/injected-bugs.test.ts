@@ -7,7 +7,7 @@ import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { SimulationFailure, simulate } from './run.ts';
 
-/** Those of the deliberate bugs that nothing between a decision and its effect stops. */
+/** The injected bugs that no safeguard between a decision and its effect can stop. */
 const seen = [
   'decides on a configuration that it remembers',
   'does not count the learners that it has added',
@@ -16,14 +16,14 @@ const seen = [
 ];
 
 for (const { name, make } of bugs.filter((bug) => seen.includes(bug.name))) {
-  test(`a bug is caught: ${name}`, async () => {
+  test(`detects an injected bug: ${name}`, async () => {
     await assert.rejects(async () => {
       for (let seed = 1; seed <= 12; seed++) await simulate(seed, { decide: make() });
     }, SimulationFailure);
   });
 }
 
-test('a bug is caught: takes each disk that finds no node for one that went with its node', async () => {
+test('detects an injected bug: treats every unschedulable disk as lost with its node', async () => {
   const disk = { kind: 'InNode', node: 'gone', isNodeGone: true } as const;
   const takesAllForLocal: Decide = ({ observed }) => {
     const { cluster } = observed;
@@ -43,15 +43,15 @@ test('a bug is caught: takes each disk that finds no node for one that went with
   }, /its disk is intact/);
 });
 
-test('a bug is caught: leaves a quorum on one node', async () => {
+test('detects an injected bug: leaves a quorum on one node', async () => {
   const seesNoCriticalNode: Decide = ({ observed }) => decide(viewOf({ ...observed, criticalNode: null }));
   await assert.rejects(async () => {
-    // The first runs do not come to such a decision.
+    // The first seeds never reach this decision.
     for (let seed = 80; seed <= 400; seed++) await simulate(seed, { decide: seesNoCriticalNode });
   }, /the quorum would go with/);
 });
 
-test('a bug is caught: adopts volumes where a snapshot shall be restored', async () => {
+test('detects an injected bug: adopts volumes instead of restoring a snapshot', async () => {
   const forgetsSnapshot: Decide = ({ observed }) => {
     const { bootstrap: _, ...spec } = observed.cluster.spec;
     return decide(viewOf({ ...observed, cluster: { ...observed.cluster, spec } }));
@@ -61,7 +61,7 @@ test('a bug is caught: adopts volumes where a snapshot shall be restored', async
   }, /data of a deleted RaftCluster instead of the snapshot/);
 });
 
-test('a bug is caught: does not let volumes grow', async () => {
+test('detects an injected bug: does not expand volumes', async () => {
   const seesNoWay: Decide = ({ observed }) => {
     const slots = observed.slots.map((slot) =>
       slot.volume === null ? slot : { ...slot, volume: { ...slot.volume, canExpand: false } },
@@ -73,7 +73,7 @@ test('a bug is caught: does not let volumes grow', async () => {
   }, /at rest data-c\S* has 1Gi, not/);
 });
 
-test('a bug is caught: lets volumes fill up that may grow', async () => {
+test('detects an injected bug: lets volumes fill up despite automatic expansion', async () => {
   const forgetsBound: Decide = ({ observed }) => {
     const { growTo: _, ...storage } = observed.cluster.spec.storage;
     return decide(
@@ -81,12 +81,12 @@ test('a bug is caught: lets volumes fill up that may grow', async () => {
     );
   };
   await assert.rejects(async () => {
-    // Volumes fill up in each seventh run.
+    // Volumes fill up in every seventh run.
     for (let seed = 7; seed <= 140; seed += 7) await simulate(seed, { decide: forgetsBound });
   }, /is nearly full/);
 });
 
-test('a bug is caught: lets a refused action starve the rules after it', async () => {
+test('detects an injected bug: lets a rejected action starve later rules', async () => {
   const ignoresRefusals: Decide = ({ observed }) => decide(viewOf({ ...observed, blocked: [] }));
   await assert.rejects(async () => {
     for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });

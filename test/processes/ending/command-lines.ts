@@ -1,18 +1,18 @@
-/** One command line for each command that the two programs have, made from what the programs say of themselves. */
+/** Generates a command line for every command of both programs from their command definitions. */
 import type { Argument, Command } from 'commander';
 import { quorateProgram } from '../../../cli/program.ts';
 import { pluginProgram } from '../../../kubectl/program.ts';
 import type { CommandLine } from './run-commands.ts';
 
-/** What command lines name; each command gets a folder of its own. */
+/** The resources that command lines refer to. Each command gets its own directory. */
 export type Place = {
   readonly port: number;
   readonly directory: string;
-  /** A backup, and a transaction. */
+  /** Paths of a snapshot file and a transaction file. */
   readonly snapshot: string;
   readonly transaction: string;
   readonly kubeconfig: string;
-  /** A file with the token for administrative calls. */
+  /** A file with the admin token. */
   readonly tokenFile: string;
 };
 
@@ -22,10 +22,10 @@ export type KnownCommand = {
   readonly lineAt: (place: Place) => CommandLine;
 };
 
-/** A short time for each answer, so that a server that hangs costs the tests little. */
+/** A short request timeout keeps the tests with a hanging server fast. */
 const PATIENCE = '100ms';
 
-/** Arguments by the names that help gives them; any other is 1, which is a key, a lease, a member and a revision. */
+/** Argument values by their name in the help. All others are 1, which is a valid key, lease, member and revision. */
 const byName: Readonly<Record<string, (place: Place) => string>> = {
   NAME: () => 'db',
   URL: ({ port }) => `http://127.0.0.1:${port}`,
@@ -37,7 +37,7 @@ const byName: Readonly<Record<string, (place: Place) => string>> = {
   '--out': ({ directory }) => `${directory}/restored`,
 };
 
-/** Arguments that depend on the command, in place of all others. */
+/** Command-specific arguments, which replace the generated ones. */
 const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> = {
   'quorate txn': ({ transaction }) => [transaction],
   'quorate limit set': () => ['1', '--keys=1'],

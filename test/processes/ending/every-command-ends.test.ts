@@ -1,6 +1,6 @@
 /**
- * Takes server, disk or key away from every command of both programs, and looks whether its process would end, with the
- * right exit code and a sentence. The commands are those that the programs have, so none can be forgotten.
+ * Runs every command of both programs with a failing server, disk or key file, and checks that it exits with the
+ * correct code and a message. The commands are discovered from the programs, so none can be missed.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -19,12 +19,12 @@ import { describeLoss, type Loss, LostServer } from './lost-server.ts';
 import type { CommandLine, Report } from './run-commands.ts';
 
 const RUNNER = fileURLToPath(new URL('./run-commands.ts', import.meta.url));
-/** Far longer than any command is given for its calls, and far shorter than a forgotten socket holds a process. */
+/** Much longer than any command's timeout, and much shorter than a leaked socket keeps a process alive. */
 const BOUND_MS = 30_000;
 
-/** These begin their process anew, so they are run as processes of their own. */
+/** These commands re-execute their process, so each runs in a separate process. */
 const OWN_PROCESS = new Set(['quorate up', 'quorate node', 'quorate operator']);
-/** These go on without the server until Ctrl-C, as their help says. */
+/** These commands keep running without the server until Ctrl-C, as their help says. */
 const STAYING = new Set([
   'quorate watch',
   'quorate lease keep-alive',
@@ -32,21 +32,21 @@ const STAYING = new Set([
   'quorate backup follow',
   'kubectl quorate logs',
 ]);
-/** Of these, the ones that tell what they do, or why they cannot. */
+/** The subset that prints its progress or errors. */
 const TELLING = new Set(['quorate follow', 'quorate backup follow', 'kubectl quorate logs']);
-/** Commands that wait longer than a test can, and when. */
+/** Commands that wait too long for a test, and the faults for which they do. */
 const isPatient: Readonly<Record<string, (loss: Loss) => boolean>> = {
-  // Thirty seconds, five times.
+  // Five attempts of 30 seconds.
   'quorate snapshot fetch': ({ how }) => how === 'hanging',
-  // A quarter of an hour for a quorum to compare the backup with, which it has by then.
+  // Once it has the backup, it waits 15 minutes for a quorum to verify it against.
   'quorate backup run': ({ after }) => after > 0,
 };
-/** The exit code of a process that Ctrl-C has ended. */
+/** The exit code after Ctrl-C. */
 const INTERRUPTED = 130;
-/** Succeeds without a server: it has its own version to tell. */
+/** Succeeds without a server, because it prints its own version. */
 const CONTENT = new Set(['quorate version']);
 
-/** Each is met before the first answer, and before the second. */
+/** Each fault is injected before the first response, and before the second. */
 const losses: readonly Omit<Loss, 'after'>[] = [
   { how: 'closed', isInAnswer: false },
   { how: 'hanging', isInAnswer: false },
@@ -76,7 +76,7 @@ after(async () => {
 
 const commands = (await knownCommands()).filter(({ name }) => !OWN_PROCESS.has(name));
 
-describe('every command ends', { concurrency: 3 }, () => {
+describe('every command exits', { concurrency: 3 }, () => {
   for (const loss of losses) {
     test(describeLoss(loss), async () => {
       const tries = [0, 1].map((after) => {
@@ -87,17 +87,17 @@ describe('every command ends', { concurrency: 3 }, () => {
     });
   }
 
-  test('no file can be written', async () => {
-    // Writing to a file fails as on a full disk; pipes go on.
+  test('when no file can be written', async () => {
+    // File writes fail as on a full disk, but pipes still work.
     assert.deepEqual(await faultsOf(await prepare(() => true, noLoss), 'ulimit -f 0'), []);
   });
 
-  test('its key is not there', async () => {
+  test('when its key file is missing', async () => {
     const tries = await prepare(({ asksServer }) => asksServer, noLoss, { tokenFile: '/none', kubeconfig: '/none' });
     assert.deepEqual(await faultsOf(tries), []);
   });
 
-  test('those that run for long, with a key or a folder that cannot be used', async () => {
+  test('when it is long-running and has an unusable key file or directory', async () => {
     const lines = [
       ['up', '--data-dir=/dev/null/data'],
       ['node', `--data-dir=${directory}/node`, '--client-tls-cert=/none', '--client-tls-key=/none'],
@@ -119,7 +119,7 @@ type Try = { readonly name: string; readonly line: CommandLine; readonly server:
 
 let places = 0;
 
-/** A server and a folder of its own for each command. */
+/** Gives each command its own server and directory. */
 function prepare(
   isWanted: (command: KnownCommand) => boolean,
   loss: Loss,
@@ -149,10 +149,10 @@ function prepare(
 }
 
 /**
- * Runs the commands in one process; where one holds that up, the others go on in the next.
+ * Runs the commands in one process. If a command hangs, the remaining ones run in a new process.
  *
- * @param setup a command of bash for the process
- * @returns what went wrong
+ * @param setup a Bash command to run before the process starts
+ * @returns the failures
  */
 async function faultsOf(tries: readonly Try[], setup = ':'): Promise<readonly string[]> {
   const faults: string[] = [];
@@ -163,7 +163,7 @@ async function faultsOf(tries: readonly Try[], setup = ':'): Promise<readonly st
     let holders: readonly string[] | null = null;
     let timer: NodeJS.Timeout | undefined;
     let hasTold = false;
-    // A command hears the signal once it has come to its waiting.
+    // Repeat the signal, because a command handles it only once it is waiting.
     const interrupting = setInterval(() => {
       const current = tries[done];
       if (current === undefined || !STAYING.has(current.name)) return;
@@ -186,7 +186,7 @@ async function faultsOf(tries: readonly Try[], setup = ':'): Promise<readonly st
     const [exitCode] =
       runner.exitCode === null && runner.signalCode === null ? await once(runner, 'exit') : [runner.exitCode];
     const current = tries[done];
-    // Whoever writes a file when Ctrl-C comes removes what there is of it, and ends the process.
+    // A command that is writing a file at Ctrl-C removes the partial file and exits the process.
     if (exitCode === INTERRUPTED && current !== undefined && STAYING.has(current.name)) done++;
     else if (done < tries.length) {
       const why = holders === null ? 'is not done' : `is done, but held by ${holders.join(', ')}`;

@@ -1,6 +1,6 @@
 /**
- * Takes the servers that they ask away from the commands that run for long. They go on trying and say so; told to end they do,
- * though a server that hangs owes them an answer.
+ * Tests long-running commands without their server. They keep retrying and report it. They exit on request, even with a
+ * request pending on a hanging server.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { until } from '../../harness/until.ts';
 import { kubeconfigOf } from '../../kubectl/one-member.ts';
 import { LostServer } from './lost-server.ts';
 
-/** Resolves with what the program says after it was told to end. */
+/** Stops the program and resolves with its output after the stop request. */
 async function end(program: Program): Promise<string> {
   const told = program.stderr.length;
   program.child.kill('SIGTERM');
@@ -24,12 +24,12 @@ async function end(program: Program): Promise<string> {
 }
 
 /**
- * Runs a program whose server is closed, then hangs, until it has met both.
+ * Runs a program against a server that is first closed and then hangs, until the program has seen both.
  *
- * @param own a port of the program: nothing is ever passed on to it
- * @param trouble how it tells that its server is away
- * @param args the command line for a server at this port
- * @returns what it says after it was told to end
+ * @param own one of the program's ports; nothing is forwarded to it
+ * @param trouble the message that reports the unavailable server
+ * @param args the command line for a server on the given port
+ * @returns the program's output after the stop request
  */
 async function lastWords(own: number, trouble: RegExp, args: (port: number) => readonly string[]): Promise<string> {
   const closed = await LostServer.start(own, { how: 'closed', after: 0, isInAnswer: false });
@@ -44,7 +44,7 @@ async function lastWords(own: number, trouble: RegExp, args: (port: number) => r
   }
 }
 
-describe('those that run for long go on without their server, and end when told', { concurrency: true }, () => {
+describe('long-running commands keep running without their server, and exit on request', { concurrency: true }, () => {
   test('quorate node', async () => {
     await using directory = await temporaryDirectory();
     const own = await freePorts(2);

@@ -1,12 +1,14 @@
-/** The way to a server that is taken away in the middle: it passes on the first requests, and then fails for good. */
+/** A proxy that forwards the first requests to a server, and then fails permanently. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 export type Loss = {
-  /** `closed`: nobody listens any more. `reset`: connections are torn down. `hanging`: nothing comes, and nothing ends. */
+  /**
+   * `closed`: the port is closed. `reset`: connections are reset. `hanging`: connections stay open without a response.
+   */
   readonly how: 'closed' | 'reset' | 'hanging';
-  /** How many requests are answered before. */
+  /** The number of requests that succeed before the failure. */
   readonly after: number;
-  /** Whether half of an answer still comes. */
+  /** Whether the failure happens in the middle of a response. */
   readonly isInAnswer: boolean;
 };
 
@@ -23,7 +25,7 @@ export class LostServer {
   #requests = 0;
   #isLost = false;
 
-  /** @param port where it listens; 0 is any that is free */
+  /** @param port the listening port; 0 picks a free one */
   static async start(target: number, loss: Loss, port = 0): Promise<LostServer> {
     const server = createServer();
     await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, '127.0.0.1', resolve));
@@ -39,12 +41,12 @@ export class LostServer {
     server.on('connection', (client) => this.#serve(client));
   }
 
-  /** Whether the client has met the loss: a command that needs fewer requests succeeds. */
+  /** Whether the client has hit the failure. A command that needs fewer requests succeeds. */
   get isLost(): boolean {
     return this.#isLost;
   }
 
-  /** Whether a request was answered, or met the loss: a command that waits for more to come makes no other. */
+  /** Whether a request has succeeded or hit the failure. A command that waits on a stream sends no further request. */
   get isReached(): boolean {
     return this.#isLost || (this.#loss.after > 0 && this.#requests > 0);
   }
@@ -59,7 +61,7 @@ export class LostServer {
     if (this.#isLost) return this.#fail();
     const { after, isInAnswer } = this.#loss;
     const upstream = this.#keep(connect(this.#target, '127.0.0.1'));
-    // Without pipelining, each change of direction is a new request, in whatever protocol.
+    // Without pipelining, each change of direction starts a new request, in any protocol.
     let isAsking = false;
     client.on('data', (chunk: Buffer) => {
       if (this.#isLost) return;

@@ -1,7 +1,7 @@
 /**
- * Runs command lines one after the other in one process, as the two programs run them, and tells on standard output when each
- * would have ended its process: that is when Node finds nothing more that could happen. `endAfter`, which ends what is left
- * behind, is left out, so that each leftover shows.
+ * Runs command lines sequentially in one process, as the two programs would. Reports on standard output when each would
+ * have exited, which is when the event loop is empty. It omits `endAfter`, which forces an exit, so that leaked handles
+ * are visible.
  */
 import { writeSync } from 'node:fs';
 import { runQuorate } from '../../../cli/program.ts';
@@ -9,8 +9,8 @@ import { runPlugin } from '../../../kubectl/program.ts';
 
 export type CommandLine = { readonly program: 'quorate' | 'kubectl quorate'; readonly args: readonly string[] };
 /**
- * `Begun`: the process has loaded both programs. `Told`: a command has printed something. `Done`: its work is over. `Ended`: so is
- * its process.
+ * `Begun`: both programs are loaded. `Told`: a command has printed output. `Done`: the command has finished its work.
+ * `Ended`: its process would have exited.
  */
 export type Report =
   | { readonly kind: 'Begun' | 'Told' }
@@ -32,7 +32,7 @@ function begin(): void {
   process.exitCode = undefined;
   isRunning = true;
   const run = program === 'quorate' ? runQuorate : runPlugin;
-  // Node asks for more work again only after a turn of the event loop, which not every mistake takes.
+  // Node emits `beforeExit` again only after an event loop iteration, and some errors need none.
   setImmediate(() => {
     void run(args).then(() => report({ kind: 'Done', holders: process.getActiveResourcesInfo() }));
   });
@@ -47,7 +47,7 @@ for (const stream of [process.stdout, process.stderr]) {
     return true;
   };
 }
-// Commands that stay until Ctrl-C handle it themselves; between them it must not end this process.
+// Commands that run until Ctrl-C handle it themselves. Between commands, it must not end this process.
 process.on('SIGINT', () => undefined);
 process.on('beforeExit', () => {
   if (isRunning) report({ kind: 'Ended', exitCode: Number(process.exitCode ?? 0), said });

@@ -1,6 +1,6 @@
 /**
- * Tests the chart of this version with the values that `helm upgrade --reuse-values` keeps: a release's defaults, and
- * nothing that is new since.
+ * Tests the current chart with the values that `helm upgrade --reuse-values` keeps: a release's defaults, without any
+ * newer values.
  */
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { releasedTree, releasesUnderTest } from '../released-tree.ts';
 
 for (const release of releasesUnderTest) {
-  test(`the chart takes the reused values of ${releaseName(release)}`, async () => {
+  test(`the chart accepts the reused values of ${releaseName(release)}`, async () => {
     await using chart = await temporaryDirectory();
     await cp(CHART, chart.path, { recursive: true });
     await cp(join(await releasedTree(release), 'charts/quorate/values.yaml'), join(chart.path, 'values.yaml'));

@@ -1,4 +1,4 @@
-/** Tests that a program written against the client of a release compiles against the present one. */
+/** Tests that a program written for a released client compiles against the current client. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -24,9 +24,9 @@ const OPTIONS = [
 const TYPE_ROOTS = ['--typeRoots', join(PRESENT, 'node_modules/@types')];
 
 /**
- * A program that compares the types. A method is compared by what it accepts and what it answers: as methods,
- * TypeScript would let one pass that asks for more than the release did. The types have two names, because of one name
- * it would compare the classes, methods and all.
+ * A program that compares the types. Parameters and results are compared separately, because TypeScript's method
+ * bivariance would accept a method that requires more than the release did. The types have different names, because
+ * with one name TypeScript would compare the whole classes, including their methods.
  */
 const COMPARISON = `
 import type * as released from './released/index.js';
@@ -45,7 +45,7 @@ export const releasedClient: Released<released.Client> = client;
 `;
 
 for (const release of releasesUnderTest) {
-  test(`what compiles with the client of ${releaseName(release)} still does`, async () => {
+  test(`code that compiles with the client of ${releaseName(release)} still compiles`, async () => {
     await using directory = await temporaryDirectory();
     declareClient(await releasedTree(release), join(directory.path, 'released'));
     declareClient(PRESENT, join(directory.path, 'present'));
@@ -66,17 +66,17 @@ function declareClient(tree: string, directory: string): void {
   for (const name of readdirSync(directory)) {
     const file = join(directory, name);
     const declarations = readFileSync(file, 'utf8')
-      // This line is taken out: with it, a class equals none but itself, however alike another one is.
+      // Remove this line, which makes a class incompatible with every other class, however similar.
       .replaceAll(/^\s*#private;$/gm, '')
-      // These lists may grow: a program has to expect a code or a reason that it does not know.
+      // These unions may grow, so programs must expect unknown codes and reasons.
       .replaceAll(/(?<=^export type (?:ApiErrorCode|QuorateErrorCode|ParkedReason) = )[^;]+/gm, 'string');
     writeFileSync(file, declarations);
   }
 }
 
 /**
- * Makes the functions that are given a client take that of the release. Whatever client a program has, this package made it,
- * so they may use methods that are new.
+ * Makes functions that take a client accept the release's client type. A program's client always comes from this
+ * package, so those functions may use new methods.
  */
 function takeReleasedClient(directory: string): void {
   for (const name of readdirSync(directory)) {
@@ -89,7 +89,7 @@ function takeReleasedClient(directory: string): void {
   }
 }
 
-/** Names of exports that are only types: one that is also a value is compared as such. */
+/** The names of type-only exports. An export that is also a value is compared as a value. */
 function typesExported(directory: string): readonly string[] {
   const index = readFileSync(join(directory, 'index.d.ts'), 'utf8');
   const named = [...index.matchAll(/^export type \{([^}]*)\}|\btype (\w+)(?=[,\s}])/gm)].flatMap(([, list, one]) =>

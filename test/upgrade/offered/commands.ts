@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
 
 export async function commandsOf(tree: string): Promise<readonly string[]> {
-  // The library is the tree's own: another release of it may know a command by other names.
+  // Use the tree's own version of the library, because other versions may name a command's properties differently.
   const library = createRequire(join(tree, 'package.json'))('commander') as typeof import('commander');
   const offered: string[] = [];
   for (const file of globSync('cli/commands/*.ts', { cwd: tree, exclude: ['**/*.test.ts'] })) {

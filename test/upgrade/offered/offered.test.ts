@@ -1,4 +1,4 @@
-/** Tests that whoever has written something against a release finds every name of it again. */
+/** Tests that every public name of a release still exists. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,7 @@ const PRESENT = fileURLToPath(new URL('../../..', import.meta.url));
 
 for (const release of releasesUnderTest) {
   for (const [what, namesOf] of Object.entries(offers)) {
-    test(`${what} that ${releaseName(release)} offered is still there`, async () => {
+    test(`${what} that ${releaseName(release)} offered still exists`, async () => {
       const released = await namesOf(await releasedTree(release));
       assert.ok(released.length > 0);
       const present = new Set(await namesOf(PRESENT));

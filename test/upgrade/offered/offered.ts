@@ -1,4 +1,4 @@
-/** Lists what a tree offers to programs, scripts, manifests and dashboards, read from the tree, one line each. */
+/** Lists a tree's public interface for programs, scripts, manifests and dashboards, one line per item. */
 import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -32,7 +32,7 @@ async function callsOf(tree: string): Promise<readonly string[]> {
   return routes.flatMap(({ path, methods }) => Object.keys(methods).map((method) => `${method} ${path}`));
 }
 
-/** The codes that programs compare: those of errors, and of why a member is parked. */
+/** The codes that programs compare: error codes and parked reasons. */
 async function codesOf(tree: string): Promise<readonly string[]> {
   const types = await readFile(join(tree, 'client/types.ts'), 'utf8');
   const lists = [...types.matchAll(/^export type (?:ApiErrorCode|ParkedReason) =([^;]+)/gm)];

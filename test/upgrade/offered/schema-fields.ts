@@ -1,4 +1,4 @@
-/** Lists what a JSON schema lets its users write, one line each: fields, values of enums, what may be left out. */
+/** Lists the input that a JSON schema accepts, one line per item: fields, enum values and optionality. */
 
 type Schema = {
   readonly type?: string | readonly string[];

@@ -1,5 +1,5 @@
-// Issues certificates as cert-manager does, with its own code and without a Kubernetes: reads its Issuers and Certificates, a list in
-// JSON, and prints what it would write into their Secrets.
+// Issues certificates with cert-manager's own code, without Kubernetes. Reads a JSON list of Issuers and Certificates,
+// and prints the Secrets that cert-manager would write.
 package main
 
 import (
@@ -45,7 +45,7 @@ func main() {
 	exitOn(json.NewEncoder(os.Stdout).Encode(secrets))
 }
 
-// An API server refuses unknown fields, too, where it is asked to be strict.
+// Rejects unknown fields, as an API server does with strict field validation.
 func decoded[T any](object json.RawMessage) (value T) {
 	decoder := json.NewDecoder(bytes.NewReader(object))
 	decoder.DisallowUnknownFields()

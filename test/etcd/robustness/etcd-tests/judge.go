@@ -17,12 +17,12 @@ import (
 	"go.etcd.io/etcd/tests/v3/robustness/validate"
 )
 
-// As long as etcd's own tests have patience.
+// The same timeout as in etcd's own tests.
 const patience = 5 * time.Minute
 
-// verdict is written to verdict.json, since the judge prints what it finds on its way.
+// verdict is written to verdict.json, because the checker prints its own findings to the output.
 type verdict struct {
-	// Outcome is passed, violated, or unknown when the judge ran out of time.
+	// Outcome is passed, violated, or unknown if the checker timed out.
 	Outcome  string `json:"outcome"`
 	Reason   string `json:"reason"`
 	Requests int    `json:"requests"`
@@ -30,8 +30,8 @@ type verdict struct {
 	Events   int    `json:"events"`
 }
 
-// judge holds what the clients saw against etcd's model: linearizable requests in any order that explains them, watches
-// and reads of the past against the requests that the members have persisted.
+// judge checks the client histories against etcd's model. Linearizable requests must have a valid order. Watches and
+// historical reads must match the requests that the members persisted.
 func judge(logger *zap.Logger, folder string, dataFolders []string) error {
 	clients, err := report.LoadClientReports(clientsIn(folder))
 	if err != nil {
@@ -57,7 +57,7 @@ func judge(logger *zap.Logger, folder string, dataFolders []string) error {
 	config := validate.Config{ExpectRevisionUnique: detail.ExpectUniqueRevision}
 	result := validate.ValidateAndReturnVisualize(logger, config, clients, persisted, patience)
 	if linearization := result.Linearization; linearization.Model.Step != nil && linearization.Status != validate.DeadlineExceeded {
-		// LinearizationResult.Visualize passes over what failed, which is what one wants to see.
+		// LinearizationResult.Visualize skips failed results, which are the interesting ones.
 		page := filepath.Join(folder, "history.html")
 		if err := porcupine.VisualizePath(linearization.Model, linearization.Info, page); err != nil {
 			return err
@@ -95,8 +95,8 @@ func readRequests(path string) ([]model.EtcdRequest, error) {
 	}
 }
 
-// historyOf is that of a client that made these requests before anybody else did anything: etcd's model begins empty,
-// and so it comes to what the members of a restored cluster begin with.
+// historyOf returns the history of a client that made these requests before all other clients. etcd's model starts
+// empty, so this brings it to the initial state of a restored cluster.
 func historyOf(requests []model.EtcdRequest) report.ClientReport {
 	look := model.EtcdRequest{Type: model.Range, Range: &model.RangeRequest{RangeOptions: model.RangeOptions{Start: "key"}}}
 	var operations []porcupine.Operation

@@ -18,10 +18,10 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// liar stands between clients and a member, and changes what the member answers: the judge has to find that.
+// liar is a proxy that falsifies a member's responses, which the checker must detect.
 type liar struct {
 	member *grpc.ClientConn
-	// lie returns what the client is told instead of an answer; nil for nothing.
+	// lie returns the response that the client receives, or nil to drop it.
 	lie func(method string, request, answer []byte) []byte
 }
 
@@ -30,7 +30,7 @@ var lies = map[string]func() func(method string, request, answer []byte) []byte{
 	"lost-event": lostEvent,
 }
 
-// staleRead answers each read as it was answered the first time, as a cache would that nobody tells of writes.
+// staleRead repeats the first response to each read, like a cache that is never invalidated.
 func staleRead() func(method string, request, answer []byte) []byte {
 	var answers sync.Map
 	return func(method string, request, answer []byte) []byte {
@@ -42,7 +42,7 @@ func staleRead() func(method string, request, answer []byte) []byte {
 	}
 }
 
-// lostEvent keeps one revision from all watches, among them one that goes on to the end and so has a gap for certain.
+// lostEvent hides one revision from all watches. At least one watch runs to the end, so it is certain to have a gap.
 func lostEvent() func(method string, request, answer []byte) []byte {
 	const lost = 20
 	return func(method string, _, answer []byte) []byte {
@@ -59,7 +59,7 @@ func lostEvent() func(method string, request, answer []byte) []byte {
 	}
 }
 
-// serveLies prints the address at which it answers for a member, and serves until `finish`.
+// serveLies prints the proxy's address and serves until `finish`.
 func serveLies(name, member string, finish <-chan struct{}) error {
 	lie := lies[name]
 	if lie == nil {
@@ -95,7 +95,7 @@ func (l liar) handle(_ any, client grpc.ServerStream) error {
 	if err != nil {
 		return err
 	}
-	// One request at least comes before any answer, and unary calls have no other.
+	// At least one request precedes any response, and a unary call has only that one.
 	var first []byte
 	if err := client.RecvMsg(&first); err != nil {
 		return err
@@ -129,7 +129,7 @@ func (l liar) handle(_ any, client grpc.ServerStream) error {
 	}
 }
 
-// bytesCodec leaves messages as they are; its name is that of the encoding that clients and members speak.
+// bytesCodec passes messages through unchanged. It has the name of the encoding that clients and members use.
 type bytesCodec struct{}
 
 func (bytesCodec) Name() string                        { return "proto" }

@@ -1,5 +1,5 @@
-// Runs the parts of etcd's robustness tests that need no etcd of their own: the traffic against members that somebody
-// else has started and breaks meanwhile, and the judge of what the clients saw.
+// Runs the parts of etcd's robustness tests that do not start etcd: the traffic against externally managed members, and
+// the checker for the client histories.
 package main
 
 import (
@@ -23,8 +23,8 @@ const usage = `usage: etcd-tests profiles                              the names
 
 func main() {
 	log.SetFlags(0)
-	// A request that was given up may have happened or not, which doubles what the judge has to consider. The 200 ms of
-	// etcd's tests are for a machine that does nothing else.
+	// A timed-out request may or may not have been applied, which doubles the checker's search space. The 200 ms
+	// timeout of etcd's tests assumes an idle machine.
 	traffic.RequestTimeout = time.Second
 	logger := must(zap.NewDevelopment())
 	switch args := os.Args[1:]; {
@@ -51,7 +51,7 @@ func main() {
 	}
 }
 
-// endOfInput also comes when whoever started this program dies: no traffic outlives it.
+// endOfInput also fires when the parent process dies, so no traffic outlives it.
 func endOfInput() <-chan struct{} {
 	ended := make(chan struct{})
 	go func() {

@@ -12,8 +12,8 @@ type profile struct {
 	load    traffic.Profile
 }
 
-// profiles are those that etcd's tests explore with, and those of its regression tests that differ from them
-// (robustness/scenarios/scenarios.go, which wants etcd's own binaries and so cannot be asked).
+// profiles lists etcd's exploratory profiles and the regression profiles that differ from them. They are copied from
+// robustness/scenarios/scenarios.go, which requires etcd's own binaries.
 var profiles = []profile{
 	{"EtcdHighTraffic", traffic.EtcdPut, load(traffic.KeyValueHigh, &traffic.WatchDefault, &traffic.CompactionDefault)},
 	{"EtcdTrafficDeleteLeases", traffic.EtcdPutDeleteLease, load(traffic.KeyValueMedium, &traffic.WatchDefault, &traffic.CompactionDefault)},

@@ -20,16 +20,16 @@ import (
 	"go.etcd.io/etcd/tests/v3/robustness/traffic"
 )
 
-// run is one recording of what clients see.
+// run is one recording of client histories.
 type run struct {
 	profile   profile
 	endpoints []string
 	folder    string
-	// isRestored tells that the members begin with what a snapshot holds.
+	// isRestored is true if the members start from a snapshot.
 	isRestored bool
 }
 
-// record does what SimulateTraffic of etcd's tests does, which takes a cluster of their own making and a testing.T.
+// record reimplements SimulateTraffic from etcd's tests, which requires their own cluster type and a testing.T.
 func (r run) record(logger *zap.Logger, finish <-chan struct{}) error {
 	ctx := context.Background()
 	ids, start := identity.NewIDProvider(), time.Now()
@@ -37,9 +37,9 @@ func (r run) record(logger *zap.Logger, finish <-chan struct{}) error {
 	defer drivers.Close()
 	defer watchers.Close()
 	if r.isRestored {
-		// Stream 0 is the one whose requests have made the snapshot (historyOf).
+		// Stream 0 is reserved for the requests that produced the snapshot (historyOf).
 		ids.NewStreamID()
-		// The judge tells writes by their values, which are numbers: none may come again.
+		// The checker identifies writes by their numeric values, so no value may be reused.
 		for range 1_000_000 {
 			ids.NewRequestID()
 		}
@@ -111,7 +111,8 @@ func (r run) drive(ctx context.Context, logger *zap.Logger, clients *client.Clie
 	}
 	running.Wait()
 
-	// The judge wants the last request to have succeeded: what failed before it has then happened, or never will.
+	// The checker needs the last request to succeed. Earlier failed requests have then either been applied or never
+	// will be.
 	last, err := clients.NewClient(endpoints)
 	if err != nil {
 		return err
@@ -121,7 +122,7 @@ func (r run) drive(ctx context.Context, logger *zap.Logger, clients *client.Clie
 	return err
 }
 
-// compareHashes is CheckEndOfTestHashKV of etcd's tests, for any endpoints.
+// compareHashes is CheckEndOfTestHashKV from etcd's tests, for arbitrary endpoints.
 func compareHashes(ctx context.Context, endpoints []string) error {
 	direct, err := clientv3.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()})
 	if err != nil {
