@@ -139,7 +139,7 @@ describe('the chart', () => {
       'tolerations.key=x',
       'affinity.nodeAffinty.x=y',
       'serviceAccount.create=yes please',
-      // The first two are the chart's selector labels. The last two are read by every template.
+      // The first two are the chart's selector labels. The last two are required values.
       'podLabels.app\\.kubernetes\\.io/name=x',
       'dashboards.labels.helm\\.sh/chart=x',
       'image=null',

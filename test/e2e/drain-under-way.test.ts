@@ -64,7 +64,7 @@ test('a drain during a member replacement is blocked with a reason, then succeed
   await traffic.verify();
 });
 
-test('a single voter has no disruption budget, and three voters have a budget of two', async (t) => {
+test('a single voter has no disruption budget, and three voters have minAvailable 2', async (t) => {
   const cluster = await useDrained(t);
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });

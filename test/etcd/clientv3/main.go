@@ -153,7 +153,7 @@ func watch(ctx context.Context, endpoints []string) {
 			for next <= writes {
 				answer, open := <-events
 				if !open || errors.Is(answer.Err(), rpctypes.ErrNoLeader) {
-					// The watch asked for this error. Resume at the same position: each number is one revision.
+					// WithRequireLeader ends the watch without a leader. Resume it: each number is one revision.
 					events = reader.Watch(ctx, "watch/", clientv3.WithPrefix(), clientv3.WithRev(began+int64(next)), clientv3.WithPrevKV())
 					continue
 				}
