@@ -39,7 +39,7 @@ test('endpoint health and status, alarm list, hashkv, defrag', async () => {
   assert.match(await etcdctl(endpoint, 'defrag'), /Finished defragmenting/);
 });
 
-test('a member is added by its address, joins, is promoted, changes its address and is removed', async () => {
+test('a member is added by its address, joins, is promoted and is removed', async () => {
   const client = await freePorts(2);
   const peer = client + 1;
   const added = await etcdctl(endpoint, 'member', 'add', 'm4', `--peer-urls=http://127.0.0.1:${peer}`, '--learner');
