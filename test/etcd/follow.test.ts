@@ -8,7 +8,7 @@ import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
 import { until } from '../harness/until.ts';
-import { seed } from './beside-etcd/both-sides.ts';
+import { seed } from '../seed.ts';
 import { bytes, keyRequest, leaseRequest } from './beside-etcd/requests.ts';
 import { Side } from './beside-etcd/side.ts';
 

@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import fc from '../fast-check.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
-import { seed } from './beside-etcd/both-sides.ts';
+import { seed } from '../seed.ts';
 import { bytes, comparable, keyRequest, leaseRequest } from './beside-etcd/requests.ts';
 import { Side } from './beside-etcd/side.ts';
 import { WatchLog } from './beside-etcd/watch-log.ts';

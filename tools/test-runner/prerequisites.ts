@@ -50,6 +50,7 @@ export const prerequisites = {
     advice: 'see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
   }),
   go: { description: 'Go 1.26 or later', isMet: hasRecentGo, remedy: fromCondaForge('go', 'go-nocgo=1.26') },
+  // Built from source, so a file that needs it also declares `go`.
   etcd: programs(['etcd', 'etcdctl', 'etcdutl'], {
     command: Object.entries({ etcd: 'server', etcdctl: 'etcdctl', etcdutl: 'etcdutl' })
       .map(

@@ -28,7 +28,7 @@ const integration: Suite = {
   'test/cli/': [],
   'test/cli/backup.test.ts': ['python'],
   'test/cli/forming.test.ts': ['ipv6'],
-  'test/docs/': ['curl', 'openssl', 'etcd'],
+  'test/docs/': ['curl', 'openssl', 'etcd', 'go'],
   'test/docs/monitoring.test.ts': ['curl', 'prometheus'],
   'test/kubectl/': [],
   'test/monitoring/': ['prometheus'],
@@ -42,11 +42,11 @@ const integration: Suite = {
 };
 
 const compat: Suite = {
-  'test/crd/api-server-restart.test.ts': ['etcd', 'kube-apiserver'],
+  'test/crd/api-server-restart.test.ts': ['etcd', 'kube-apiserver', 'go'],
   'test/crd/cert-manager.test.ts': ['etcd', 'kube-apiserver', 'go'],
-  'test/crd/user-controller.test.ts': ['etcd', 'kube-apiserver'],
+  'test/crd/user-controller.test.ts': ['etcd', 'kube-apiserver', 'go'],
   'test/etcd/': ['etcd', 'go'],
-  'test/etcd/control-plane-moves.test.ts': ['etcd', 'kube-apiserver', 'kubectl'],
+  'test/etcd/control-plane-moves.test.ts': ['etcd', 'kube-apiserver', 'kubectl', 'go'],
   'test/etcd/ipv6.test.ts': ['ipv6'],
   'test/etcd/kube-apiserver.test.ts': ['kube-apiserver', 'kubectl'],
   'test/etcd/python.test.ts': ['python'],

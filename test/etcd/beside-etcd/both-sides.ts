@@ -3,9 +3,6 @@ import { LocalCluster } from '../../harness/local-cluster.ts';
 import { RealEtcd } from '../../harness/real-etcd.ts';
 import { Side } from './side.ts';
 
-/** The seed for requests. It is fixed so that only a code change can make a run fail. QUORATE_SEED overrides it. */
-export const seed = Number(process.env['QUORATE_SEED'] ?? 1);
-
 export class BothSides {
   readonly theirs: Side;
   readonly ours: Side;
