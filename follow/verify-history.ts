@@ -88,8 +88,9 @@ export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: 
   const promotion = source?.replication?.promotion;
   const advice = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
   if (promotion?.source !== id) {
-    // Without a record of the promotion, only the gap in the revisions shows a failover.
-    if (sourceRevision - own.revision < REVISION_GAP) return;
+    // Without a record of the promotion, only the gap in the revisions shows a failover. Each unreplicated write
+    // narrows the gap by one.
+    if (sourceRevision - own.revision < REVISION_GAP / 2) return;
     throw new FollowError(
       `the source was promoted by a failover, so this cluster may have writes that exist nowhere else. ${advice}`,
     );
