@@ -34,6 +34,18 @@ test('a cluster of data format 5 with another ID is not fenced', async () => {
   assert.deepEqual(await requestsAfter(new QuorateError('internal', 'unused'), '00000000000000c3'), []);
 });
 
+test('lifting reports a remaining fence of data format 5, but not the fence of a later attempt', async () => {
+  const liftWith = async (state: string) => {
+    const admin = { changeReplication: async () => ({ source: target.successor, replication: { state } }) };
+    const fence = quorateFence(admin as unknown as ClusterAdmin, target);
+    await fence.raise();
+    await fence.lift();
+  };
+  await assert.rejects(liftWith('Unverified'), /fence of data format 5/);
+  await liftWith('Fenced');
+  await liftWith('Following');
+});
+
 test("an etcd fence lifts the standby's earlier alarms, keeps later ones, and refuses another party's", async () => {
   const alarms = new Set<bigint>();
   const connection = {

@@ -2,7 +2,7 @@
  * Stops writes to the source while its reads and watches continue. A fence carries the number of the attempt, so that an aborted
  * switchover cannot lift the fence of a later one.
  */
-import { type ClusterAdmin, changeIfSupported, clusterIdOf } from './cluster.ts';
+import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
 import { FollowError, isRefusal } from './error.ts';
 import type { Source, SourceConnection } from './source.ts';
 
@@ -36,6 +36,13 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
     raised = 'Format5';
     await admin.followCluster({ source: successor, revision: null });
   };
+  const unfence = async (): Promise<void> => {
+    const after = (await changeIfSupported(admin, { kind: 'Unfence', successor, attempt })) ?? (await admin.followed());
+    // A source that stays `Fenced` belongs to a later attempt, and the user must not be told to lift that fence.
+    if (after.source === successor && replicationOf(after).state === 'Unverified') {
+      throw new FollowError('an earlier switchover left a fence of data format 5, which is not lifted automatically');
+    }
+  };
   return {
     async raise() {
       // Recorded before the request, because a request whose outcome is unknown must be undone, too.
@@ -50,7 +57,7 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
       }
     },
     async lift() {
-      if (raised === 'WithAttempt') await changeIfSupported(admin, { kind: 'Unfence', successor, attempt });
+      if (raised === 'WithAttempt') await unfence();
       if (raised === 'Format5') await admin.followCluster({ source: null, revision: null });
       raised = 'No';
     },
