@@ -41,3 +41,16 @@ export function isTransient(error: unknown): boolean {
     (isTransientError(error) || error.code === 'auth_outdated' || error.code === 'compacted')
   );
 }
+
+/** Adds the cause and the remedy if the standby has rejected the follower's certificate. Returns other errors unchanged. */
+export function explainLockout(error: unknown): unknown {
+  const isLockout =
+    error instanceof QuorateError &&
+    error.code === 'permission_denied' &&
+    error.message.includes('--admin-certificates');
+  if (!isLockout) return error;
+  return new FollowError(
+    `the standby rejected this command: ${error.message}. A standby has the users of its source. ` +
+      "Pass the standby's admin token with --token-file, use the certificate of a source user with the root role, or start the standby's members with --admin-certificates=any",
+  );
+}

@@ -4,6 +4,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { QuorateError } from '../client/errors.ts';
 import { createClient } from '../client/index.ts';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
@@ -156,4 +157,11 @@ test("the user is warned that the source's quotas are not replicated", async (t)
   await theirs.setLimit('team/', { keys: 5 });
   await run();
   assert.match(warnings.join('\n'), /^the source has per-prefix quotas, which are not replicated[^\n]*$/);
+});
+
+test('a follower whose certificate the standby rejects reports the cause and the remedy', async (t) => {
+  const { run } = await setUp(t);
+  const denied = new QuorateError('permission_denied', 'its common name must be a user (see --admin-certificates)');
+  const standby = { followed: () => Promise.reject(denied) } as unknown as Client;
+  await assert.rejects(run({ standby }), { name: 'FollowError', message: /users of its source.*--token-file/ });
 });

@@ -6,7 +6,15 @@ import type { ApiFollowed } from '../client/types.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { copy } from './copy.ts';
-import { FollowError, HistoriesDiffer, isRefusal, isSessionOver, isTransient, SourceCompacted } from './error.ts';
+import {
+  explainLockout,
+  FollowError,
+  HistoriesDiffer,
+  isRefusal,
+  isSessionOver,
+  isTransient,
+  SourceCompacted,
+} from './error.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
 import { Replicator } from './replicator.ts';
 import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
@@ -75,7 +83,7 @@ class Follower {
         const { message } = error as Error;
         const isNew = message !== this.#lastProblem;
         if (isNew && !isSessionOver(error)) await this.#report(message);
-        if (!isTransient(error) && !isSessionOver(error)) throw error;
+        if (!isTransient(error) && !isSessionOver(error)) throw explainLockout(error);
         if (!this.#hasConnected && clock.nowMs() >= deadlineMs) throw new FollowError(message);
         if (isNew) onMessage(`${message}; retrying`);
         this.#lastProblem = message;

@@ -3,6 +3,7 @@
  * the source's history again before it replays anything.
  */
 import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/types.ts';
+import { withoutRootRequirement } from '../node/store/auth/token-key.ts';
 import { encodeReplays } from '../node/store/codec/replays-codec.ts';
 import type { Replay } from '../node/store/types.ts';
 import type { Clock } from './clock.ts';
@@ -142,7 +143,10 @@ export class Session {
   async setUsers(auth: ApiUsers): Promise<void> {
     const { standby, warnings, source } = this.context;
     warnings.users(auth, source.usesClientCertificate);
-    await this.change({ kind: 'SetUsers', previous: (await standby.followed()).auth_revision, auth });
+    // The command of format 5 stores the key as given, which would change the certificate policy when the members are upgraded.
+    const tokenKey = this.epoch === null ? withoutRootRequirement(auth.tokenKey) : auth.tokenKey;
+    const previous = (await standby.followed()).auth_revision;
+    await this.change({ kind: 'SetUsers', previous, auth: { ...auth, tokenKey } });
   }
 
   /** Shows other followers and the operator that this session is alive, even during a long copy. Resolves when the session ends. */

@@ -19,3 +19,8 @@ export function tokenKeyFrom(secret: Buffer): string {
 export function certificatesNeedRoot({ tokenKey }: AuthState): boolean {
   return tokenKey.startsWith(ROLES_PREFIX);
 }
+
+/** Returns the key as an earlier release would have built it, so that every client certificate remains an administrator's. */
+export function withoutRootRequirement(tokenKey: string): string {
+  return tokenKey.startsWith(ROLES_PREFIX) ? tokenKey.slice(ROLES_PREFIX.length) : tokenKey;
+}

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
+import { certificatesNeedRoot, tokenKeyFrom } from '../auth/token-key.ts';
 import { REVISION_GAP } from '../initial-state.ts';
 import { sourceOf } from '../replication/state.ts';
 import { deletionOf } from '../rows/row-values.ts';
@@ -186,4 +187,26 @@ test("the source's users and roles replace those of the standby", async () => {
   await subject.apply(follow(null, 1));
   assert.equal(codeOf(await subject.apply(late)), 'follower', 'a promoted cluster must not follow again');
   assert.equal(sourceOf(subject.store.replication), null);
+});
+
+test('a copy of the users keeps the certificate policy of a standby that has authentication enabled', async () => {
+  const secret = Buffer.alloc(32, 7);
+  const copied: AuthState = { ...NO_AUTH, isEnabled: true, revision: 9, tokenKey: tokenKeyFrom(secret) };
+  for (const [isEnabled, tokenKey, needsRoot] of [
+    [true, 'AA==', false],
+    [true, tokenKeyFrom(Buffer.alloc(32)), true],
+    [false, '', true],
+  ] as const) {
+    const subject = await follower();
+    await subject.apply(follow(SOURCE, 1, { auth: { ...NO_AUTH, isEnabled, revision: 5, tokenKey } }));
+    for (const change of [
+      { kind: 'Attach', source: SOURCE, epoch: 1 },
+      { kind: 'SetUsers', epoch: 1, previous: 5, auth: copied },
+    ] as const) {
+      assert.equal(codeOf(await subject.apply({ kind: 'Replicate', wallMs: 0, change }, { authRevision: 5 })), null);
+    }
+    const { auth } = subject.store;
+    assert.deepEqual([auth.revision, certificatesNeedRoot(auth)], [9, needsRoot]);
+    assert.ok(auth.tokenKey.endsWith(secret.toString('base64')));
+  }
 });

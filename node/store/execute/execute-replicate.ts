@@ -1,4 +1,6 @@
 /** Applies changes of the replication state, with their effects on users, leases and revisions. */
+import type { AuthState } from '../auth/state.ts';
+import { certificatesNeedRoot, withoutRootRequirement } from '../auth/token-key.ts';
 import { failed } from '../errors.ts';
 import { REVISION_GAP } from '../initial-state.ts';
 import { acceptsWrites, sourceOf } from '../replication/state.ts';
@@ -20,7 +22,7 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
   });
   if ('kind' in after) return after;
   if (change.kind === 'SetUsers') {
-    if (auth.revision === change.previous) draft.auth = change.auth;
+    if (auth.revision === change.previous) draft.auth = keepingCertificatePolicy(auth, change.auth);
     else if (auth.revision !== change.auth.revision) {
       return failed('revision_mismatch', `the auth revision is ${auth.revision}, not ${change.previous}`);
     }
@@ -59,6 +61,12 @@ export function executeFollow(draft: Draft, { source, revision, mayLack, auth }:
   if (auth !== null) draft.auth = auth;
   if (source === null) resumeWrites(draft, mayLack);
   return { kind: 'Follow', revision: draft.revision };
+}
+
+/** A standby that enabled authentication under an earlier release keeps accepting the certificate of its follower. */
+function keepingCertificatePolicy(current: AuthState, copied: AuthState): AuthState {
+  if (!current.isEnabled || certificatesNeedRoot(current)) return copied;
+  return { ...copied, tokenKey: withoutRootRequirement(copied.tokenKey) };
 }
 
 /** @param mayLackRevisions whether the source may have assigned revisions that this store does not have */
