@@ -50,6 +50,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/server/auth/user-tokens.ts',
       // All buffered responses on the client port share one budget.
       'node/server/response-budget.ts',
+      'node/server/backup-snapshot.ts',
       'node/store/',
       'node/utf8.ts',
       'client/types.ts',

@@ -229,3 +229,10 @@ test('a permanent error ends archiving and closes all log streams', async (t) =>
   );
   assert.equal(ofLog.openStreams(), 0);
 });
+
+test('the base backup of a standby is retried until its copy is complete', async (t) => {
+  const { catalog, takeBackup, followUntil } = await start(t, { a: { first: 5, last: 9 } });
+  takeBackup.mock.mockImplementationOnce(() => Promise.reject(new QuorateError('follower', 'no complete copy')));
+  await followUntil(async () => (await catalog.records()).length > 0);
+  assert.equal(takeBackup.mock.callCount(), 2);
+});

@@ -111,7 +111,8 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
  * process runs.
  */
 function isRetryable(error: unknown): boolean {
-  if (error instanceof QuorateError) return isTransientError(error);
+  // `follower`: a standby refuses snapshots until its copy is complete.
+  if (error instanceof QuorateError) return isTransientError(error) || error.code === 'follower';
   return !(error instanceof PermanentError || error instanceof NewerFormat);
 }
 

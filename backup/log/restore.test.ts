@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { put } from '../../node/store/testing/store-under-test.ts';
+import { EntryKind } from '../../node/raft/types.ts';
+import { encodeProposal } from '../../node/store/codec/codec.ts';
+import { putReplication } from '../../node/store/replication/rows.ts';
+import { NO_FOLLOWER } from '../../node/store/replication/state.ts';
+import { entry, put } from '../../node/store/testing/store-under-test.ts';
 import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
+import { ArchivedLog } from './archived-log.ts';
 import { type Restored, restore } from './restore.ts';
 
 test('skips a backup with entries after the time, whatever its own timestamp says', async (t) => {
@@ -27,4 +32,20 @@ test('skips a backup with entries after the time, whatever its own timestamp say
     [second.id, second.revision, new Date(began + 3_600_000)],
   );
   await assert.rejects(restoreTo(began - 1000), /no backup was taken before that time: the oldest was taken at /);
+});
+
+test('refuses a state in which a standby had no complete copy', async (t) => {
+  const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
+  await subject.store.writeBack();
+  const role = { state: 'Copying', source: 'c2', synced: null } as const;
+  await subject.engine.write(putReplication({ role, follower: NO_FOLLOWER }));
+  const { index } = await take();
+  const { term, proposal } = entry(index + 1, { kind: 'NoteTime', timeMs: 0, wallMs: 1 });
+  const data = encodeProposal(proposal!);
+  await new ArchivedLog(catalog).add([{ index: index + 1, term, kind: EntryKind.Normal, data }]);
+  const file = join(scratchDirectory, 'restored.snapshot');
+  await assert.rejects(
+    restore({ catalog, records: await catalog.records(), to: Number.POSITIVE_INFINITY, scratchDirectory, file }),
+    /standby without a complete copy of its source/,
+  );
 });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { EngineSnapshotSource } from '../../node/storage/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { raisedRevision } from '../../node/store/initial-state.ts';
+import { isIncomplete } from '../../node/store/replication/state.ts';
 import { readMeta } from '../../node/store/rows/meta.ts';
 import { newestRecordedTime } from '../../node/store/rows/revision-times.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -65,6 +66,11 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
         ? await replayToTime(engine, archive, to, records)
         : await replayToRevision(engine, archive, to);
       if (reached === null) return null;
+      if (isIncomplete((await readMeta(engine)).replication)) {
+        throw new BackupError(
+          `cannot restore revision ${reached.revision}: the cluster was a standby without a complete copy of its source. Choose another time or revision, such as ${record.revision}`,
+        );
+      }
       if (isOfTime || Number.isFinite(to)) {
         // Clients have seen later revisions, which must not be reused. Each entry adds at most one.
         await engine.write(await raisedRevision(engine, newest.revision + Math.max(0, last - newest.index)));

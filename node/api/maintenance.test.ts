@@ -99,3 +99,16 @@ test('concurrent snapshots are limited', async (t) => {
   member.snapshotChunks = [];
   assert.equal((await request('/v1/snapshot')).status, 200);
 });
+
+test('a standby refuses snapshots until its copy is complete', async (t) => {
+  const { request, post, member } = await startTestApi(t);
+  await post('/v1/replication', { kind: 'Attach', source: 'e4a5b8fdabe08aa6', epoch: 1 });
+  for (const path of ['/v1/snapshot', '/v1/snapshot?format=etcd']) {
+    const response = await request(path);
+    assert.equal(response.status, 409);
+    assert.match(await response.text(), /no complete copy of its source/);
+  }
+  assert.equal(member.snapshotsOpen, 0);
+  await post('/v1/replication', { kind: 'Synced', epoch: 1, revision: 1, age_ms: 0 });
+  assert.equal((await request('/v1/snapshot')).status, 200);
+});

@@ -3,6 +3,7 @@
  * hash for verifying a backup.
  */
 import type { ApiCompactAnswer, ApiHash } from '../../client/types.ts';
+import { openBackupSnapshot } from '../server/backup-snapshot.ts';
 import type { SnapshotSource } from '../storage/types.ts';
 import { readJson } from './body.ts';
 import { sendBytes } from './byte-stream.ts';
@@ -50,7 +51,7 @@ export async function snapshot(exchange: Exchange): Promise<void> {
       exchange.member.assertLed();
       await exchange.member.readBarrier(options);
     }
-    const source = await exchange.member.openSnapshot();
+    const source = await openBackupSnapshot(exchange.member);
     try {
       await sendSnapshot(exchange, source, format === 'etcd');
     } finally {

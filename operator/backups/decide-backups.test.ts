@@ -113,9 +113,14 @@ test('backups run one at a time, oldest first', () => {
   assert.equal(running.againAfterMs, 10_000);
 });
 
-test('no backup starts for a paused, hibernated, deleted, unbootstrapped or unconfigured cluster, and the run says why', () => {
+test('no backup starts for a paused, hibernated, deleted, unbootstrapped, copying or unconfigured cluster, and the run says why', () => {
   const run = runOf('mine', { dueMs: null });
+  const notReady = (reason: string): RaftClusterStatus => ({
+    conditions: [{ type: 'Ready', status: 'False', reason, message: '', lastTransitionTime: '' }],
+  });
   const cases: readonly (readonly [RegExp, RaftClusterSpecInput, RaftClusterStatus?])[] = [
+    [/without a complete copy/, {}, notReady('AwaitingSource')],
+    [/without a complete copy/, {}, notReady('CopyingSource')],
     [/is paused/, { paused: true }],
     [/replicas is 0/, { replicas: 0 }],
     [/is not bootstrapped yet/, {}, { hasFormed: false }],

@@ -97,7 +97,10 @@ function blockerOf(cluster: RaftCluster): string | null {
   if (isLeaving(cluster)) return `RaftCluster ${name} is being deleted`;
   if (spec.paused) return `RaftCluster ${name} is paused`;
   if (spec.replicas === 0) return `RaftCluster ${name} is hibernating: spec.replicas is 0`;
-  return status.hasFormed === true ? null : `RaftCluster ${name} is not bootstrapped yet`;
+  if (status.hasFormed !== true) return `RaftCluster ${name} is not bootstrapped yet`;
+  const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
+  const isCopying = reason === 'AwaitingSource' || reason === 'CopyingSource';
+  return isCopying ? `RaftCluster ${name} is a standby without a complete copy of its source` : null;
 }
 
 /** NAME-20261223-0300: the scheduled minute in UTC. */

@@ -178,3 +178,14 @@ test('Defragment reclaims disk space on the member that receives it', async (t) 
   await call('Maintenance/Defragment', 'DefragmentRequest', {});
   assert.ok(member.calls.some(([name]) => name === 'defragment'));
 });
+
+test('a standby with an incomplete copy refuses a snapshot', async (t) => {
+  const { client, member } = await startTestEtcd(t);
+  const options = { timeoutMs: 60_000 };
+  await member.raiseFormat(6, options);
+  await member.propose({ kind: 'Replicate', wallMs: 0, change: { kind: 'Attach', source: 'c2', epoch: 1 } }, options);
+  const { code, message } = await client.outcome('/etcdserverpb.Maintenance/Snapshot', types('Snapshot'), {});
+  assert.equal(code, 9);
+  assert.match(message, /no complete copy of its source/);
+  assert.equal(member.snapshotsOpen, 0);
+});

@@ -2,6 +2,7 @@
  * `Maintenance.Snapshot`: streams a snapshot in etcd's format, for use with etcd's tools
  * (../../snapshot-file/to-etcd.ts).
  */
+import { openBackupSnapshot } from '../../../server/backup-snapshot.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
 import type { Send } from '../../grpc/method.ts';
@@ -24,7 +25,7 @@ type SnapshotResponse = {
 const MAX_BLOB_BYTES = 1 << 20;
 
 export async function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
-  const source = await etcd.memberOf(call).openSnapshot();
+  const source = await openBackupSnapshot(etcd.memberOf(call));
   try {
     const header = headerMessage(etcd.header(source.header.revision));
     const common = { header, version: etcd.version };

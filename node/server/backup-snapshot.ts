@@ -1,0 +1,26 @@
+/** Opens the snapshots that clients request. Snapshots between members do not pass through here. */
+import type { SnapshotSource } from '../storage/types.ts';
+import { readReplication } from '../store/replication/rows.ts';
+import { isIncomplete } from '../store/replication/state.ts';
+import { RequestError } from './request-error.ts';
+import type { Member } from './types.ts';
+
+/**
+ * A restored snapshot is a writable primary, so it must not come from a standby's incomplete copy. The check reads the
+ * snapshot's own rows, because a new copy can start at any time.
+ *
+ * @throws RequestError
+ */
+export async function openBackupSnapshot(member: Pick<Member, 'openSnapshot'>): Promise<SnapshotSource> {
+  const source = await member.openSnapshot();
+  try {
+    if (!isIncomplete(await readReplication(source.rows))) return source;
+    throw new RequestError(
+      'follower',
+      'cannot take a snapshot: this standby has no complete copy of its source. Wait until quorate status reports that it is in sync, or back up the source',
+    );
+  } catch (error) {
+    await source.close();
+    throw error;
+  }
+}
