@@ -123,7 +123,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
       { kind: 'Restore', key: Buffer.from('guarded/b'), modRevision: 0, past, grows: true },
       { kind: 'Revert', key: Buffer.from('guarded/a'), modRevision: revision, past, grows: false },
     ] as const;
-    await assert.rejects(runStep(client, steps), /^UserError: 'guarded\/a' changed since the preview: /);
+    await assert.rejects(runStep(client, steps), /^UserError: 'guarded\/a' changed since the preview, /);
     assert.equal(await client.get('guarded/b'), null);
   });
 
