@@ -47,18 +47,18 @@ export async function measureFollow(rounds: number, measureMs: number): Promise<
   try {
     const figures = { archived: [] as number[], alone: [] as number[] };
     // Warm up: newly started processes are slower.
-    await cpuMicrosecondsAPut(cluster, measureMs);
+    await cpuMicrosecondsPerPut(cluster, measureMs);
     for (let round = 0; round < rounds; round++) {
-      figures.alone.push(await cpuMicrosecondsAPut(cluster, measureMs));
+      figures.alone.push(await cpuMicrosecondsPerPut(cluster, measureMs));
       await using follower = start([
         ...['backup', 'follow', '--to', join(cluster.directory, 'backups'), '--endpoints', endpointsOf(cluster)],
       ]);
       await follower.printed(round === 0 ? 'is complete' : 'archiving the log');
-      figures.archived.push(await cpuMicrosecondsAPut(cluster, measureMs));
+      figures.archived.push(await cpuMicrosecondsPerPut(cluster, measureMs));
     }
     for (const [name, values] of Object.entries(figures)) {
       const sorted = values.map(Math.round).sort((a, b) => a - b);
-      console.log(`${name}: ${sorted[sorted.length >> 1]} µs a put (median of ${sorted.join(', ')})`);
+      console.log(`${name}: ${sorted[sorted.length >> 1]} µs per put (median of ${sorted.join(', ')})`);
     }
   } finally {
     await cluster.remove();
@@ -69,7 +69,7 @@ function cpuSecondsOf({ members }: LocalCluster): number {
   return members.reduce((sum, { process }) => sum + usageOf(process.pid!).cpuSeconds, 0);
 }
 
-async function cpuMicrosecondsAPut(cluster: LocalCluster, measureMs: number): Promise<number> {
+async function cpuMicrosecondsPerPut(cluster: LocalCluster, measureMs: number): Promise<number> {
   const { port } = await cluster.leader();
   const value = Buffer.alloc(256, 'v');
   let usedSeconds = 0;
@@ -107,9 +107,7 @@ async function timed(cluster: LocalCluster, args: readonly string[]): Promise<st
   if (code !== 0) throw new Error(stderr);
   const seconds = (performance.now() - startedMs) / 1000;
   const used = cpuSecondsOf(cluster) - before;
-  console.log(
-    `${args.slice(0, 2).join(' ')}: ${seconds.toFixed(1)} s, of the members' processors ${used.toFixed(1)} s`,
-  );
+  console.log(`${args.slice(0, 2).join(' ')}: ${seconds.toFixed(1)} s, member CPU time ${used.toFixed(1)} s`);
   return stdout;
 }
 

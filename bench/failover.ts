@@ -34,26 +34,26 @@ export async function measureFailovers(kind: FailoverKind, rounds: number): Prom
   }
 }
 
-async function longestGap(through: Member, strike: () => void): Promise<number> {
+async function longestGap(through: Member, injectFault: () => void): Promise<number> {
   const connection = await HttpConnection.open('127.0.0.1', through.port);
   const request = putRequest(through.url.slice('http://'.length), 'failover', VALUE);
   let lastMs = performance.now();
   let longestMs = 0;
-  let hasStruck = false;
-  connection.onAnswer = (status) => {
+  let isFaultInjected = false;
+  connection.onResponse = (status) => {
     const nowMs = performance.now();
     if (status < 400) {
-      if (hasStruck) longestMs = Math.max(longestMs, nowMs - lastMs);
+      if (isFaultInjected) longestMs = Math.max(longestMs, nowMs - lastMs);
       lastMs = nowMs;
     }
     connection.send(request);
   };
   connection.send(request);
   await sleep(SETTLE_MS);
-  hasStruck = true;
-  const struckMs = performance.now();
-  strike();
-  while (performance.now() - struckMs < WATCH_MS && (longestMs < 20 || performance.now() - lastMs > 100))
+  isFaultInjected = true;
+  const faultMs = performance.now();
+  injectFault();
+  while (performance.now() - faultMs < WATCH_MS && (longestMs < 20 || performance.now() - lastMs > 100))
     await sleep(20);
   await sleep(SETTLE_MS);
   connection.close();

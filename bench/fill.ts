@@ -33,9 +33,9 @@ export async function fill(keys: number): Promise<void> {
             }
             if (inFlight === 0) resolve();
           };
-          connection.onAnswer = (status) => {
+          connection.onResponse = (status) => {
             inFlight--;
-            if (status !== 200) reject(new Error(`a write was answered with ${status}`));
+            if (status !== 200) reject(new Error(`a write failed with HTTP status ${status}`));
             send();
           };
           connection.onBroken = reject;
@@ -46,7 +46,7 @@ export async function fill(keys: number): Promise<void> {
     );
     clearInterval(watch);
     const seconds = (performance.now() - startedMs) / 1000;
-    console.log(`${keys} keys of 256 bytes in ${Math.round(seconds)} s, ${Math.round(keys / seconds)} a second`);
+    console.log(`${keys} keys of 256 bytes in ${Math.round(seconds)} s, ${Math.round(keys / seconds)} keys/s`);
     await cluster.settled();
     for (const member of cluster.members) {
       const role = member === leader ? 'leader  ' : 'follower';
@@ -56,7 +56,7 @@ export async function fill(keys: number): Promise<void> {
         `${role} ${mebibytes(usageOf(member.process.pid!).residentBytes)} MiB resident, ${mebibytes(db_size_bytes!)} MiB of data`,
       );
     }
-    console.log(`at the most ${Math.round(peakBytes / 2 ** 20)} MiB resident`);
+    console.log(`peak resident memory ${Math.round(peakBytes / 2 ** 20)} MiB`);
   } finally {
     await cluster.remove();
   }

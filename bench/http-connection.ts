@@ -12,7 +12,7 @@ export class HttpConnection {
   readonly #socket: Socket;
   #buffered: Buffer | null = null;
   /** Called once for each complete response, in order. */
-  onAnswer: (status: number) => void = () => {};
+  onResponse: (status: number) => void = () => {};
   onBroken: (error: Error) => void = () => {};
 
   static open(host: string, port: number): Promise<HttpConnection> {
@@ -51,7 +51,7 @@ export class HttpConnection {
       if (data.length < end) break;
       const status = Number(data.toString('latin1', 9, 12));
       data = data.subarray(end);
-      this.onAnswer(status);
+      this.onResponse(status);
     }
     this.#buffered = data.length === 0 ? null : data;
   }

@@ -34,7 +34,7 @@ export async function drive(load: Load, onMeasure: (edge: 'start' | 'end') => Pr
       sentMs.push(performance.now());
       connection.send(load.request(sequence++));
     };
-    connection.onAnswer = (status) => {
+    connection.onResponse = (status) => {
       latencies.add(performance.now() - sentMs.shift()!);
       if (status >= 400) failures++;
       if (isRunning) next();

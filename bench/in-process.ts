@@ -103,7 +103,7 @@ export class InProcessMember {
       memberCores: cores,
       loadCores: 0,
       maxResidentBytes: after.residentBytes,
-      limit: cores > SATURATED ? 'the event loop' : 'the disk: callers wait',
+      limit: cores > SATURATED ? 'the event loop' : 'disk latency',
     };
   }
 

@@ -5,86 +5,88 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { parsePositive } from '../cli/values.ts';
 import { measureBackup, measureFollow } from './backup.ts';
+import { cleanUpOnExit } from './clean-up-on-exit.ts';
 import { measureFailovers } from './failover.ts';
 import { fill } from './fill.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
 import { measureLarge, parseLoads } from './large/measure.ts';
 import { titleOf } from './large/run.ts';
-import { leaveNothingBehind } from './leave-nothing.ts';
 import { measureLoads } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
-import { measureTakeOvers } from './take-over.ts';
+import { measureSwitchovers } from './switchover.ts';
 
 const program = new Command('bench')
-  .description('Measure a cluster of three members on this machine.')
-  .showHelpAfterError('(bench --help tells which parts there are)');
+  .description('Benchmark a three-member cluster on this machine.')
+  .showHelpAfterError('(run bench --help to list the benchmarks)');
 
 program
   .command('loads', { isDefault: true })
-  .description('requests per second, latencies, processor time, memory; what runs where no part is named')
-  .option('--seconds <n>', 'how long each load runs', parsePositive, 5)
-  .option('--only <names>', 'loads whose names contain this', '')
+  .description('measure throughput, latency, CPU time and memory (default)')
+  .option('--seconds <n>', 'duration of each workload', parsePositive, 5)
+  .option('--only <names>', 'run only the workloads whose names contain this text', '')
   .action(({ seconds, only }: { seconds: number; only: string }) => measureLoads(seconds * 1000, only));
 
 program
   .command('failover')
-  .description('how long writes stop when the leader dies, or falls silent')
-  .option('--rounds <n>', 'leaders to take away, of each kind', parsePositive, 10)
+  .description('measure write downtime when the leader crashes or stops responding')
+  .option('--rounds <n>', 'failovers per failure type', parsePositive, 10)
   .action(({ rounds }: { rounds: number }) => measureGaps(rounds));
 
 program
   .command('fill')
-  .description('resident memory after many keys')
+  .description('measure resident memory after a bulk load')
   .option('--keys <n>', 'keys to write', parsePositive, 1_000_000)
   .action(({ keys }: { keys: number }) => fill(keys));
 
 program
   .command('backup')
-  .description('what a backup takes, and the way back')
-  .option('--gigabytes <n>', 'how much the store holds', parsePositive, 1)
+  .description('measure the cost of backup and restore')
+  .option('--gigabytes <n>', 'size of the store', parsePositive, 1)
   .action(({ gigabytes }: { gigabytes: number }) => measureBackup(gigabytes));
 
 program
   .command('follow')
-  .description("the members' processor time a put, with and without somebody who archives their log")
-  .option('--rounds <n>', 'runs of each kind, in turn', parsePositive, 5)
+  .description('measure member CPU time per put, with and without log archiving')
+  .option('--rounds <n>', 'alternating runs with and without archiving', parsePositive, 5)
   .action(({ rounds }: { rounds: number }) => measureFollow(rounds, 8000));
 
 program
   .command('take-over')
-  .description('how long writers wait while a cluster takes over from a running etcd, which must be on PATH')
-  .option('--rounds <n>', 'etcds to take over from', parsePositive, 5)
-  .option('--writes <n>', 'writes a second', parsePositive, 500)
+  .description('measure write downtime during a switchover from etcd; requires etcd on PATH')
+  .option('--rounds <n>', 'number of switchovers', parsePositive, 5)
+  .option('--writes <n>', 'writes per second', parsePositive, 500)
   .action(async ({ rounds, writes }: { rounds: number; writes: number }) => {
-    console.log(`writers waited for ${describe(await measureTakeOvers(rounds, writes))}`);
+    console.log(`write downtime: ${describe(await measureSwitchovers(rounds, writes))}`);
   });
 
 program
   .command('operator')
-  .description('memory and passes of the operator; wants etcd, kube-apiserver and kube-controller-manager on PATH')
-  .option('--clusters <n>', 'RaftClusters, of modelled members', parsePositive, 100)
+  .description(
+    'measure operator memory and reconciliation rate; requires etcd, kube-apiserver and kube-controller-manager on PATH',
+  )
+  .option('--clusters <n>', 'number of RaftClusters, with simulated members', parsePositive, 100)
   .action(({ clusters }: { clusters: number }) => measureOperator(clusters, 60_000));
 
 program
   .command('large')
-  .description('what many keys, watches, leases and clients do to a cluster: hours, and 60 GB of disk')
+  .description('run workloads with many keys, watches, leases and clients; takes hours and 60 GB of disk')
   .option(
     '--only <names>',
-    'loads by name, separated by commas; each writes the keys that it needs (default: all)',
+    'comma-separated workloads to run; each writes the keys that it needs (default: all)',
     parseLoads,
   )
-  .option('--scale <share>', 'share of the full size: of the keys, watches, leases or clients below', parseShare, 1)
-  .option('--etcd', 'the same with etcd, which must be on PATH', false)
-  .addHelpText('after', `\nLoads:\n${largeLoads.map((load) => `  ${titleOf(load, 1)}`).join('\n')}`)
+  .option('--scale <factor>', 'multiplier for the numbers of keys, watches, leases or clients below', parseScale, 1)
+  .option('--etcd', 'also run the workloads against etcd, which must be on PATH', false)
+  .addHelpText('after', `\nWorkloads:\n${largeLoads.map((load) => `  ${titleOf(load, 1)}`).join('\n')}`)
   .action(({ only = largeLoads, scale, etcd }: { only?: readonly Load[]; scale: number; etcd: boolean }) =>
     measureLarge(only, scale, etcd),
   );
 
-leaveNothingBehind();
+cleanUpOnExit();
 await program.parseAsync();
 
-function parseShare(text: string): number {
+function parseScale(text: string): number {
   const share = Number(text);
   if (share > 0 && share <= 100) return share;
   throw new InvalidArgumentError('It must be a number such as 0.01.');

@@ -26,7 +26,7 @@ export function peakResidentBytes(pid: number): number {
   return Number(peak?.[1] ?? 0) * 1024;
 }
 
-export function forgetPeak(pid: number): void {
+export function resetPeak(pid: number): void {
   // proc(5): writing 5 resets the peak to the current resident size.
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
 }

@@ -24,16 +24,16 @@ export function bindingLimit(leaderCores: number, memberCores: number, loadCores
   if (memberCores + loadCores > SATURATED * machineCores) return 'the machine’s cores';
   if (leaderCores > SATURATED) return 'the leader’s event loop';
   if (loadCores > SATURATED) return 'the load generator';
-  return 'the round trip: clients wait';
+  return 'round-trip latency';
 }
 
 export function printTable(rows: readonly Measured[]): void {
-  const cpu = cpus()[0]?.model ?? 'unknown processor';
+  const cpu = cpus()[0]?.model ?? 'unknown CPU';
   console.log(
     `\nNode ${process.version}, Linux ${release()}, ${availableParallelism()} cores (${cpu}), load generator on the same machine\n`,
   );
   console.log(
-    '| load | clients | per second | p50 ms | p99 ms | members’ CPU µs/request | leader cores | all members | generator | resident MiB | limit |',
+    '| workload | clients | requests/s | p50 ms | p99 ms | members’ CPU µs/request | leader cores | all members | generator | resident MiB | limit |',
   );
   console.log('|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|---|');
   for (const row of rows) {

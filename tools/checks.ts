@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 
-export type Check = { readonly name: string; readonly args: readonly string[]; readonly mend?: string };
+export type Check = { readonly name: string; readonly args: readonly string[]; readonly fixCommand?: string };
 
 const bin = (file: string): string => path.join('node_modules', file);
 
@@ -13,20 +13,20 @@ export const checks: readonly Check[] = [
   {
     name: 'format and lint',
     args: [bin('@biomejs/biome/bin/biome'), 'check', '--colors=off', '--max-diagnostics=50'],
-    mend: 'npm run format',
+    fixCommand: 'npm run format',
   },
-  { name: 'lint with types', args: [bin('oxlint/bin/oxlint'), '--deny-warnings'] },
+  { name: 'type-aware lint', args: [bin('oxlint/bin/oxlint'), '--deny-warnings'] },
   {
     name: 'types',
     args: [bin('typescript/bin/tsc'), '-p', '.', '--incremental', '--tsBuildInfoFile', TYPES_CACHE],
   },
   { name: 'dead code', args: [bin('knip/bin/knip.js'), '--no-progress', '--no-config-hints'] },
-  { name: 'one-way imports', args: ['tools/check-imports.ts'] },
+  { name: 'import rules', args: ['tools/check-imports.ts'] },
   { name: 'test suites', args: ['tools/check-suites.ts'] },
-  { name: 'pages made from code', args: ['tools/made-pages.ts', '--check'], mend: 'npm run docs' },
-  { name: 'CRD', args: ['tools/crds.ts', '--check'], mend: 'npm run crds' },
-  { name: 'alerts and dashboards', args: ['tools/monitoring.ts', '--check'], mend: 'npm run monitoring' },
-  { name: 'chart and manifest', args: ['tools/manifests.ts', '--check'], mend: 'npm run manifests' },
+  { name: 'generated docs', args: ['tools/generate-docs.ts', '--check'], fixCommand: 'npm run docs' },
+  { name: 'CRD', args: ['tools/crds.ts', '--check'], fixCommand: 'npm run crds' },
+  { name: 'alerts and dashboards', args: ['tools/monitoring.ts', '--check'], fixCommand: 'npm run monitoring' },
+  { name: 'chart and manifest', args: ['tools/manifests.ts', '--check'], fixCommand: 'npm run manifests' },
 ];
 
 /** A short simulation run, which detects most regressions in the member code. */
@@ -41,7 +41,7 @@ export async function runChecks(list: readonly Check[]): Promise<boolean> {
   return outcomes.every(Boolean);
 }
 
-async function runCheck({ name, args, mend }: Check): Promise<boolean> {
+async function runCheck({ name, args, fixCommand }: Check): Promise<boolean> {
   const began = performance.now();
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
@@ -60,6 +60,6 @@ async function runCheck({ name, args, mend }: Check): Promise<boolean> {
     console.log(`check ${name}: ok (${seconds} s)`);
     return true;
   }
-  console.log(`\n${output.trim()}\ncheck ${name}: FAILED${mend === undefined ? '' : `; try: ${mend}`}\n`);
+  console.log(`\n${output.trim()}\ncheck ${name}: FAILED${fixCommand === undefined ? '' : `; try: ${fixCommand}`}\n`);
   return false;
 }

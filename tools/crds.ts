@@ -2,10 +2,10 @@
 import { backupCrdFile, backupCrdPage } from './backup-crd.ts';
 import { crdFile, crdPage } from './crd.ts';
 import { crdReferencePage } from './crd-reference.ts';
-import { makeFile } from './made-file.ts';
+import { writeGeneratedFile } from './generated-file.ts';
 import { userCrdFile, userCrdPage } from './user-crd.ts';
 
-const complaint = 'does not match the schemas in operator/api';
+const staleMessage = 'does not match the schemas in operator/api';
 const manifests = { [crdFile]: crdPage(), [backupCrdFile]: backupCrdPage(), [userCrdFile]: userCrdPage() };
-for (const [file, manifest] of Object.entries(manifests)) makeFile(file, manifest, complaint);
-makeFile('docs/reference/crds.md', crdReferencePage(Object.values(manifests)), complaint);
+for (const [file, manifest] of Object.entries(manifests)) writeGeneratedFile(file, manifest, staleMessage);
+writeGeneratedFile('docs/reference/crds.md', crdReferencePage(Object.values(manifests)), staleMessage);

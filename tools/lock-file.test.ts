@@ -2,9 +2,15 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { choosyPackages, type LockFile, mended, missingPackages, scriptedPackages } from './lock-file.ts';
+import {
+  engineRestrictedPackages,
+  fixedLockFile,
+  type LockFile,
+  missingPackages,
+  packagesWithInstallScripts,
+} from './lock-file.ts';
 
-const hint = 'run: node tools/run.cjs tools/mend-lock.ts';
+const hint = 'run: node tools/run.cjs tools/fix-lock-file.ts';
 const text = readFileSync(path.join(import.meta.dirname, '../package-lock.json'), 'utf8');
 
 test('the lock file lists the builds for every platform, so that npm ci works with any registry', () => {
@@ -13,11 +19,11 @@ test('the lock file lists the builds for every platform, so that npm ci works wi
 });
 
 test('no optional package requires a Node version, so that an older Node installs the tools that the pinned one runs', () => {
-  assert.deepEqual(choosyPackages(JSON.parse(text) as LockFile), [], hint);
+  assert.deepEqual(engineRestrictedPackages(JSON.parse(text) as LockFile), [], hint);
 });
 
 test('no package runs an install script', () => {
-  assert.deepEqual(scriptedPackages(JSON.parse(text) as LockFile), [], hint);
+  assert.deepEqual(packagesWithInstallScripts(JSON.parse(text) as LockFile), [], hint);
 });
 
 /** Yarn refuses to install anything if one package requires a newer Node than the installed one. */
@@ -25,14 +31,14 @@ test('the runtime dependencies support the oldest Node that package.json allows'
   const { packages } = JSON.parse(text) as LockFile;
   const oldest = /^>=(\d+)\.(\d+)$/.exec((packages['']!.engines as { readonly node: string }).node)!;
   const rankOf = (major: string, minor = '0'): number => Number(major) * 1000 + Number(minor);
-  const choosy = Object.entries(packages).filter(([, { dev, engines }]) => {
+  const restricted = Object.entries(packages).filter(([, { dev, engines }]) => {
     const wanted = (engines as { readonly node?: string } | undefined)?.node ?? '*';
     // In a range such as `^18.17 || >=20.5`, one alternative must have a lower bound at or below the oldest version.
     const lowest = [...wanted.matchAll(/(\d+)(?:\.(\d+))?[^|]*/g)].map(([, major, minor]) => rankOf(major!, minor));
     return dev !== true && lowest.length > 0 && Math.min(...lowest) > rankOf(oldest[1]!, oldest[2]);
   });
   assert.deepEqual(
-    choosy.map(([place]) => place),
+    restricted.map(([place]) => place),
     [],
   );
 });
@@ -45,7 +51,7 @@ test('a package that the registry lacked is added with its platform', () => {
   const lock = {
     packages: { 'node_modules/a': { dev: true, optionalDependencies: { '@a/linux-arm64-musl': '1.2.3' } } },
   };
-  assert.deepEqual(mended(lock).packages['node_modules/@a/linux-arm64-musl'], {
+  assert.deepEqual(fixedLockFile(lock).packages['node_modules/@a/linux-arm64-musl'], {
     version: '1.2.3',
     cpu: ['arm64'],
     os: ['linux'],
@@ -57,14 +63,14 @@ test('a package that the registry lacked is added with its platform', () => {
 
 test('the install script of a package is disabled', () => {
   const lock = { packages: { a: { version: '1.0.0', hasInstallScript: true } } };
-  assert.deepEqual(mended(lock).packages, { a: { version: '1.0.0' } });
+  assert.deepEqual(fixedLockFile(lock).packages, { a: { version: '1.0.0' } });
 });
 
 test('the Node requirement is removed from optional packages only', () => {
   const lock = {
     packages: { a: { version: '1.0.0', optional: true, engines: { node: '>=22' } }, b: { engines: { node: '>=22' } } },
   };
-  assert.deepEqual(mended(lock).packages, {
+  assert.deepEqual(fixedLockFile(lock).packages, {
     a: { version: '1.0.0', optional: true },
     b: { engines: { node: '>=22' } },
   });

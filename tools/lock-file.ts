@@ -32,14 +32,14 @@ export function missingPackages(lock: LockFile): Missing[] {
 }
 
 /** The locations of the packages that npm would skip under an older Node. */
-export function choosyPackages(lock: LockFile): string[] {
+export function engineRestrictedPackages(lock: LockFile): string[] {
   return Object.keys(lock.packages).filter((place) => {
     const { optional, engines } = lock.packages[place]!;
     return optional === true && engines !== undefined;
   });
 }
 
-export function scriptedPackages(lock: LockFile): string[] {
+export function packagesWithInstallScripts(lock: LockFile): string[] {
   return Object.keys(lock.packages).filter((place) => lock.packages[place]!.hasInstallScript === true);
 }
 
@@ -47,16 +47,16 @@ export function scriptedPackages(lock: LockFile): string[] {
  * Returns the lock file with a platform-specific entry for each missing package, no Node requirements on optional
  * packages, and no install scripts.
  */
-export function mended(lock: LockFile): LockFile {
+export function fixedLockFile(lock: LockFile): LockFile {
   const added = missingPackages(lock).map(({ name, version, dev }): [string, Package] => [
     `node_modules/${name}`,
     { version, ...platformIn(name), ...(dev ? { dev } : {}), optional: true },
   ]);
-  const choosy = new Set(choosyPackages(lock));
+  const restricted = new Set(engineRestrictedPackages(lock));
   const kept = Object.entries(lock.packages).map(([place, entry]): [string, Package] => {
-    const { hasInstallScript: _script, ...quiet } = entry;
-    const { engines: _engines, ...undemanding } = quiet;
-    return [place, choosy.has(place) ? undemanding : quiet];
+    const { hasInstallScript: _script, ...withoutScript } = entry;
+    const { engines: _engines, ...withoutEngines } = withoutScript;
+    return [place, restricted.has(place) ? withoutEngines : withoutScript];
   });
   const packages = [...kept, ...added].sort(([a], [b]) => a.localeCompare(b, 'en'));
   return { ...lock, packages: Object.fromEntries(packages) };
@@ -69,7 +69,8 @@ function platformIn(name: string): { cpu: string[]; os: string[]; libc?: string[
   const words = name.split(/[/-]/);
   const system = words.findIndex((word) => systems.includes(word));
   const cpu = words[system + 1];
-  if (system === -1 || cpu === undefined) throw new Error(`cannot tell for which platform ${name} is: add it by hand`);
+  if (system === -1 || cpu === undefined)
+    throw new Error(`cannot determine the platform of ${name}: add it to package-lock.json manually`);
   const libc = words.some((word) => word.startsWith('musl')) ? { libc: ['musl'] } : {};
   return { cpu: [cpu], os: [words[system]!], ...libc };
 }

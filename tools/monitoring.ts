@@ -2,15 +2,15 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { monitoringOutputs } from '../monitoring/outputs.ts';
-import { fail, isCheck, makeFile } from './made-file.ts';
+import { fail, isCheck, writeGeneratedFile } from './generated-file.ts';
 
-const COMPLAINT = 'differs from what monitoring/ generates';
+const STALE_MESSAGE = 'differs from what monitoring/ generates';
 
 for (const { directory, files } of monitoringOutputs) {
   const surplus = existsSync(directory) ? readdirSync(directory).filter((name) => !files.has(name)) : [];
   for (const file of surplus.map((name) => path.join(directory, name))) {
-    if (isCheck) fail(`${file} ${COMPLAINT}`);
+    if (isCheck) fail(`${file} ${STALE_MESSAGE}`);
     else rmSync(file, { recursive: true });
   }
-  for (const [name, content] of files) makeFile(path.join(directory, name), content, COMPLAINT);
+  for (const [name, content] of files) writeGeneratedFile(path.join(directory, name), content, STALE_MESSAGE);
 }

@@ -1,11 +1,12 @@
 /**
- * `npm run packages -- FOLDER`: writes the tarballs of `quorate` and `quorate-client` to FOLDER and prints their names.
+ * `npm run packages -- DIRECTORY`: writes the tarballs of `quorate` and `quorate-client` to DIRECTORY and prints their
+ * names.
  */
 import { packPackages } from './package/pack.ts';
 
 const [directory] = process.argv.slice(2);
 if (directory === undefined) {
-  console.error('usage: npm run packages -- FOLDER');
+  console.error('usage: npm run packages -- DIRECTORY');
   process.exitCode = 2;
 } else {
   for (const file of Object.values(packPackages(directory))) console.log(file);

@@ -17,9 +17,9 @@ export function runCommand(program: string, args: readonly string[], { cwd, env,
     ...(input === undefined ? {} : { input }),
     env: { ...process.env, ...env },
   });
-  if (error !== undefined) throw new Error(`${program} cannot be run: ${error.message}`);
+  if (error !== undefined) throw new Error(`cannot run ${program}: ${error.message}`);
   if (status !== 0) {
-    throw new Error(`${program} ${args.join(' ')} ended with ${signal ?? status}:\n${`${stdout}${stderr}`.trim()}`);
+    throw new Error(`${program} ${args.join(' ')} exited with ${signal ?? status}:\n${`${stdout}${stderr}`.trim()}`);
   }
   return stdout;
 }

@@ -70,7 +70,7 @@ const known: ReadonlySet<string> = new Set([
 function kept(schema: Schema): Schema {
   const unknown = Object.keys(schema).filter((key) => !known.has(key));
   // Silently dropping a keyword would leave zod enforcing a rule that the API server does not.
-  if (unknown.length > 0) throw new Error(`a structural schema cannot say ${unknown.join(', ')}`);
+  if (unknown.length > 0) throw new Error(`a structural schema does not support ${unknown.join(', ')}`);
   return Object.fromEntries(keptKeys.filter((key) => schema[key] !== undefined).map((key) => [key, schema[key]]));
 }
 

@@ -65,14 +65,14 @@ test('a file that fails to load, exits its process or contains no test fails the
     'node/a.test.ts': `test('fine', () => {});`,
     'node/ends.test.ts': `test('one', () => {}); test('two', () => process.kill(process.pid, 'SIGKILL'));`,
     'node/exits.test.ts': `test('one', () => { console.error('last words'); process.exit(3); });`,
-    'node/holds-none.test.ts': '',
+    'node/empty.test.ts': '',
     'node/throws.test.ts': `throw new Error('no');`,
   });
-  assert.ok(lines.includes('FAILED node/holds-none.test.ts: holds no test'));
-  const after = (line: string): string[] => lines.slice(lines.indexOf(`FAILED node/${line}; what it said last:`) + 1);
-  assert.equal(after('ends.test.ts: its process was ended by SIGKILL')[0], '  nothing');
-  assert.equal(after('exits.test.ts: its process ended with exit code 3')[0], '  last words');
-  assert.ok(after('throws.test.ts: its process ended with exit code 1').includes('  Error: no'));
+  assert.ok(lines.includes('FAILED node/empty.test.ts: contains no tests'));
+  const after = (line: string): string[] => lines.slice(lines.indexOf(`FAILED node/${line}; last output:`) + 1);
+  assert.equal(after('ends.test.ts: process was killed by SIGKILL')[0], '  (none)');
+  assert.equal(after('exits.test.ts: process exited with code 3')[0], '  last words');
+  assert.ok(after('throws.test.ts: process exited with code 1').includes('  Error: no'));
   assert.equal(last, '1 passed, 4 failed, 0 skipped');
   assert.equal(status, 1);
 });
@@ -82,7 +82,7 @@ test('each file is listed with its duration, and its output is not interleaved',
     'node/a.test.ts': `test('one', () => {}); test('two', () => {});`,
     'node/b.test.ts': `test('three', () => {});`,
   });
-  const timed = lines.slice(lines.indexOf('the slowest files:') + 1, -1);
+  const timed = lines.slice(lines.indexOf('Slowest files:') + 1, -1);
   const files = new Set(timed.map((line) => /^ {2}(\S+): \d+\.\d s/.exec(line)?.[1]));
   assert.deepEqual(files, new Set(['node/a.test.ts', 'node/b.test.ts']));
   const one = lines.findIndex((line) => line.includes(' one '));
@@ -120,6 +120,6 @@ test('--no-e2e excludes only the Kubernetes tests', () => {
 
 test('a run that finds no tests fails', () => {
   const { status, last } = runTestsOf({ 'cli/a.test.ts': `test('elsewhere', () => {});` });
-  assert.equal(last, 'no test found below node');
+  assert.equal(last, 'no tests found under node');
   assert.equal(status, 1);
 });

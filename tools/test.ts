@@ -80,13 +80,13 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster }: Schedule)
 function report({ passed, times, failed, skipped }: Totals): boolean {
   const slowest = times.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
   if (slowest.length > 1) {
-    console.log(`the slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
+    console.log(`Slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
   }
   for (const { name, file, reason } of skipped) console.log(`SKIPPED ${file}: ${name} (${reason})`);
   // Failures are repeated here because a long log is read from its end, and may be truncated to it.
-  for (const { name, file, why } of failed) {
+  for (const { name, file, errorText } of failed) {
     console.log(`FAILED ${file}: ${name}`);
-    if (why !== '') console.log(why.replaceAll(/^/gm, '  '));
+    if (errorText !== '') console.log(errorText.replaceAll(/^/gm, '  '));
   }
   // On Linux every test must run. Other systems may skip the tests that need Linux.
   const hasForbiddenSkip = skipped.length > 0 && process.platform === 'linux';

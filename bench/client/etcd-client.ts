@@ -109,7 +109,7 @@ export class EtcdClient {
   /** @throws GrpcError with the member's error, or Unavailable if the connection is lost */
   #call(path: string, type: string, request: Message, timeoutMs: number = TIMEOUT_MS): Promise<Buffer> {
     return new Promise((resolve, reject) => {
-      if (this.#session.destroyed) throw new GrpcError(Code.Unavailable, 'the connection is lost');
+      if (this.#session.destroyed) throw new GrpcError(Code.Unavailable, 'connection lost');
       const stream = this.open(path, timeoutMs);
       const chunks: Buffer[] = [];
       let end: IncomingHttpHeaders = {};
@@ -123,7 +123,7 @@ export class EtcdClient {
       stream.on('close', () => {
         const code = Number(end['grpc-status'] ?? Code.Unavailable) as Code;
         if (code === Code.Ok) resolve(Buffer.concat(chunks).subarray(FRAME_HEAD_BYTES));
-        else reject(new GrpcError(code, decodeURIComponent(String(end['grpc-message'] ?? 'the connection is lost'))));
+        else reject(new GrpcError(code, decodeURIComponent(String(end['grpc-message'] ?? 'connection lost'))));
       });
       // A stalled member does not enforce the deadline on its side.
       stream.setTimeout(2 * timeoutMs, () => stream.close());

@@ -28,7 +28,10 @@ export class WatchStream {
   /** @param onEnd called when the member ends the stream or the connection is lost */
   constructor(client: EtcdClient, onReply: (reply: WatchReply) => void, onEnd: () => void = () => {}) {
     this.#stream = client.open('Watch/Watch');
-    const budget = new BufferBudget(MAX_REPLY_BYTES, new GrpcError(Code.ResourceExhausted, 'too much at once'));
+    const budget = new BufferBudget(
+      MAX_REPLY_BYTES,
+      new GrpcError(Code.ResourceExhausted, 'response exceeds the buffer limit'),
+    );
     const reader = new MessageReader(MAX_REPLY_BYTES, 'identity', budget);
     this.#stream.on('data', (chunk: Buffer) => {
       reader.push(chunk);

@@ -13,7 +13,7 @@ export class Acknowledged {
   add({ name, fillsKeys, total }: Load, failures: number): void {
     if (!fillsKeys) return;
     if (failures > 0)
-      throw new Error(`${failures} of ${total} requests of ${name} failed: there is nothing to compare`);
+      throw new Error(`${failures} of ${total} requests failed in ${name}: the results are not comparable`);
     this.#sequential = Math.max(this.#sequential, total);
   }
 

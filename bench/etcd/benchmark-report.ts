@@ -16,7 +16,7 @@ export type BenchmarkReport = {
 export function parseReport(output: string): BenchmarkReport {
   const rates = numbers(output, /Requests\/sec:\s+([\d.e+-]+)/g);
   const last = output.slice(output.lastIndexOf('Requests/sec:'));
-  if (rates.length === 0) throw new Error(`no summary in what benchmark printed:\n${output}`);
+  if (rates.length === 0) throw new Error(`no summary in the benchmark output:\n${output}`);
   return {
     perSecond: rates.reduce((sum, rate) => sum + rate, 0),
     p50Ms: percentileMs(last, '50'),

@@ -28,7 +28,7 @@ type Column = {
 };
 
 const columns: readonly Column[] = [
-  { title: 'per second', of: (cost) => cost.perSecond, digits: 0, up: true },
+  { title: 'requests/s', of: (cost) => cost.perSecond, digits: 0, up: true },
   { title: 'p50 ms', of: (cost) => cost.p50Ms, digits: 2, up: false },
   { title: 'p99 ms', of: (cost) => cost.p99Ms, digits: 2, up: false },
   { title: 'CPU µs/request', of: (cost) => cost.cpuUsPerRequest, digits: 0, up: false },
@@ -38,7 +38,7 @@ const columns: readonly Column[] = [
 /** The comparison as a Markdown table. Each cell shows our median, their median, and the ratio in bold. */
 export function table(ours: Rounds, theirs: Rounds): string {
   const lines = [
-    `| load | ${columns.map(({ title }) => title).join(' | ')} |`,
+    `| workload | ${columns.map(({ title }) => title).join(' | ')} |`,
     `|---|${'--:|'.repeat(columns.length)}`,
   ];
   for (const [load, mine] of ours.costs) {
@@ -47,7 +47,7 @@ export function table(ours: Rounds, theirs: Rounds): string {
     lines.push(`| ${load} | ${cells.join(' | ')} |`);
   }
   if (ours.gapsMs.length > 0) {
-    lines.push('', `Writes stop after kill -9 of the leader, ms: ${cell(ours.gapsMs, theirs.gapsMs, 0, false)}`);
+    lines.push('', `Write downtime after kill -9 of the leader (ms): ${cell(ours.gapsMs, theirs.gapsMs, 0, false)}`);
   }
   return lines.join('\n');
 }

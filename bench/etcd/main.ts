@@ -10,8 +10,8 @@ import { Command } from 'commander';
 import { parsePositive } from '../../cli/values.ts';
 import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { isInstalled } from '../../tools/run-command.ts';
+import { cleanUpOnExit } from '../clean-up-on-exit.ts';
 import { fillStore } from '../large/store/fill-store.ts';
-import { leaveNothingBehind } from '../leave-nothing.ts';
 import { Acknowledged, sequentialKey } from './acknowledged.ts';
 import { type Rounds, table } from './comparison.ts';
 import { etcd } from './etcd.ts';
@@ -25,20 +25,26 @@ import { withWatchedKeys } from './watched-keys.ts';
 import { measureWriteGap } from './write-gap.ts';
 
 const options = new Command('bench:etcd')
-  .description("Compare three members of Quorate and three of etcd under etcd's own load generator.")
-  .option('--quick', 'one short round: shows that it works, not how fast', false)
-  .option('--rounds <n>', 'rounds of every load, alternating (3; 1 with --quick)', parsePositive)
-  .option('--only <names>', 'loads whose names begin so, separated by commas', '')
+  .description("Compare three-member Quorate and etcd clusters with etcd's benchmark tool.")
+  .option('--quick', 'run one short round as a smoke test', false)
+  .option(
+    '--rounds <n>',
+    'rounds per workload, alternating between the systems (default: 3, or 1 with --quick)',
+    parsePositive,
+  )
+  .option('--only <names>', 'comma-separated name prefixes of the workloads to run', '')
   .parse()
   .opts<{ quick: boolean; rounds?: number; only: string }>();
 
 const missing = ['etcd', 'benchmark'].filter((program) => !isInstalled(program));
 if (missing.length > 0) {
-  console.error(`bench:etcd: ${missing.join(' and ')} not on PATH: etcd's server, and tools/benchmark of its sources`);
+  console.error(
+    `bench:etcd: ${missing.join(' and ')} not on PATH: install etcd, and build tools/benchmark from its source`,
+  );
   process.exit(2);
 }
 
-leaveNothingBehind();
+cleanUpOnExit();
 console.log(`etcd ${etcdVersion()}`);
 
 const rounds = options.rounds ?? (options.quick ? 1 : 3);
@@ -61,7 +67,7 @@ console.log(
 );
 console.log(table(recorded.get(quorate) as Rounds, recorded.get(etcd) as Rounds));
 const threads = threadTable(recorded.get(quorate)!.costs);
-if (threads !== null) console.log(`\nQuorate’s CPU µs/request, by kind of thread\n\n${threads}`);
+if (threads !== null) console.log(`\nQuorate’s CPU µs/request, by thread type\n\n${threads}`);
 
 async function runRound(system: System, recorded: Recorded, title: string): Promise<void> {
   await runSetting(system, 'few keys', recorded, title);
@@ -90,7 +96,7 @@ async function runSetting(system: System, setting: Setting, { costs, gapsMs }: R
     gapsMs.push(gap.gapMs);
     acknowledged.addKeys(gap.acknowledged);
     const checked = await acknowledged.check(cluster);
-    console.log(`${title}: writes stopped for ${Math.round(gap.gapMs)} ms; all ${checked} acknowledged keys are there`);
+    console.log(`${title}: write downtime ${Math.round(gap.gapMs)} ms; all ${checked} acknowledged keys are present`);
   } finally {
     await cluster.stop();
   }

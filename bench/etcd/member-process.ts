@@ -5,7 +5,7 @@ import { Etcd3 } from 'etcd3';
 import { until } from '../../test/harness/until.ts';
 
 /** On a busy machine, three Node processes can take more than a minute to start. */
-const PATIENCE_MS = 5 * 60_000;
+const WAIT_TIMEOUT_MS = 5 * 60_000;
 
 export type MemberProcess = {
   /** The address of the member's client port, `host:port`. */
@@ -45,7 +45,7 @@ export async function leaderOf({ members }: RunningCluster): Promise<MemberProce
     }
     return null;
   };
-  return until('a leader', ask, { timeoutMs: PATIENCE_MS });
+  return until('a leader', ask, { timeoutMs: WAIT_TIMEOUT_MS });
 }
 
 export async function withClient<T>(member: MemberProcess, use: (etcd: Etcd3) => Promise<T>): Promise<T> {

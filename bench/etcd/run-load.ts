@@ -12,7 +12,7 @@ export type Cost = Omit<BenchmarkReport, 'perSecond'> & {
   readonly perSecond: number | null;
   /** The total CPU time of all members. */
   readonly cpuUsPerRequest: number;
-  /** That CPU time by kind of thread, or null if thread statistics are unavailable. */
+  /** That CPU time by thread type, or null if thread statistics are unavailable. */
   readonly threads: ThreadTimes | null;
   /** The highest resident memory of any member. */
   readonly residentBytes: number;

@@ -1,4 +1,4 @@
-/** Breaks down the CPU time that Quorate's members spend on a load by kind of thread. */
+/** Breaks down the CPU time that Quorate's members spend on a load by thread type. */
 import type { ThreadUsage } from '../process-usage.ts';
 
 type Kind = 'leaderMain' | 'followerMain' | 'v8' | 'libuv' | 'rocksDb' | 'other';
@@ -52,10 +52,10 @@ function kindOf({ id, name }: ThreadUsage, pids: readonly number[]): Kind {
 const columns: readonly { readonly title: string; readonly of: (times: ThreadTimes) => number }[] = [
   { title: 'leader’s main thread', of: ({ leaderMain }) => leaderMain },
   { title: 'all main threads', of: ({ leaderMain, followerMain }) => leaderMain + followerMain },
-  { title: 'V8’s helpers', of: ({ v8 }) => v8 },
-  { title: 'libuv’s workers', of: ({ libuv }) => libuv },
+  { title: 'V8 workers', of: ({ v8 }) => v8 },
+  { title: 'libuv workers', of: ({ libuv }) => libuv },
   { title: 'RocksDB', of: ({ rocksDb }) => rocksDb },
-  { title: 'anything else', of: ({ other }) => other },
+  { title: 'other threads', of: ({ other }) => other },
 ];
 
 /**
@@ -65,7 +65,7 @@ const columns: readonly { readonly title: string; readonly of: (times: ThreadTim
  */
 export function threadTable(loads: ReadonlyMap<string, readonly Round[]>): string | null {
   const lines = [
-    `| load | ${columns.map(({ title }) => title).join(' | ')} |`,
+    `| workload | ${columns.map(({ title }) => title).join(' | ')} |`,
     `|---|${'--:|'.repeat(columns.length)}`,
   ];
   for (const [load, rounds] of loads) {

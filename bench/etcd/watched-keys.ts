@@ -32,7 +32,7 @@ export async function withWatchedKeys<T>(
     await until('all watches', async () => (created === watchedKeys ? true : null));
     const result = await run();
     await until('all events', async () => (events >= total ? true : null));
-    if (events > total) throw new Error(`${watchedKeys} watches got ${events} events of ${total} puts`);
+    if (events > total) throw new Error(`${watchedKeys} watches received ${events} events for ${total} puts`);
     return result;
   } finally {
     for (const client of clients) client.close();

@@ -21,15 +21,15 @@ export async function measureWriteGap(cluster: RunningCluster): Promise<WriteGap
   const session = connect(`http://${survivor.endpoint}`);
   const acknowledged: string[] = [];
   let attempts = 0;
-  let hasStruck = false;
+  let isFaultInjected = false;
   let lastMs = 0;
   let longestMs = 0;
   const acknowledge = (key: string): void => {
     const nowMs = performance.now();
-    if (hasStruck) longestMs = Math.max(longestMs, nowMs - lastMs);
+    if (isFaultInjected) longestMs = Math.max(longestMs, nowMs - lastMs);
     lastMs = nowMs;
     if (acknowledged.push(key) === WRITES_BEFORE) {
-      hasStruck = true;
+      isFaultInjected = true;
       leader.process().kill('SIGKILL');
     }
   };

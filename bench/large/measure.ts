@@ -12,8 +12,8 @@ import { runLoads, titleOf } from './run.ts';
 import { table } from './table.ts';
 
 /** @param scale the fraction of the full size, which is ten million keys */
-export async function measureLarge(loads: readonly Load[], scale: number, isBesideEtcd: boolean): Promise<void> {
-  if (isBesideEtcd) {
+export async function measureLarge(loads: readonly Load[], scale: number, compareWithEtcd: boolean): Promise<void> {
+  if (compareWithEtcd) {
     if (!isInstalled('etcd')) {
       console.error('bench large: etcd is not on PATH');
       process.exit(2);
@@ -21,7 +21,7 @@ export async function measureLarge(loads: readonly Load[], scale: number, isBesi
     console.log(`etcd ${etcdVersion()}`);
   }
   const ours = await runLoads(quorate, loads, scale);
-  const theirs = isBesideEtcd ? await runLoads(etcd, loads, scale) : null;
+  const theirs = compareWithEtcd ? await runLoads(etcd, loads, scale) : null;
   const rows = loads.map((load) => ({
     load: titleOf(load, scale),
     quorate: ours.get(load)!,
@@ -35,5 +35,7 @@ export function parseLoads(names: string): readonly Load[] {
   const wanted = names.split(',');
   const unknown = wanted.find((name) => !largeLoads.some((load) => load.name === name));
   if (unknown === undefined) return largeLoads.filter(({ name }) => wanted.includes(name));
-  throw new InvalidArgumentError(`'${unknown}' is none of ${largeLoads.map(({ name }) => name).join(', ')}.`);
+  throw new InvalidArgumentError(
+    `Unknown workload '${unknown}'. Choose from: ${largeLoads.map(({ name }) => name).join(', ')}.`,
+  );
 }

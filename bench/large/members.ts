@@ -4,10 +4,10 @@ import { endProcess } from '../../test/harness/end-process.ts';
 import { until } from '../../test/harness/until.ts';
 import { EtcdClient } from '../client/etcd-client.ts';
 import { leaderOf, type MemberProcess, type RunningCluster } from '../etcd/member-process.ts';
-import { forgetPeak, peakResidentBytes, usageOf } from '../process-usage.ts';
+import { peakResidentBytes, resetPeak, usageOf } from '../process-usage.ts';
 
 /** A single operation on the largest stores can take this long. */
-const PATIENCE_MS = 60 * 60 * 1000;
+const WAIT_TIMEOUT_MS = 60 * 60 * 1000;
 /** The members are idle when together they use at most this fraction of a core for this long. */
 const REST = { cores: 0.25, seconds: 1 };
 
@@ -16,18 +16,18 @@ export function waitFor<T>(
   { members }: Pick<RunningCluster, 'members'>,
   what: string,
   ask: () => Promise<T | null>,
-  patienceMs: number = PATIENCE_MS,
+  timeoutMs: number = WAIT_TIMEOUT_MS,
 ): Promise<T> {
-  const askOfLiving = (): Promise<T | null> => {
+  const queryRunningMembers = (): Promise<T | null> => {
     assertAllRun(members);
     return ask();
   };
-  return until(what, askOfLiving, { timeoutMs: patienceMs, maxIntervalMs: 20 });
+  return until(what, queryRunningMembers, { timeoutMs: timeoutMs, maxIntervalMs: 20 });
 }
 
 /** Waits for background work from earlier loads to finish, so that it does not distort the next one. */
-export async function waitForRest(cluster: RunningCluster): Promise<void> {
-  await waitFor(cluster, 'the members to come to rest', async () => {
+export async function waitUntilIdle(cluster: RunningCluster): Promise<void> {
+  await waitFor(cluster, 'the members to become idle', async () => {
     const cpuBefore = cpuSecondsOf(cluster.members);
     await sleep(1000 * REST.seconds);
     return cpuSecondsOf(cluster.members) - cpuBefore <= REST.cores * REST.seconds ? true : null;
@@ -41,7 +41,7 @@ export function assertAllRun(members: readonly MemberProcess[]): void {
   const list = ended.map(
     (member) => `${member.endpoint} (${member.process().signalCode ?? member.process().exitCode})`,
   );
-  throw new Error(`${ended.length} of ${members.length} members have ended: ${list.join(', ')}`);
+  throw new Error(`${ended.length} of ${members.length} members exited: ${list.join(', ')}`);
 }
 
 function isRunning(member: MemberProcess): boolean {
@@ -97,7 +97,7 @@ export function residentMiB(members: readonly MemberProcess[]): number {
 
 /** The peak resident memory of any member during `run`. */
 export async function peakMiBDuring(members: readonly MemberProcess[], run: () => Promise<void>): Promise<number> {
-  for (const member of members) forgetPeak(member.process().pid!);
+  for (const member of members) resetPeak(member.process().pid!);
   await run();
   assertAllRun(members);
   return Math.max(...members.map((member) => peakResidentBytes(member.process().pid!))) / 2 ** 20;

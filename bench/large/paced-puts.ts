@@ -3,7 +3,7 @@ import type { EtcdClient } from '../client/etcd-client.ts';
 import { valueSentNow } from './returning-watches.ts';
 
 const TICK_MS = 10;
-const MOST_IN_FLIGHT = 64;
+const MAX_IN_FLIGHT = 64;
 const VALUE_BYTES = 256;
 
 export class PacedPuts {
@@ -15,8 +15,8 @@ export class PacedPuts {
   constructor(clients: readonly EtcdClient[], perSecond: number, keyOf: (n: number) => string) {
     let due = 0;
     this.#timer = setInterval(() => {
-      due = Math.min(due + (perSecond * TICK_MS) / 1000, MOST_IN_FLIGHT);
-      for (; due >= 1 && this.#waiting.size < MOST_IN_FLIGHT; due--) {
+      due = Math.min(due + (perSecond * TICK_MS) / 1000, MAX_IN_FLIGHT);
+      for (; due >= 1 && this.#waiting.size < MAX_IN_FLIGHT; due--) {
         const n = this.#sent++;
         const put = clients[n % clients.length]!.put(keyOf(n), valueSentNow(VALUE_BYTES))
           .then(

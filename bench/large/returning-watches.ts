@@ -79,7 +79,7 @@ export class ReturningWatches {
     const late = this.#watches.find(({ key, version }) => version !== (versions.get(key) ?? 0));
     return late === undefined
       ? null
-      : `a watch of ${late.key} has version ${late.version} of ${versions.get(late.key)}`;
+      : `the watch on ${late.key} is at version ${late.version}, expected ${versions.get(late.key)}`;
   }
 
   close(): void {
@@ -108,11 +108,11 @@ export class ReturningWatches {
 
   #take({ header, watch_id, created, canceled, cancel_reason, events }: WatchReply): void {
     const watch = this.#watches[Number(watch_id) - 1]!;
-    if (canceled) this.#fault = new Error(`the watch of ${watch.key} was cancelled: ${cancel_reason}`);
+    if (canceled) this.#fault = new Error(`the watch on ${watch.key} was canceled: ${cancel_reason}`);
     if (created && watch.nextRevision === 0n) watch.nextRevision = header.revision + 1n;
     for (const { kv } of events) {
       if (Number(kv.version) !== watch.version + 1) {
-        this.#fault = new Error(`the watch of ${watch.key} got version ${kv.version} after ${watch.version}`);
+        this.#fault = new Error(`the watch on ${watch.key} received version ${kv.version} after ${watch.version}`);
       }
       watch.version = Number(kv.version);
       watch.nextRevision = kv.mod_revision + 1n;

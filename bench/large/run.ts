@@ -23,7 +23,7 @@ export async function runLoads(system: System, loads: readonly Load[], scale: nu
       }
       outcome = await runLoad(load, cluster, sizeOf(load, scale));
     } catch (error) {
-      outcome = { figures: [], failure: `the members were not ready for it: ${(error as Error).message}` };
+      outcome = { figures: [], failure: `cluster setup failed: ${(error as Error).message}` };
     }
     for (const figure of outcome.figures) console.log(`  ${figure.what}: ${textOf(figure)}`);
     if (outcome.failure !== null) console.log(`  failed: ${outcome.failure}`);

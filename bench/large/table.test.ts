@@ -6,14 +6,14 @@ test('each figure has a ratio, above 1 if Quorate is better, and a failure has i
   const quorate = {
     figures: [
       { what: 'keys written', value: 3000, unit: '/s' },
-      { what: 'processor time', value: 20, unit: 'µs' },
+      { what: 'CPU time', value: 20, unit: 'µs' },
     ],
-    failure: 'a member has ended',
+    failure: 'a member exited',
   } as const;
   const etcd = {
     figures: [
       { what: 'keys written', value: 1500, unit: '/s' },
-      { what: 'processor time', value: 10, unit: 'µs' },
+      { what: 'CPU time', value: 10, unit: 'µs' },
       { what: 'memory', value: 0.5, unit: 'MiB' },
     ],
     failure: null,
@@ -24,9 +24,9 @@ test('each figure has a ratio, above 1 if Quorate is better, and a failure has i
       .slice(2),
     [
       '| fill | keys written | 3,000/s | 1,500/s | **2.00** |',
-      '|  | processor time | 20 µs | 10 µs | **0.50** |',
+      '|  | CPU time | 20 µs | 10 µs | **0.50** |',
       '|  | memory | – | 0.50 MiB | – |',
-      '|  | **failed** | a member has ended |  |  |',
+      '|  | **failed** | a member exited |  |  |',
     ],
   );
 });

@@ -13,7 +13,7 @@ const MORE_IS_BETTER: ReadonlySet<Unit> = new Set(['/s', 'bytes', 'operations'])
 
 /** One row per figure, plus one if a load failed. A ratio above 1 means that Quorate is better. */
 export function table(rows: readonly Row[]): string {
-  const lines = ['| load | | Quorate | etcd | ratio |', '|---|---|--:|--:|--:|'];
+  const lines = ['| workload | | Quorate | etcd | ratio |', '|---|---|--:|--:|--:|'];
   for (const { load, quorate, etcd } of rows) {
     const cells = figuresOf(quorate, etcd).map((what) => figureCells(what, quorate, etcd));
     if (quorate.failure !== null || etcd?.failure) {

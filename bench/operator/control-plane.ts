@@ -36,7 +36,7 @@ export class ControlPlane {
       try {
         execFileSync(program, ['--version'], { stdio: 'ignore' });
       } catch {
-        throw new Error(`${program} is not on PATH: a control plane of its own is started from it`);
+        throw new Error(`${program} is not on PATH: it is required to start a local control plane`);
       }
     }
     const controlPlane = new ControlPlane(await mkdtemp(path.join(tmpdir(), 'quorate-control-plane-')), hasControllers);
@@ -74,7 +74,7 @@ export class ControlPlane {
   async startApiServer(): Promise<void> {
     const { args } = this.#apiServer!;
     this.#apiServer!.process = this.#run('kube-apiserver', args);
-    await this.#untilItAnswers();
+    await this.#untilItResponds();
   }
 
   /** Freezes the API server: its connections stay open, but it does not respond. */
@@ -129,7 +129,7 @@ export class ControlPlane {
       `--service-account-signing-key-file=${file('key')}`,
     ];
     this.#apiServer = { args, process: this.#run('kube-apiserver', args) };
-    await this.#untilItAnswers();
+    await this.#untilItResponds();
     if (!this.#hasControllers) return;
     this.#run('kube-controller-manager', [
       `--kubeconfig=${this.kubeconfig}`,
@@ -143,7 +143,7 @@ export class ControlPlane {
     ]);
   }
 
-  async #untilItAnswers(): Promise<void> {
+  async #untilItResponds(): Promise<void> {
     const api = await this.connect();
     await until('the API server', () => isServed(api, podKind));
     await api.close();

@@ -21,8 +21,8 @@ import { until } from '../../test/harness/until.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { type Usage, usageOf } from '../process-usage.ts';
 import { ControlPlane, isServed } from './control-plane.ts';
-import { ModelledMembers } from './modelled-members.ts';
-import { ModelledNodes } from './modelled-nodes.ts';
+import { SimulatedMembers } from './simulated-members.ts';
+import { SimulatedNodes } from './simulated-nodes.ts';
 
 const NAMESPACE = 'bench';
 const IMAGE = 'quorate:bench';
@@ -40,9 +40,9 @@ export async function measureOperator(clusters: number, restMs: number): Promise
     began.push({ stop: () => api.close() });
     await api.create(customResourceDefinitionKind, parse(readFileSync(crdFile, 'utf8')) as CustomResourceDefinition);
     await api.create(namespaceKind, { metadata: { name: NAMESPACE } });
-    await until('the kind RaftCluster', () => isServed(api, raftClusterKind));
-    const members = await ModelledMembers.start();
-    began.push(members, new ModelledNodes(api, members, NAMESPACE));
+    await until('the RaftCluster CRD', () => isServed(api, raftClusterKind));
+    const members = await SimulatedMembers.start();
+    began.push(members, new SimulatedNodes(api, members, NAMESPACE));
     const operator = await OperatorProcess.start(controlPlane.kubeconfig);
     began.push(operator);
     await measure(api, operator, clusters, restMs);
@@ -52,13 +52,13 @@ export async function measureOperator(clusters: number, restMs: number): Promise
 }
 
 async function measure(api: KubeApi, operator: OperatorProcess, clusters: number, restMs: number): Promise<void> {
-  report('alone', `${mib(operator.usage().residentBytes)} MiB resident`);
+  report('no clusters', `${mib(operator.usage().residentBytes)} MiB resident`);
   const applied = performance.now();
   for (let i = 0; i < clusters; i++) {
     await api.create(raftClusterKind, { metadata: { name: `c${i}`, namespace: NAMESPACE }, spec: { replicas: 3 } });
   }
   await until(
-    `${clusters} clusters that are whole`,
+    `${clusters} clusters to be ready`,
     async () => {
       operator.usage();
       const { items } = await api.list(raftClusterKind, { namespace: NAMESPACE }, { resourceVersion: '0' });
@@ -69,15 +69,15 @@ async function measure(api: KubeApi, operator: OperatorProcess, clusters: number
   const seconds = (performance.now() - applied) / 1000;
   const busy = { usage: operator.usage(), passes: await operator.passes() };
   report(
-    `${clusters} clusters formed`,
-    `${seconds.toFixed(0)} s; ${(busy.passes / seconds).toFixed(0)} passes/s, ${(busy.usage.cpuSeconds / seconds).toFixed(2)} cores; ${mib(operator.peakBytes())} MiB resident at most`,
+    `${clusters} clusters bootstrapped`,
+    `${seconds.toFixed(0)} s; ${(busy.passes / seconds).toFixed(0)} reconciliations/s, ${(busy.usage.cpuSeconds / seconds).toFixed(2)} cores; ${mib(operator.peakBytes())} MiB peak resident`,
   );
   await new Promise((resolve) => setTimeout(resolve, restMs));
   const rest = { usage: operator.usage(), passes: await operator.passes() };
   const restSeconds = restMs / 1000;
   report(
-    `${clusters} clusters at rest`,
-    `${mib(rest.usage.residentBytes)} MiB resident; ${((rest.passes - busy.passes) / restSeconds).toFixed(1)} passes/s, ${((rest.usage.cpuSeconds - busy.usage.cpuSeconds) / restSeconds).toFixed(2)} cores, in ${restSeconds} s`,
+    `${clusters} clusters idle`,
+    `${mib(rest.usage.residentBytes)} MiB resident; ${((rest.passes - busy.passes) / restSeconds).toFixed(1)} reconciliations/s, ${((rest.usage.cpuSeconds - busy.usage.cpuSeconds) / restSeconds).toFixed(2)} cores, in ${restSeconds} s`,
   );
 }
 
@@ -129,7 +129,7 @@ class OperatorProcess {
   /** @throws Error if the process has exited */
   usage(): Usage {
     const { exitCode } = this.#process;
-    if (exitCode !== null) throw new Error(`the operator ended with ${exitCode}: ${this.#lastLine()}`);
+    if (exitCode !== null) throw new Error(`the operator exited with ${exitCode}: ${this.#lastLine()}`);
     return usageOf(this.#process.pid!);
   }
 

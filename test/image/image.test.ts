@@ -11,11 +11,11 @@ import { after, before, describe, test } from 'node:test';
 import { type ImageParts, writeImage } from '../../tools/image/image.ts';
 import { fetchImageParts } from '../../tools/image/image-parts.ts';
 import { linkedLibraries } from '../../tools/image/libraries.ts';
-import type { ImageFacts } from '../../tools/image/oci-layout.ts';
+import type { ImageMetadata } from '../../tools/image/oci-layout.ts';
 import { type Platform, platforms } from '../../tools/image/platforms.ts';
 import { runCommand } from '../../tools/run-command.ts';
 
-const facts: ImageFacts = {
+const facts: ImageMetadata = {
   repository: 'registry.example/team/quorate',
   version: '1.2.3',
   revision: '0123456789abcdef0123456789abcdef01234567',

@@ -19,7 +19,7 @@ test('the single-file binary builds reproducibly and runs with nothing on PATH, 
   const made = await bundle();
   assert.equal((await bundle()).code, made.code);
   assert.ok(!made.code.includes(directory) && !made.code.includes(path.resolve('.')), 'it tells where it was built');
-  assert.match(made.licences, /^undici [\d.]+: MIT$/m);
+  assert.match(made.licenses, /^undici [\d.]+: MIT$/m);
   const programs = ['one', 'two'].map((name) => {
     mkdirSync(path.join(directory, name));
     return singleFile(made, process.execPath, path.join(directory, name));

@@ -6,12 +6,12 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
 import { parseAllDocuments } from 'yaml';
-import type { ImageFacts } from '../../tools/image/oci-layout.ts';
+import type { ImageMetadata } from '../../tools/image/oci-layout.ts';
 import { signChecksums, writeChecksums } from '../../tools/release/checksums.ts';
 import { writeReleaseFiles } from '../../tools/release/release-files.ts';
 import { runCommand } from '../../tools/run-command.ts';
 
-const facts: ImageFacts = {
+const facts: ImageMetadata = {
   repository: 'registry.example/team/quorate',
   version: JSON.parse(readFileSync(path.join(import.meta.dirname, '../../package.json'), 'utf8')).version,
   revision: '0123456789abcdef0123456789abcdef01234567',

@@ -37,7 +37,7 @@ export function filesBelow(
 export function completed(entries: readonly ArchiveEntry[]): readonly ArchiveEntry[] {
   const byPath = new Map<string, ArchiveEntry>();
   for (const entry of entries) {
-    if (byPath.has(entry.path)) throw new Error(`${entry.path} is in the archive twice`);
+    if (byPath.has(entry.path)) throw new Error(`${entry.path}: duplicate path in the archive`);
     byPath.set(entry.path, entry);
   }
   for (const entry of entries) {

@@ -54,6 +54,6 @@ test('the same files produce the same archive, regardless of their order, times 
 
 test('a duplicate or missing file fails the archive', async () => {
   const entry: ArchiveEntry = { path: 'a', content: { copyOf: '/absent' } };
-  assert.throws(() => tarOf([entry, entry], modifiedAt), /a is in the archive twice/);
+  assert.throws(() => tarOf([entry, entry], modifiedAt), /a: duplicate path in the archive/);
   await assert.rejects(buffer(tarOf([entry], modifiedAt)), /ENOENT.*\/absent/);
 });

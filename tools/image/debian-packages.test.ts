@@ -18,7 +18,7 @@ test('the error for a package that a mirror has dropped names the mirror and bot
   const unpack = (): void =>
     unpackDebianPackages(platforms[0]!, path.join(directory, 'root'), [`file:${directory}/mirror`]);
   assert.throws(unpack, ({ message }: Error) => {
-    assert.match(message, /^\S+ \S+ \((?:amd64|all)\) cannot be had from file:\S+\/mirror:$/m);
+    assert.match(message, /^\S+ \S+ \((?:amd64|all)\) could not be downloaded from file:\S+\/mirror:$/m);
     assert.match(message, /npm run pin-debian/);
     assert.match(message, /--debian-mirror https:\/\/snapshot\.debian\.org\/archive\/debian\/\d{8}T\d{6}Z$/m);
     return true;

@@ -1,7 +1,7 @@
 /** Downloads the pinned Debian packages of a platform and unpacks them. */
 import { mkdirSync } from 'node:fs';
 import { runCommand } from '../run-command.ts';
-import { configuredMirrors, SUITE } from './apt-addresses.ts';
+import { configuredMirrors, SUITE } from './apt-mirrors.ts';
 import { type DebianPackage, packagesOf, readPins } from './pinned-packages.ts';
 import type { Platform } from './platforms.ts';
 
@@ -17,7 +17,7 @@ export function unpackDebianPackages(platform: Platform, directory: string, mirr
   const sources = mirrors.length > 0 ? mirrors : configuredMirrors();
   if (sources.length === 0) {
     throw new Error(
-      `apt on this machine has no source of Debian ${SUITE}, which the image's libraries come from: name a mirror with --debian-mirror URL`,
+      `apt has no source for Debian ${SUITE}, which provides the image's libraries: specify a mirror with --debian-mirror URL`,
     );
   }
   mkdirSync(directory, { recursive: true });
@@ -29,16 +29,16 @@ export function unpackDebianPackages(platform: Platform, directory: string, mirr
 }
 
 function download(wanted: DebianPackage, file: string, mirrors: readonly string[], asOf: string): void {
-  const refusals: string[] = [];
+  const downloadErrors: string[] = [];
   for (const mirror of mirrors) {
     try {
       runCommand(APT_HELPER, ['download-file', `${mirror}/${wanted.path}`, file, `SHA256:${wanted.sha256}`]);
       return;
     } catch (error) {
-      refusals.push(...reasonsIn((error as Error).message));
+      downloadErrors.push(...reasonsIn((error as Error).message));
     }
   }
-  throw new Error(goneMessage(wanted, mirrors, asOf, refusals));
+  throw new Error(downloadFailedMessage(wanted, mirrors, asOf, downloadErrors));
 }
 
 /** The error lines of apt's message, or the whole message if it has none. */
@@ -47,18 +47,18 @@ function reasonsIn(message: string): readonly string[] {
   return reasons.length === 0 ? [message] : reasons.filter((reason) => reason !== 'Download Failed');
 }
 
-function goneMessage(
+function downloadFailedMessage(
   { name, version, architecture }: DebianPackage,
   mirrors: readonly string[],
   asOf: string,
-  refusals: readonly string[],
+  downloadErrors: readonly string[],
 ): string {
-  return `${name} ${version} (${architecture}) cannot be had from ${mirrors.join(', ')}:
+  return `${name} ${version} (${architecture}) could not be downloaded from ${mirrors.join(', ')}:
 
-${refusals.join('\n')}
+${downloadErrors.join('\n')}
 
-A mirror drops a version when a newer one is out. Either take the newer ones (npm run pin-debian, then commit
-tools/image/debian-packages.json), or, to make this very release again, the old ones from Debian's archive:
+Mirrors remove a version when a newer one is released. Either update the pinned versions (npm run pin-debian, then commit
+tools/image/debian-packages.json), or, to reproduce this release, download the old versions from the Debian snapshot archive:
 --debian-mirror https://snapshot.debian.org/archive/debian/${asOf}
 --debian-mirror https://snapshot.debian.org/archive/debian-security/${asOf}`;
 }

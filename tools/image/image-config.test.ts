@@ -9,7 +9,7 @@ const dockerfile = readFileSync(path.join(import.meta.dirname, '../../Dockerfile
 const lastStage = dockerfile.slice(dockerfile.lastIndexOf('\nFROM ')).replaceAll(/\\\n\s*/g, '');
 
 /** The arguments of the only Dockerfile line that starts with this instruction. */
-function said(instruction: string): string {
+function argumentOf(instruction: string): string {
   const lines = [...lastStage.matchAll(new RegExp(`^${instruction} (.*)$`, 'gm'))];
   assert.equal(lines.length, 1, instruction);
   return lines[0]![1]!;
@@ -17,22 +17,22 @@ function said(instruction: string): string {
 
 test('the user, working directory, environment, ports and commands match the Dockerfile', () => {
   assert.deepEqual(imageConfig, {
-    User: said('USER'),
-    WorkingDir: said('WORKDIR'),
-    Env: said('ENV').split(' '),
+    User: argumentOf('USER'),
+    WorkingDir: argumentOf('WORKDIR'),
+    Env: argumentOf('ENV').split(' '),
     ExposedPorts: Object.fromEntries(
-      said('EXPOSE')
+      argumentOf('EXPOSE')
         .split(' ')
         .map((port) => [`${port}/tcp`, {}]),
     ),
-    Entrypoint: JSON.parse(said('ENTRYPOINT')),
-    Cmd: JSON.parse(said('CMD')),
+    Entrypoint: JSON.parse(argumentOf('ENTRYPOINT')),
+    Cmd: JSON.parse(argumentOf('CMD')),
   });
 });
 
 test('the labels match the Dockerfile, except for its base image label', () => {
   const labels = Object.fromEntries(
-    [...said('LABEL').matchAll(/(\S+)="([^"]*)"/g)].map(([, name, value]) => [name!, value!]),
+    [...argumentOf('LABEL').matchAll(/(\S+)="([^"]*)"/g)].map(([, name, value]) => [name!, value!]),
   );
   const { 'org.opencontainers.image.base.name': _, ...rest } = labels;
   assert.deepEqual(imageLabels, rest);

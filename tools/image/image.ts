@@ -10,7 +10,7 @@ import { tarOf } from '../archive/tar.ts';
 import type { Descriptor } from './blobs.ts';
 import { writeLayer } from './layer.ts';
 import { isModuleFileWanted } from './module-files.ts';
-import { type ImageFacts, layoutFiles, type PlatformImage, writeIndex, writeManifest } from './oci-layout.ts';
+import { type ImageMetadata, layoutFiles, type PlatformImage, writeIndex, writeManifest } from './oci-layout.ts';
 import type { Platform } from './platforms.ts';
 import { systemFiles } from './system-files.ts';
 
@@ -35,19 +35,19 @@ export async function writeImage(
   archive: string,
   work: string,
   parts: ImageParts,
-  facts: ImageFacts,
+  metadata: ImageMetadata,
   gzipLevel = 6,
 ): Promise<Descriptor['digest']> {
   const blobs = path.join(work, 'blobs/sha256');
   mkdirSync(blobs, { recursive: true });
-  const images = await Promise.all(parts.platforms.map((own) => writePlatform(blobs, parts, own, facts, gzipLevel)));
+  const images = await Promise.all(parts.platforms.map((own) => writePlatform(blobs, parts, own, metadata, gzipLevel)));
   const index = writeIndex(blobs, images);
-  const texts = Object.entries(layoutFiles(index, images, facts)).map(([name, text]) => ({
+  const texts = Object.entries(layoutFiles(index, images, metadata)).map(([name, text]) => ({
     path: name,
     content: { text },
   }));
   const entries = [...texts, ...filesBelow(path.join(work, 'blobs'), 'blobs')];
-  await pipeline(tarOf(entries, facts.createdAt), createWriteStream(archive));
+  await pipeline(tarOf(entries, metadata.createdAt), createWriteStream(archive));
   return index.digest;
 }
 
@@ -55,7 +55,7 @@ async function writePlatform(
   blobs: string,
   { program, modules }: ImageParts,
   own: ImageParts['platforms'][number],
-  facts: ImageFacts,
+  metadata: ImageMetadata,
   gzipLevel: number,
 ): Promise<PlatformImage> {
   const { platform } = own;
@@ -68,6 +68,6 @@ async function writePlatform(
     filesBelow(program, 'app'),
   ];
   const written = [];
-  for (const entries of layers) written.push(await writeLayer(blobs, entries, facts.createdAt, gzipLevel));
-  return writeManifest(blobs, platform, written, facts);
+  for (const entries of layers) written.push(await writeLayer(blobs, entries, metadata.createdAt, gzipLevel));
+  return writeManifest(blobs, platform, written, metadata);
 }

@@ -25,7 +25,7 @@ export function librariesOf(programs: readonly string[], directories: readonly s
       const file = directories.map((directory) => path.join(directory, name)).find(existsSync);
       if (file === undefined) {
         throw new Error(
-          `${program} is linked to ${name}, which no package of tools/image/debian-packages.json holds: name its package in tools/image/pin-debian-packages.ts, then run npm run pin-debian`,
+          `${program} links to ${name}, which no package in tools/image/debian-packages.json provides: add its package to tools/image/pin-debian-packages.ts, then run npm run pin-debian`,
         );
       }
       found.set(name, file);

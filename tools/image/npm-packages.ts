@@ -46,7 +46,9 @@ export function fetchNode({ npm }: Platform, directory: string): string {
   const file = path.join(directory, `${name}-${version}.tgz`);
   const found = `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`;
   if (found !== integrity) {
-    throw new Error(`${name} ${version} from the npm registry is not what package-lock.json names: ${found}`);
+    throw new Error(
+      `${name} ${version} from the npm registry does not match the integrity hash in package-lock.json: got ${found}`,
+    );
   }
   runCommand('tar', ['-xzf', file, '-C', directory, 'package/bin/node']);
   return path.join(directory, 'package/bin/node');

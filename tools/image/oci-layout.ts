@@ -12,7 +12,7 @@ const INDEX = 'application/vnd.oci.image.index.v1+json';
 const MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
 const CONFIG = 'application/vnd.oci.image.config.v1+json';
 
-export type ImageFacts = {
+export type ImageMetadata = {
   readonly repository: string;
   readonly version: string;
   /** The commit that the image is built from. */
@@ -32,13 +32,13 @@ export function writeManifest(
   blobs: string,
   platform: Platform,
   layers: readonly Layer[],
-  facts: ImageFacts,
+  metadata: ImageMetadata,
 ): PlatformImage {
-  const created = facts.createdAt.toISOString();
+  const created = metadata.createdAt.toISOString();
   const Labels = {
     ...imageLabels,
-    'org.opencontainers.image.version': facts.version,
-    'org.opencontainers.image.revision': facts.revision,
+    'org.opencontainers.image.version': metadata.version,
+    'org.opencontainers.image.revision': metadata.revision,
     'org.opencontainers.image.created': created,
   };
   const target = { architecture: platform.debian, os: 'linux' };
@@ -67,7 +67,7 @@ export function writeIndex(blobs: string, images: readonly PlatformImage[]): Des
 export function layoutFiles(
   index: Descriptor,
   images: readonly PlatformImage[],
-  { repository, version }: ImageFacts,
+  { repository, version }: ImageMetadata,
 ): Readonly<Record<string, string>> {
   const annotations = {
     // containerd and Docker name an imported image by the first annotation; skopeo and buildah find it by the second.

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { runCommand } from '../run-command.ts';
-import { configuredMirrors, packagesIn, SUITE } from './apt-addresses.ts';
+import { configuredMirrors, packagesIn, SUITE } from './apt-mirrors.ts';
 import { type PinnedPackages, pinsFile } from './pinned-packages.ts';
 import { platforms } from './platforms.ts';
 
@@ -17,7 +17,7 @@ const ofAllPlatforms = ['ca-certificates'];
 const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-apt-'));
 try {
   const mirrors = configuredMirrors();
-  if (mirrors.length === 0) throw new Error(`apt on this machine has no source of Debian ${SUITE}`);
+  if (mirrors.length === 0) throw new Error(`apt has no source for Debian ${SUITE}`);
   const packages = packagesIn(newestUris(), mirrors);
   const asOf = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
   writeFileSync(pinsFile, `${JSON.stringify({ asOf, packages } satisfies PinnedPackages, null, 2)}\n`);

@@ -1,5 +1,5 @@
 /**
- * `node tools/image/prune-modules.ts FOLDER`: removes the files that the image does not need on this platform from a
+ * `node tools/image/prune-modules.ts DIRECTORY`: removes the files that the image does not need on this platform from a
  * `node_modules` directory.
  */
 import { readdirSync, rmSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { isModuleFileWanted } from './module-files.ts';
 
 const [directory] = process.argv.slice(2);
 if (directory === undefined) {
-  console.error('usage: node tools/image/prune-modules.ts FOLDER');
+  console.error('usage: node tools/image/prune-modules.ts DIRECTORY');
   process.exitCode = 2;
 } else {
   for (const found of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {

@@ -33,7 +33,7 @@ export function systemFiles(
     { path: loader, content: { copyOf: path.join(directories[0]!, path.basename(loader)) }, mode: 0o755 },
     { path: 'usr/local/bin/node', content: { copyOf: node }, mode: 0o755 },
     { path: 'usr/local/bin/tini', content: { copyOf: tini }, mode: 0o755 },
-    { path: 'etc/ssl/certs/ca-certificates.crt', content: { text: authorities(debian) } },
+    { path: 'etc/ssl/certs/ca-certificates.crt', content: { text: caBundle(debian) } },
     ...filesBelow(path.join(ROOT, 'etc'), 'etc'),
     { path: 'tmp', content: 'Folder', mode: 0o1777 },
     { path: 'data', content: 'Folder', owner: USER },
@@ -41,7 +41,7 @@ export function systemFiles(
 }
 
 /** The CA bundle, in the format that `update-ca-certificates` writes. */
-function authorities(debian: string): string {
+function caBundle(debian: string): string {
   const directory = path.join(debian, 'usr/share/ca-certificates/mozilla');
   return readdirSync(directory)
     .sort()

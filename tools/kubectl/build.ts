@@ -47,10 +47,10 @@ export async function buildKubectl(
   const write = async (
     platform: string,
     program: string,
-    licences: string,
+    licenses: string,
   ): Promise<{ file: string; sha256: string }> => {
     const file = `kubectl-quorate-${version}-${platform}.tar.gz`;
-    const content = await archiveOf(program, licences, modifiedAt);
+    const content = await archiveOf(program, licenses, modifiedAt);
     writeFileSync(path.join(directory, file), content);
     return { file, sha256: createHash('sha256').update(content).digest('hex') };
   };
@@ -58,15 +58,15 @@ export async function buildKubectl(
     const bundled = await bundle();
     const archives: PluginArchive[] = [];
     for (const { node, os: system, arch } of platforms) {
-      const { program, licence } = nodeFor(node, work);
-      const whole = singleFile(bundled, program, work);
-      const licences = `${bundled.licences}\n${'-'.repeat(80)}\n\nNode.js\n\n${readFileSync(licence, 'utf8')}`;
-      archives.push({ os: system, arch, ...(await write(node, whole, licences)) });
+      const { program, license } = nodeFor(node, work);
+      const executable = singleFile(bundled, program, work);
+      const licenses = `${bundled.licenses}\n${'-'.repeat(80)}\n\nNode.js\n\n${readFileSync(license, 'utf8')}`;
+      archives.push({ os: system, arch, ...(await write(node, executable, licenses)) });
     }
     archives.push({
       os: 'darwin',
       arch: null,
-      ...(await write('darwin', path.join(work, SCRIPT), bundled.licences)),
+      ...(await write('darwin', path.join(work, SCRIPT), bundled.licenses)),
     });
     const manifest = 'quorate.krew.yaml';
     writeFileSync(path.join(directory, manifest), krewManifest(version, url, archives));
@@ -101,10 +101,10 @@ export function singleFile({ code }: Bundle, program: string, directory: string)
   return path.join(directory, output);
 }
 
-function archiveOf(program: string, licences: string, modifiedAt: Date): Promise<Buffer> {
+function archiveOf(program: string, licenses: string, modifiedAt: Date): Promise<Buffer> {
   const entries: readonly ArchiveEntry[] = [
     { path: 'LICENSE', content: { copyOf: path.join(root, 'LICENSE') } },
-    { path: 'THIRD-PARTY-LICENSES', content: { text: licences } },
+    { path: 'THIRD-PARTY-LICENSES', content: { text: licenses } },
     { path: 'kubectl-quorate', content: { copyOf: program }, mode: 0o755 },
   ];
   return buffer(Readable.from(tarOf(entries, modifiedAt)).pipe(createGzip()));

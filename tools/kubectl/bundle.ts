@@ -5,7 +5,7 @@ import { build } from 'esbuild';
 
 const root = path.join(import.meta.dirname, '../..');
 
-export type Bundle = { readonly code: string; readonly licences: string };
+export type Bundle = { readonly code: string; readonly licenses: string };
 
 export async function bundle(): Promise<Bundle> {
   const { outputFiles, metafile } = await build({
@@ -24,7 +24,7 @@ export async function bundle(): Promise<Bundle> {
     banner: { js: '#!/usr/bin/env -S node --use-system-ca' },
     logLevel: 'error',
   });
-  return { code: outputFiles[0]!.text, licences: licencesOf(packagesIn(Object.keys(metafile.inputs))) };
+  return { code: outputFiles[0]!.text, licenses: licensesOf(packagesIn(Object.keys(metafile.inputs))) };
 }
 
 /** The directories of the packages that contain these files, sorted and relative to the repository root. */
@@ -33,7 +33,7 @@ export function packagesIn(files: readonly string[]): readonly string[] {
   return [...new Set(directories)].sort();
 }
 
-function licencesOf(directories: readonly string[]): string {
+function licensesOf(directories: readonly string[]): string {
   return directories
     .map((directory) => {
       const { name, version, license } = JSON.parse(readFileSync(path.join(root, directory, 'package.json'), 'utf8'));

@@ -20,11 +20,11 @@ export function krewManifest(version: string, url: string, archives: readonly Pl
     metadata: { name: 'quorate' },
     spec: {
       version: `v${version}`,
-      shortDescription: 'Look after clusters of the Quorate operator',
+      shortDescription: 'Diagnose and manage Quorate clusters',
       description:
-        'Says what is wrong with a RaftCluster and what its operator does next, merges logs, saves backups, ' +
-        'hands leadership over, and packs a bug report that holds no secrets.',
-      caveats: 'On Linux it needs the library libatomic.so.1, on macOS Node 24 or newer on PATH.',
+        'Diagnoses a RaftCluster, shows the next action of the operator, merges logs, saves backups, ' +
+        'transfers leadership, and collects diagnostics for a bug report, without secrets.',
+      caveats: 'Requires libatomic.so.1 on Linux, and Node 24 or later on PATH on macOS.',
       platforms: archives.map(({ file, sha256, os, arch }) => ({
         selector: { matchLabels: { os, ...(arch === null ? {} : { arch }) } },
         uri: url === '' ? file : `${url}/${file}`,

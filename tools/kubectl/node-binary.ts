@@ -9,14 +9,14 @@ import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../..');
 
-export type NodeFiles = { readonly program: string; readonly licence: string };
+export type NodeFiles = { readonly program: string; readonly license: string };
 
 /** @param directory where to download Node if it is not installed */
 export function nodeFor(platform: string, directory: string): NodeFiles {
   const name = `node-${platform}`;
   const own = path.join(root, 'node_modules', name);
   const home = existsSync(path.join(own, 'bin/node')) ? own : fetched(name, directory);
-  return { program: path.join(home, 'bin/node'), licence: path.join(home, 'LICENSE') };
+  return { program: path.join(home, 'bin/node'), license: path.join(home, 'LICENSE') };
 }
 
 /** Downloads a package and verifies it against the hash in package-lock.json, as `npm ci` does. */
@@ -25,11 +25,13 @@ function fetched(name: string, directory: string): string {
   const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity?: string };
   execFileSync('npm', ['pack', `${name}@${version}`, '--pack-destination', directory], { cwd: root, stdio: 'pipe' });
   const file = readdirSync(directory).find((one) => one.startsWith(`${name}-`) && one.endsWith('.tgz'));
-  if (file === undefined) throw new Error(`npm pack ${name}@${version} has made no file`);
+  if (file === undefined) throw new Error(`npm pack ${name}@${version} produced no tarball`);
   const archive = path.join(directory, file);
   const hash = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`;
   if (integrity !== undefined && hash !== integrity)
-    throw new Error(`${name}@${version} is not what package-lock.json names: ${hash} in place of ${integrity}`);
+    throw new Error(
+      `${name}@${version} does not match the integrity hash in package-lock.json: expected ${integrity}, got ${hash}`,
+    );
   execFileSync('tar', ['-xzf', archive, '-C', directory, '--one-top-level', '--strip-components=1']);
   return archive.replace(/\.tgz$/, '');
 }

@@ -12,7 +12,7 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
     name: 'quorate-client',
     version,
     description:
-      'Client of Quorate, a replicated key-value store: keys, transactions, watches, leases, locks, elections',
+      'Client for Quorate, a replicated key-value store: keys, transactions, watches, leases, locks, elections',
     keywords: ['quorate', 'client', 'key-value', 'raft', 'lock', 'lease', 'watch', 'leader-election'],
     license,
     type: 'module',
@@ -38,6 +38,6 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
  * single copy and gets fixes immediately.
  */
 function compatible(version: string | undefined): string {
-  if (version === undefined) throw new Error('package.json has no version for what the client depends on');
+  if (version === undefined) throw new Error('a dependency of the client is missing from package.json');
   return `^${version}`;
 }

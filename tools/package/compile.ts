@@ -1,7 +1,7 @@
 /**
  * Compiles the product to JavaScript for the image, the npm packages and other artifacts; a checkout runs the sources
- * directly. From a shell, run `node tools/package/compile.ts FOLDER`. This file imports only Node built-ins, so it can
- * run as soon as the dependencies are installed.
+ * directly. From a shell, run `node tools/package/compile.ts DIRECTORY`. This file imports only Node built-ins, so it
+ * can run as soon as the dependencies are installed.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -55,13 +55,13 @@ function runCompiler(args: readonly string[]): void {
   const compiler = path.join(root, 'node_modules/typescript/bin/tsc');
   const { status, stdout, stderr, error } = spawnSync(process.execPath, [compiler, ...args], { encoding: 'utf8' });
   if (error !== undefined) throw error;
-  if (status !== 0) throw new Error(`tsc ${args.join(' ')} ended with ${status}:\n${stdout}${stderr}`);
+  if (status !== 0) throw new Error(`tsc ${args.join(' ')} exited with ${status}:\n${stdout}${stderr}`);
 }
 
 if (import.meta.main) {
   const [directory] = process.argv.slice(2);
   if (directory === undefined) {
-    console.error('usage: node tools/package/compile.ts FOLDER');
+    console.error('usage: node tools/package/compile.ts DIRECTORY');
     process.exitCode = 2;
   } else {
     compileProduct(directory);

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Enums, Models, Serialize, Spec } from '@cyclonedx/cyclonedx-library';
-import type { ImageFacts } from '../image/oci-layout.ts';
+import type { ImageMetadata } from '../image/oci-layout.ts';
 import type { DebianPackage } from '../image/pinned-packages.ts';
 
 const DISTRIBUTION = 'debian-12';
@@ -18,7 +18,7 @@ export type ImageContent = {
 type Installed = { readonly version: string; readonly license?: string; readonly integrity?: string };
 
 export function billOfMaterials(
-  { repository, version, createdAt }: ImageFacts,
+  { repository, version, createdAt }: ImageMetadata,
   { digest, modules, nodeVersion }: ImageContent,
   debian: readonly DebianPackage[],
 ): string {

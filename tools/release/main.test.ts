@@ -18,9 +18,9 @@ test('all release blockers are reported at once as plain messages, and nothing i
   });
   assert.equal(status, 1);
   assert.match(stderr, /^helm is not installed \(https:/m);
-  assert.match(stderr, /^\S+ is not empty: name another folder, or remove it first$/m);
-  assert.match(stderr, /^--image Quorate:latest is no name of an image without its tag/m);
-  assert.match(stderr, /^--sign-with \S+: there is no such file$/m);
+  assert.match(stderr, /^\S+ is not empty: choose another directory, or remove it first$/m);
+  assert.match(stderr, /^--image Quorate:latest must be an image name without a tag/m);
+  assert.match(stderr, /^--sign-with \S+: no such file$/m);
   assert.doesNotMatch(stderr, /^ +at /m);
 
   function gitDirectory(): string {

@@ -1,4 +1,4 @@
-/** `npm run release -- --out FOLDER` builds all release artifacts; see docs/internals/releasing.md. */
+/** `npm run release -- --out DIRECTORY` builds all release artifacts; see docs/internals/releasing.md. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { Command } from 'commander';
@@ -6,22 +6,22 @@ import { writeImage } from '../image/image.ts';
 import { fetchImageParts } from '../image/image-parts.ts';
 import { buildKubectl } from '../kubectl/build.ts';
 import { packPackages } from '../package/pack.ts';
+import { createDirectoryAtomically } from './atomic-directory.ts';
 import { defaultRepository } from './chart.ts';
 import { signChecksums, writeChecksums } from './checksums.ts';
 import { changedFiles, readCommit } from './commit.ts';
 import type { ReleaseOptions } from './options.ts';
-import { problemsOf } from './problems.ts';
+import { findReleaseProblems } from './preflight.ts';
 import { writeReleaseFiles } from './release-files.ts';
-import { makeWhole } from './whole-directory.ts';
 
 const { version } = JSON.parse(readFileSync(path.join(import.meta.dirname, '../../package.json'), 'utf8'));
 
 const command = new Command('npm run release --')
-  .description('Makes everything that a release consists of.')
-  .requiredOption('--out <folder>', 'folder to make')
-  .option('--image <name>', 'where the image will be published, without a tag', defaultRepository())
-  .option('--sign-with <file>', 'key of ssh-keygen to sign the checksums with')
-  .option('--debian-mirror <url>', "instead of those of this machine's apt; can be given more than once", collect, [])
+  .description('Build all release artifacts.')
+  .requiredOption('--out <directory>', 'output directory; must be empty or not exist')
+  .option('--image <name>', 'repository to which the image will be published, without a tag', defaultRepository())
+  .option('--sign-with <file>', 'SSH private key for signing the checksums')
+  .option('--debian-mirror <url>', 'Debian mirror to use instead of the apt sources; repeatable', collect, [])
   .allowExcessArguments(false)
   .parse();
 const given = command.opts();
@@ -33,7 +33,7 @@ try {
     signingKey: given['signWith'] ?? null,
     mirrors: given['debianMirror'],
   };
-  const problems = problemsOf(version, options);
+  const problems = findReleaseProblems(version, options);
   if (problems.length > 0) throw new Error(problems.join('\n'));
   preferPinnedNode();
   await release(options);
@@ -53,21 +53,21 @@ function preferPinnedNode(): void {
 
 async function release({ out, repository, signingKey, mirrors }: ReleaseOptions): Promise<void> {
   const { hash: revision, committedAt: createdAt } = readCommit();
-  await makeWhole(out, async (directory, work) => {
+  await createDirectoryAtomically(out, async (directory, work) => {
     console.log('npm packages');
     packPackages(directory);
-    console.log('what the image is made of');
-    const facts = { repository, version, revision, createdAt };
+    console.log('image dependencies');
+    const metadata = { repository, version, revision, createdAt };
     const parts = fetchImageParts(path.join(work, 'parts'), mirrors);
     console.log('image');
     const archive = path.join(directory, `quorate-image-${version}.tar`);
-    const digest = await writeImage(archive, path.join(work, 'image'), parts, facts);
+    const digest = await writeImage(archive, path.join(work, 'image'), parts, metadata);
     console.log('chart, manifest, notes');
-    await writeReleaseFiles(directory, work, { ...parts, digest }, facts);
+    await writeReleaseFiles(directory, work, { ...parts, digest }, metadata);
     console.log('kubectl quorate');
     await buildKubectl(directory, { modifiedAt: createdAt });
     if (readCommit().hash !== revision || changedFiles().length > 0) {
-      throw new Error('the work tree has changed while the release was made from it: make it again');
+      throw new Error('the working tree changed during the build: build the release again');
     }
     writeChecksums(directory);
     if (signingKey !== null) signChecksums(directory, signingKey);

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { backupCrdFile } from '../backup-crd.ts';
 import { crdFile } from '../crd.ts';
 import { fullReference } from '../image/image-reference.ts';
-import type { ImageFacts } from '../image/oci-layout.ts';
+import type { ImageMetadata } from '../image/oci-layout.ts';
 import { readPins } from '../image/pinned-packages.ts';
 import { namespaceObject, operatorObjects } from '../operator-manifest.ts';
 import { userCrdFile } from '../user-crd.ts';
@@ -24,9 +24,9 @@ export async function writeReleaseFiles(
   directory: string,
   work: string,
   image: ImageContent,
-  facts: ImageFacts,
+  metadata: ImageMetadata,
 ): Promise<void> {
-  const { repository, version, createdAt } = facts;
+  const { repository, version, createdAt } = metadata;
   const write = (name: string, text: string): void => writeFileSync(path.join(directory, name), text);
   const workDirectory = (name: string): string => {
     const made = path.join(work, name);
@@ -35,7 +35,7 @@ export async function writeReleaseFiles(
   };
 
   write('images.txt', `${fullReference(repository, version)}\n`);
-  write('sbom.cdx.json', billOfMaterials(facts, image, readPins().packages));
+  write('sbom.cdx.json', billOfMaterials(metadata, image, readPins().packages));
 
   const chart = path.join(workDirectory('chart'), 'quorate');
   copyChart(chart, repository);
@@ -54,13 +54,13 @@ export async function writeReleaseFiles(
 }
 
 function operatorManifest(chart: string, version: string): string {
-  const head = `# The operator of Quorate ${version}, for all namespaces, with the kinds RaftCluster, RaftBackup and RaftUser:
+  const head = `# Installs the Quorate ${version} operator for all namespaces, and the RaftCluster, RaftBackup and RaftUser CRDs:
 #
 #   kubectl apply --server-side -f operator.yaml
 ---
 `;
-  const kinds = [crdFile, backupCrdFile, userCrdFile].map(
+  const crds = [crdFile, backupCrdFile, userCrdFile].map(
     (file) => `---\n${readFileSync(path.join(root, file), 'utf8')}`,
   );
-  return `${head}${namespaceObject}${kinds.join('')}${operatorObjects(chart)}`;
+  return `${head}${namespaceObject}${crds.join('')}${operatorObjects(chart)}`;
 }

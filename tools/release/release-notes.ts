@@ -1,6 +1,6 @@
 /** Writes the release notes from the version's section of CHANGELOG.md. */
 
-export type NotesFacts = {
+export type ReleaseNotesInput = {
   readonly version: string;
   /** The version of the previous release. */
   readonly lastVersion: string;
@@ -10,7 +10,7 @@ export type NotesFacts = {
   readonly changelog: string;
 };
 
-export function releaseNotes({ version, lastVersion, isTemplateChanged, changelog }: NotesFacts): string {
+export function releaseNotes({ version, lastVersion, isTemplateChanged, changelog }: ReleaseNotesInput): string {
   return `# Quorate ${version}
 
 Before you upgrade, read the version-specific steps in docs/guides/upgrading.md.

@@ -1,4 +1,4 @@
-/** The folder in which tests keep what takes long to make and stays the same from run to run. */
+/** The directory in which tests cache artifacts that are slow to build and do not change between runs. */
 import os from 'node:os';
 import path from 'node:path';
 

@@ -16,13 +16,13 @@ type FileTime = {
 export type Totals = {
   passed: number;
   readonly times: FileTime[];
-  readonly failed: { readonly name: string; readonly file: string; readonly why: string }[];
+  readonly failed: { readonly name: string; readonly file: string; readonly errorText: string }[];
   readonly skipped: { readonly name: string; readonly file: string; readonly reason: string }[];
 };
 
 /** The limits on a failed test's printed error: enough for a seed and the expected and actual values. */
-const WHY_LINES = 40;
-const WHY_CHARACTERS = 4_000;
+const MAX_ERROR_LINES = 40;
+const MAX_ERROR_CHARACTERS = 4_000;
 /** A file that takes longer than this is considered hung and is killed. */
 const FILE_TIMEOUT_MS = 15 * 60_000;
 const WHOLE_RUN_TIMEOUT_MS = 120 * 60_000;
@@ -62,7 +62,7 @@ async function runFile(file: string, totals: Totals): Promise<void> {
   stream.on('test:pass', (event) => countPassed(event as Event, totals));
   stream.on('test:fail', (event) => countFailed(event as Event, totals, lastOutput));
   let report = '';
-  for await (const text of stream.compose(withoutSums).compose(new spec())) report += text as string;
+  for await (const text of stream.compose(withoutSummaries).compose(new spec())) report += text as string;
   const seconds = (performance.now() - beganMs) / 1000;
   const time = { file, seconds, cpuSeconds: countCpuSeconds() };
   totals.times.push(time);
@@ -88,7 +88,7 @@ export function describeTime({ file, seconds, cpuSeconds }: FileTime): string {
 type TestEvent = { readonly type: string; readonly data: { readonly file?: string } };
 
 /** Drops the Node test runner's per-file summary. One line at the end of the run reports the totals. */
-async function* withoutSums(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
+async function* withoutSummaries(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
   for await (const event of events) {
     if (event.type !== 'test:diagnostic' || event.data.file !== undefined) yield event;
   }
@@ -110,7 +110,7 @@ async function succeeds(name: string, step: () => Promise<void>, file: string, t
     return true;
   } catch (error) {
     console.error(error);
-    totals.failed.push({ name, file, why: whyOf(error) });
+    totals.failed.push({ name, file, errorText: formatError(error) });
     return false;
   }
 }
@@ -118,7 +118,7 @@ async function succeeds(name: string, step: () => Promise<void>, file: string, t
 function countPassed(event: Event, totals: Totals): void {
   // The runner reports a file under its own name only if it contains no tests.
   if (event.name === fileOf(event)) {
-    totals.failed.push({ name: 'holds no test', file: event.name, why: '' });
+    totals.failed.push({ name: 'contains no tests', file: event.name, errorText: '' });
     return;
   }
   const reason = event.skip ?? event.todo;
@@ -138,11 +138,11 @@ function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void
   const { error } = event.details;
   if (error?.failureType === 'subtestsFailed') return;
   const file = fileOf(event);
-  const ending = endingOf(error);
-  if (event.name === file && ending !== null) {
-    totals.failed.push({ name: ending, file, why: lastOutput.of(file) });
+  const exitMessage = describeExit(error);
+  if (event.name === file && exitMessage !== null) {
+    totals.failed.push({ name: exitMessage, file, errorText: lastOutput.of(file) });
   } else {
-    totals.failed.push({ name: event.name, file, why: whyOf(error?.cause ?? error) });
+    totals.failed.push({ name: event.name, file, errorText: formatError(error?.cause ?? error) });
   }
 }
 
@@ -150,17 +150,17 @@ function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void
  * How a file's process exited, if it did so without reporting a failed test. In that case the runner only says "test
  * failed".
  */
-function endingOf(error: Event['details']['error']): string | null {
-  if (typeof error?.signal === 'string') return `its process was ended by ${error.signal}; what it said last:`;
+function describeExit(error: Event['details']['error']): string | null {
+  if (typeof error?.signal === 'string') return `process was killed by ${error.signal}; last output:`;
   if (typeof error?.exitCode === 'number') {
-    return `its process ended with exit code ${error.exitCode}; what it said last:`;
+    return `process exited with code ${error.exitCode}; last output:`;
   }
   return null;
 }
 
-function whyOf(error: unknown): string {
+function formatError(error: unknown): string {
   const text = typeof error === 'string' ? error : inspect(error, { colors: false });
-  return text.slice(0, WHY_CHARACTERS).split('\n').slice(0, WHY_LINES).join('\n');
+  return text.slice(0, MAX_ERROR_CHARACTERS).split('\n').slice(0, MAX_ERROR_LINES).join('\n');
 }
 
 /** Keeps the tail of each file's output. */
@@ -169,12 +169,12 @@ class LastOutput {
 
   add({ file = '', message }: { readonly file?: string; readonly message: string }): void {
     const name = relative(file);
-    this.#tails.set(name, `${this.#tails.get(name) ?? ''}${message}`.slice(-WHY_CHARACTERS));
+    this.#tails.set(name, `${this.#tails.get(name) ?? ''}${message}`.slice(-MAX_ERROR_CHARACTERS));
   }
 
   of(file: string): string {
     const tail = this.#tails.get(file)?.trimEnd() ?? '';
-    return tail === '' ? 'nothing' : tail.split('\n').slice(-WHY_LINES).join('\n');
+    return tail === '' ? '(none)' : tail.split('\n').slice(-MAX_ERROR_LINES).join('\n');
   }
 }
 

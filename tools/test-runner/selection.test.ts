@@ -33,7 +33,7 @@ test('paths select files from any suite, each once', () => {
 });
 
 test('a mistyped suite, option or path is an error even if other paths match', () => {
-  assert.throws(() => selected('--suite', 'unit'), /no suite 'unit'/);
+  assert.throws(() => selected('--suite', 'unit'), /unknown suite 'unit'/);
   assert.throws(() => selected('--fast'), /Unknown option '--fast'/);
-  assert.throws(() => selected('node', 'node/raf'), /no test found below node\/raf$/);
+  assert.throws(() => selected('node', 'node/raf'), /no tests found under node\/raf$/);
 });

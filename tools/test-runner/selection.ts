@@ -31,7 +31,7 @@ export function select(args: readonly string[], allPaths: readonly string[]): Se
     },
   });
   const { suite, quick: isQuick, install: shouldInstall } = values;
-  if (suite !== 'all' && !Object.hasOwn(suites, suite)) throw new Error(`there is no suite '${suite}'`);
+  if (suite !== 'all' && !Object.hasOwn(suites, suite)) throw new Error(`unknown suite '${suite}'`);
 
   const all = allPaths.map(classify).filter((file) => file !== null);
   const isIncluded = (file: TestFile): boolean => !(values['no-e2e'] && file.suite === 'e2e');
@@ -50,6 +50,6 @@ export function select(args: readonly string[], allPaths: readonly string[]): Se
 function filesUnder(typedPath: string, all: readonly TestFile[]): TestFile[] {
   const wanted = typedPath.replace(/^\.\//, '').replace(/\/+$/, '');
   const found = all.filter(({ path }) => path === wanted || path.startsWith(`${wanted}/`));
-  if (found.length === 0) throw new Error(`no test found below ${typedPath}`);
+  if (found.length === 0) throw new Error(`no tests found under ${typedPath}`);
   return found;
 }

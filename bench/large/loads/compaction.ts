@@ -1,17 +1,17 @@
 /** Deletes a fraction of many keys and compacts the whole history, while other clients write and read. */
 import { leaderOf } from '../../etcd/member-process.ts';
+import { withBackgroundClients } from '../background-clients.ts';
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, secondsSince, withEtcdClient } from '../members.ts';
-import { besideOthers } from '../other-clients.ts';
 import { KEYS_PREFIX, keyOf } from '../store/fill-store.ts';
 
 /** Keys are deleted in batches, because one large delete is a separate load. */
-const PIECE_KEYS = 1000;
+const BATCH_KEYS = 1000;
 const SHARE = 0.05;
 
 export const compaction: Load = {
   name: 'compaction',
-  describe: (keys) => `${Math.ceil(keys * SHARE)} of ${keys} keys are deleted, and history is given up`,
+  describe: (keys) => `${Math.ceil(keys * SHARE)} of ${keys} keys are deleted, and the history is compacted`,
   size: 10_000_000,
   startsWith: 'keys',
   run: async (cluster, keys, report) => {
@@ -20,20 +20,20 @@ export const compaction: Load = {
       const before = await client.count(KEYS_PREFIX);
       const wanted = Math.ceil(keys * SHARE);
       let deleted = 0;
-      for (let last = keys; deleted < wanted; last -= PIECE_KEYS) {
+      for (let last = keys; deleted < wanted; last -= BATCH_KEYS) {
         deleted += await client.deleteFrom(
-          keyOf(Math.max(0, last - Math.min(PIECE_KEYS, wanted - deleted))),
+          keyOf(Math.max(0, last - Math.min(BATCH_KEYS, wanted - deleted))),
           KEYS_PREFIX,
         );
       }
       const revision = await client.put('compaction', Buffer.from('v'));
       const cpuBefore = cpuSecondsOf(cluster.members);
       const startedMs = performance.now();
-      await besideOthers(leader, report, () => client.compact(revision));
+      await withBackgroundClients(leader, report, () => client.compact(revision));
       report('compaction', secondsSince(startedMs), 's');
-      report('processor time of all members', cpuSecondsOf(cluster.members) - cpuBefore, 's');
+      report('CPU time of all members', cpuSecondsOf(cluster.members) - cpuBefore, 's');
       const after = await client.count(KEYS_PREFIX);
-      if (after !== before - deleted) throw new Error(`${after} keys are there, not ${before - deleted}`);
+      if (after !== before - deleted) throw new Error(`expected ${before - deleted} keys, found ${after}`);
     });
   },
 };

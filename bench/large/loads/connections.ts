@@ -8,7 +8,7 @@ const OPENED_AT_ONCE = 100;
 
 export const connections: Load = {
   name: 'connections',
-  describe: (count) => `${count} connections with a put each, then one more of all at once`,
+  describe: (count) => `${count} connections send one put each, then another one simultaneously`,
   size: 3000,
   startsWith: 'nothing',
   run: async (cluster, size, report) => {
@@ -26,19 +26,19 @@ export const connections: Load = {
         }
       };
       await Promise.all(Array.from({ length: OPENED_AT_ONCE }, open));
-      report('time until each has made a put', secondsSince(startedMs), 's');
+      report('time to complete the first puts', secondsSince(startedMs), 's');
 
       const allMs = performance.now();
       await Promise.all(clients.map((client, n) => client.put(keyOf(n), Buffer.from('second'))));
-      report('time until the puts of all at once are answered', secondsSince(allMs), 's');
-      report('resident memory more than before', residentMiB(cluster.members) - before, 'MiB');
+      report('time to complete the simultaneous puts', secondsSince(allMs), 's');
+      report('increase in resident memory', residentMiB(cluster.members) - before, 'MiB');
     } finally {
       for (const client of clients) client.close();
     }
     await withClients(cluster.members, async (all) => {
       const found = await Promise.all(all.map((client) => client.count('connection/')));
       if (found.some((count) => count !== size))
-        throw new Error(`of ${size} keys the members have ${found.join(', ')}`);
+        throw new Error(`expected ${size} keys on each member, found ${found.join(', ')}`);
     });
   },
 };

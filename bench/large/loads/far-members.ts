@@ -12,7 +12,7 @@ const VALUE_BYTES = 256;
 
 export const farMembers: Load = {
   name: 'far-members',
-  describe: (puts) => `${CLIENTS} clients make ${puts} puts; members are ${ROUND_TRIP_MS} ms apart, there and back`,
+  describe: (puts) => `${CLIENTS} clients send ${puts} puts; the round trip between members is ${ROUND_TRIP_MS} ms`,
   size: 20_000,
   startsWith: 'nothing',
   members: { roundTripMs: ROUND_TRIP_MS },
@@ -32,9 +32,9 @@ export const farMembers: Load = {
       await Promise.all(Array.from({ length: CLIENTS }, write));
       report('puts', puts / secondsSince(startedMs), '/s');
       report('median', latencies.percentileMs(0.5), 'ms');
-      report('slowest hundredth', latencies.percentileMs(0.99), 'ms');
+      report('p99 latency', latencies.percentileMs(0.99), 'ms');
       const found = await client.count(PREFIX);
-      if (found !== puts) throw new Error(`${found} of ${puts} keys are there`);
+      if (found !== puts) throw new Error(`expected ${puts} keys, found ${found}`);
     });
   },
 };

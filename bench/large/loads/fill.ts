@@ -4,12 +4,12 @@ import type { Load } from '../load.ts';
 import { cpuSecondsOf, residentMiB, secondsSince, withEtcdClient } from '../members.ts';
 import { fillStore, KEYS_PREFIX, keyOf } from '../store/fill-store.ts';
 
-const LEAST_BYTES = 500;
-const MOST_BYTES = 1500;
+const MIN_BYTES = 500;
+const MAX_BYTES = 1500;
 
 export const fill: Load = {
   name: 'fill',
-  describe: (keys) => `${keys} keys of ${LEAST_BYTES} to ${MOST_BYTES} bytes are written, 100 a transaction`,
+  describe: (keys) => `${keys} keys of ${MIN_BYTES} to ${MAX_BYTES} bytes are written, 100 per transaction`,
   size: 10_000_000,
   startsWith: 'nothing',
   run: async (cluster, keys, report) => {
@@ -18,14 +18,14 @@ export const fill: Load = {
     const { slowestMs, repeated } = await fillStore(cluster, {
       keys,
       keyOf,
-      valueBytes: (n) => LEAST_BYTES + ((n * 7) % (MOST_BYTES - LEAST_BYTES)),
+      valueBytes: (n) => MIN_BYTES + ((n * 7) % (MAX_BYTES - MIN_BYTES)),
     });
     report('keys written', keys / secondsSince(startedMs), '/s');
-    report('processor time a key', ((cpuSecondsOf(cluster.members) - cpuBefore) / keys) * 1e6, 'µs');
+    report('CPU time per key', ((cpuSecondsOf(cluster.members) - cpuBefore) / keys) * 1e6, 'µs');
     report('slowest transaction', slowestMs, 'ms');
-    report('transactions that were refused or timed out, and asked again', repeated, '');
+    report('transactions retried after a rejection or timeout', repeated, '');
     report('resident memory', residentMiB(cluster.members), 'MiB');
     const found = await withEtcdClient(await leaderOf(cluster), (client) => client.count(KEYS_PREFIX));
-    if (found !== keys) throw new Error(`${found} of ${keys} keys are there`);
+    if (found !== keys) throw new Error(`expected ${keys} keys, found ${found}`);
   },
 };

@@ -21,8 +21,8 @@ export const firstReads: Load = {
           const startedMs = performance.now();
           const { count } = await client.range(KEYS_PREFIX, { range_end: endOf(KEYS_PREFIX), ...request });
           report(`${turn} ${read}`, performance.now() - startedMs, 'ms');
-          report(`${turn} ${read}, processor time`, cpuSecondsOf([follower]) - cpuBefore, 's');
-          if (Number(count) !== keys) throw new Error(`the ${turn} ${read} tells of ${count} of ${keys} keys`);
+          report(`${turn} ${read}, CPU time`, cpuSecondsOf([follower]) - cpuBefore, 's');
+          if (Number(count) !== keys) throw new Error(`the ${turn} ${read} reported ${count} keys, expected ${keys}`);
         }
       });
     }

@@ -31,14 +31,14 @@ export const largeValues: Load = {
         );
       });
       report('values written', acknowledged.length / secondsSince(startedMs), '/s');
-      report('values that failed', size * VALUES_EACH - acknowledged.length, '');
-      report('most resident memory', peakMiB, 'MiB');
+      report('failed puts', size * VALUES_EACH - acknowledged.length, '');
+      report('peak resident memory', peakMiB, 'MiB');
     });
     await withClients(cluster.members, async (clients) => {
       for (const client of clients) {
         for (const { key, value } of acknowledged) {
           const found = (await client.range(key)).kvs[0]?.value;
-          if (found?.equals(value) !== true) throw new Error(`${key} has not the value that was acknowledged`);
+          if (found?.equals(value) !== true) throw new Error(`${key} does not have the acknowledged value`);
         }
       }
     });

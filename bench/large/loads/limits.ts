@@ -7,17 +7,17 @@ import { makeValue } from '../store/values.ts';
 
 const REQUEST_BYTES = 1.5 * 2 ** 20;
 /** The maximum overhead of the key, lease and framing in a request. */
-const MOST_OVERHEAD_BYTES = 128;
+const MAX_OVERHEAD_BYTES = 128;
 const OPERATIONS = 128;
 
 export const limits: Load = {
   name: 'limits',
-  describe: () => 'the largest value and transaction that are taken',
+  describe: () => 'the largest value and transaction that are accepted',
   size: 1,
   startsWith: 'nothing',
   run: async (cluster, _size, report) => {
     await withEtcdClient(await leaderOf(cluster), async (client) => {
-      const isTaken = (put: Promise<unknown>): Promise<boolean> =>
+      const isAccepted = (put: Promise<unknown>): Promise<boolean> =>
         put.then(
           () => true,
           (error: Error) => {
@@ -25,25 +25,29 @@ export const limits: Load = {
             throw error;
           },
         );
-      const value = (bytes: number): Promise<boolean> => isTaken(client.put('value', makeValue(1, bytes)));
+      const value = (bytes: number): Promise<boolean> => isAccepted(client.put('value', makeValue(1, bytes)));
       const transaction = (operations: number): Promise<boolean> =>
-        isTaken(
+        isAccepted(
           client.putAll(Array.from({ length: operations }, (_, n) => ({ key: `${n}`, value: makeValue(n, 1000) }))),
         );
-      report('largest value', await largest(value, REQUEST_BYTES - MOST_OVERHEAD_BYTES, REQUEST_BYTES), 'bytes');
+      report('largest value', await largest(value, REQUEST_BYTES - MAX_OVERHEAD_BYTES, REQUEST_BYTES), 'bytes');
       report('largest transaction', await largest(transaction, 1, 2 * OPERATIONS), 'operations');
     });
   },
 };
 
 /** @returns the largest accepted size, found by binary search; `least` must be accepted and `tooMany` rejected */
-async function largest(isTaken: (size: number) => Promise<boolean>, least: number, tooMany: number): Promise<number> {
-  if (!(await isTaken(least))) throw new Error(`${least} is refused`);
-  if (await isTaken(tooMany)) throw new Error(`${tooMany} is taken`);
+async function largest(
+  isAccepted: (size: number) => Promise<boolean>,
+  least: number,
+  tooMany: number,
+): Promise<number> {
+  if (!(await isAccepted(least))) throw new Error(`size ${least} was unexpectedly rejected`);
+  if (await isAccepted(tooMany)) throw new Error(`size ${tooMany} was unexpectedly accepted`);
   let [taken, refused] = [least, tooMany];
   while (refused - taken > 1) {
     const middle = Math.floor((taken + refused) / 2);
-    if (await isTaken(middle)) taken = middle;
+    if (await isAccepted(middle)) taken = middle;
     else refused = middle;
   }
   return taken;

@@ -30,12 +30,12 @@ export const listedPrefixes: Load = {
         const { kvs } = await client.range(prefix, { range_end: endOf(prefix) });
         const deleted = await client.deleteFrom(keyOf(1), prefix);
         if (kvs.length !== KEYS || deleted !== KEYS - 1) {
-          throw new Error(`of ${KEYS} keys ${kvs.length} were listed, and ${deleted} deleted`);
+          throw new Error(`listed ${kvs.length} and deleted ${deleted} of ${KEYS} keys`);
         }
       }
-      report('resident memory of the member that was asked', residentMiB([member]), 'MiB');
+      report('resident memory of the serving member', residentMiB([member]), 'MiB');
       const left = await client.count('listed/');
-      if (left !== prefixes) throw new Error(`${left} keys are left, not ${prefixes}`);
+      if (left !== prefixes) throw new Error(`expected ${prefixes} remaining keys, found ${left}`);
     });
   },
 };

@@ -24,7 +24,7 @@ export const pages: Load = {
         const { header, kvs } = await client.range(from, { range_end: endOf(KEYS_PREFIX), limit: PAGE_KEYS, revision });
         slowestMs = Math.max(slowestMs, performance.now() - askedMs);
         for (const { key } of kvs) {
-          if (key.toString() !== keyOf(listed)) throw new Error(`${key} is listed where ${keyOf(listed)} should be`);
+          if (key.toString() !== keyOf(listed)) throw new Error(`expected ${keyOf(listed)} in the list, found ${key}`);
           listed += 1;
         }
         revision = header.revision;

@@ -11,7 +11,7 @@ const VALUE_BYTES = 256;
 
 export const restartAll: Load = {
   name: 'restart-all',
-  describe: (keys) => `all members with ${keys} keys are killed with -9 and start again`,
+  describe: (keys) => `all members with ${keys} keys are killed with -9 and restarted`,
   size: 10_000,
   startsWith: 'nothing',
   run: async (cluster, keys, report) => {
@@ -24,8 +24,8 @@ export const restartAll: Load = {
       withEtcdClient(members[0]!, (client) => client.put('first', Buffer.from('v'))).catch(() => null),
     );
     report('time until the first write', secondsSince(startedMs), 's');
-    report('processor time of all members until then', cpuSecondsOf(members), 's');
+    report('CPU time of all members during startup', cpuSecondsOf(members), 's');
     const found = await withEtcdClient(members[0]!, (client) => client.count(KEYS_PREFIX));
-    if (found !== keys) throw new Error(`${found} of ${keys} keys are there`);
+    if (found !== keys) throw new Error(`expected ${keys} keys, found ${found}`);
   },
 };

@@ -7,7 +7,7 @@ import { cpuSecondsOf, followerOf, killAndRestart, residentMiB, secondsSince } f
 
 export const restart: Load = {
   name: 'restart',
-  describe: (keys) => `a member with ${keys} keys is killed with -9 and starts again`,
+  describe: (keys) => `a member with ${keys} keys is killed with -9 and restarted`,
   size: 10_000_000,
   startsWith: 'keys',
   run: async (cluster, _keys, report) => {
@@ -15,7 +15,7 @@ export const restart: Load = {
     const startedMs = performance.now();
     await killAndRestart(cluster, follower);
     report('time until it serves', secondsSince(startedMs), 's');
-    report('its processor time until then', cpuSecondsOf([follower]), 's');
-    report('its resident memory then', residentMiB([follower]), 'MiB');
+    report('CPU time during startup', cpuSecondsOf([follower]), 's');
+    report('resident memory after startup', residentMiB([follower]), 'MiB');
   },
 };

@@ -11,17 +11,17 @@ const PREFIX = 'watched/';
 const ROUND_SECONDS = 5;
 const OTHER_PUTS = 10;
 /** Beyond this number, watches share keys, so that the put rate does not grow with the number of watches. */
-const MOST_WATCHED_KEYS = 500;
+const MAX_WATCHED_KEYS = 500;
 const OTHER_KEYS = 10_000;
 /** Watches that still lag after this time will not catch up while the writes continue. */
-const PATIENCE_SECONDS = 120;
+const RECOVERY_TIMEOUT_SECONDS = 120;
 /** After the writes stop, an event that does not arrive within this time is considered lost. */
 const LAST_EVENTS_SECONDS = 30;
 
 export const watchesReturn: Load = {
   name: 'watches-return',
   describe: (count) =>
-    `a member with ${count} watches is killed under ${(keysFor(count) / ROUND_SECONDS) * OTHER_PUTS} puts a second`,
+    `a member with ${count} watches is killed at ${(keysFor(count) / ROUND_SECONDS) * OTHER_PUTS} puts/s`,
   size: 500,
   startsWith: 'nothing',
   run: async (cluster, size, report) => {
@@ -31,7 +31,7 @@ export const watchesReturn: Load = {
     const watches = new ReturningWatches(keys, [victim, ...survivors]);
     const allLive = async (): Promise<true | null> => (watches.live === size ? true : null);
     try {
-      await waitFor(cluster, 'the watches to begin', async () => (watches.areCreated ? true : null));
+      await waitFor(cluster, 'the watches to be created', async () => (watches.areCreated ? true : null));
       await withClients(survivors, async (clients) => {
         const rate = keysFor(size) / ROUND_SECONDS;
         const watched = new PacedPuts(clients, rate, (n) => keys[n % size]!);
@@ -42,13 +42,15 @@ export const watchesReturn: Load = {
           await endProcess(victim.process());
           const killedMs = performance.now();
           watches.forgetLive();
-          await waitFor({ members: survivors }, 'the watches', allLive, PATIENCE_SECONDS * 1000).catch(() => null);
+          await waitFor({ members: survivors }, 'the watches', allLive, RECOVERY_TIMEOUT_SECONDS * 1000).catch(
+            () => null,
+          );
           const seconds = secondsSince(killedMs);
           report('time until all watches are live again', seconds, 's');
           // That time is at least one round of writes, no matter how quickly the watches resume.
-          report('longest delay of an event', watches.longestDelayMs / 1000, 's');
-          report(`watches that are not within ${PATIENCE_SECONDS} s`, size - watches.live, '');
-          report('puts of others meanwhile', (others.acknowledged - putsBefore) / seconds, '/s');
+          report('longest event delay', watches.longestDelayMs / 1000, 's');
+          report(`watches not resumed within ${RECOVERY_TIMEOUT_SECONDS} s`, size - watches.live, '');
+          report('background puts during recovery', (others.acknowledged - putsBefore) / seconds, '/s');
         } finally {
           await Promise.all([watched.stop(), others.stop()]);
         }
@@ -69,5 +71,5 @@ export const watchesReturn: Load = {
 export const manyWatchesReturn: Load = { ...watchesReturn, name: 'many-watches-return', size: 10_000 };
 
 function keysFor(watches: number): number {
-  return Math.min(watches, MOST_WATCHED_KEYS);
+  return Math.min(watches, MAX_WATCHED_KEYS);
 }

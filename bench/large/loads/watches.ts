@@ -30,7 +30,7 @@ export const watches: Load = {
         let startedMs = performance.now();
         for (let n = 0; n < size; n++) streams[n % CONNECTIONS]!.watch(n + 1, { key: Buffer.from(keyOf(n)) });
         await waitFor(cluster, 'all watches', async () => (created === size ? true : null));
-        report('time until all watches are there', secondsSince(startedMs), 's');
+        report('time until all watches are created', secondsSince(startedMs), 's');
 
         const written = Math.ceil(size * WRITTEN_SHARE);
         const cpuBefore = cpuSecondsOf(cluster.members);
@@ -43,12 +43,12 @@ export const watches: Load = {
         await waitFor(cluster, 'all events', async () => {
           return events.every((count, n) => count >= (n < written ? 1 : 0)) ? true : null;
         });
-        report('time until all events are there', secondsSince(startedMs), 's');
-        report('processor time a put', ((cpuSecondsOf(cluster.members) - cpuBefore) / written) * 1e6, 'µs');
+        report('time until all events are delivered', secondsSince(startedMs), 's');
+        report('CPU time per put', ((cpuSecondsOf(cluster.members) - cpuBefore) / written) * 1e6, 'µs');
         const wrong = events.filter((count, n) => count !== (n < written ? 1 : 0)).length;
-        if (wrong > 0) throw new Error(`${wrong} watches got events that are not theirs`);
+        if (wrong > 0) throw new Error(`${wrong} watches received unexpected events`);
       });
-      report('most resident memory', peakMiB, 'MiB');
+      report('peak resident memory', peakMiB, 'MiB');
     });
   },
 };

@@ -33,7 +33,7 @@ export async function fillStore(cluster: RunningCluster, { keys, keyOf, valueByt
           return { key: keyOf(n), value: makeValue(n, valueBytes(n)) };
         });
         const startedMs = performance.now();
-        await waitFor(cluster, 'a transaction to be taken', () =>
+        await waitFor(cluster, 'a transaction to be accepted', () =>
           client.putAll(items).then(
             () => true,
             () => {

@@ -7,7 +7,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command } from 'commander';
-import { leaveNothingBehind } from '../../../bench/leave-nothing.ts';
+import { cleanUpOnExit } from '../../../bench/clean-up-on-exit.ts';
 import { parsePositive } from '../../../cli/values.ts';
 import { isInstalled } from '../../../tools/run-command.ts';
 import { EtcdTests, type Verdict } from './etcd-tests.ts';
@@ -43,7 +43,7 @@ for (const program of ['go', ...(options.etcd ? ['etcd'] : [])]) {
 }
 
 const histories = resolve(options.folder ?? (await mkdtemp(join(tmpdir(), 'quorate-robustness-'))));
-leaveNothingBehind();
+cleanUpOnExit();
 const tests = await EtcdTests.build(await mkdtemp(join(tmpdir(), 'etcd-tests-')));
 const profiles = chosen('profile', options.profile, await tests.profiles());
 const faults = faultsOf(options.etcd ? 'etcd' : 'Quorate');

@@ -17,13 +17,13 @@ const TICK_MS = 5;
  * @returns for each round, the milliseconds between the last write that etcd accepted and the first that the cluster
  * accepted
  */
-export async function measureTakeOvers(rounds: number, writesPerSecond: number): Promise<number[]> {
+export async function measureSwitchovers(rounds: number, writesPerSecond: number): Promise<number[]> {
   const pauses: number[] = [];
-  for (let round = 0; round < rounds; round += 1) pauses.push(await measureTakeOver(writesPerSecond));
+  for (let round = 0; round < rounds; round += 1) pauses.push(await measureSwitchover(writesPerSecond));
   return pauses;
 }
 
-async function measureTakeOver(writesPerSecond: number): Promise<number> {
+async function measureSwitchover(writesPerSecond: number): Promise<number> {
   await using ends = new AsyncDisposableStack();
   const etcd = await RealEtcd.start();
   ends.defer(() => etcd.remove());
@@ -36,11 +36,11 @@ async function measureTakeOver(writesPerSecond: number): Promise<number> {
   const writers = new SteadyWriters(...sessions, writesPerSecond);
   ends.defer(() => writers.stop());
   const writesAround = 4 * writesPerSecond;
-  await until('the etcd to have taken writes', async () => (writers.before.count >= writesAround ? true : null));
+  await until('etcd to accept writes', async () => (writers.before.count >= writesAround ? true : null));
   const endpoints = cluster.members.map(({ url }) => url).join();
   const { code, stderr } = await run(['follow', etcd.url, `--endpoints=${endpoints}`, '--switch', '--timeout=60s']);
   if (code !== 0) throw new Error(stderr);
-  await until('the cluster to have taken writes', async () => (writers.after.count >= writesAround ? true : null));
+  await until('the cluster to accept writes', async () => (writers.after.count >= writesAround ? true : null));
   return writers.after.firstMs - writers.before.lastMs;
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { forbiddenImports } from './import-rooms.ts';
+import { forbiddenImports } from './import-rules.ts';
 
 test('the Raft core may not import the store', () => {
   const problems = forbiddenImports(
@@ -52,10 +52,10 @@ test('test support code may import anything, and product code may not import it'
   assert.deepEqual(forbiddenImports('node/raft/testing/cluster.ts', `import '../../store/types.ts';`), []);
   assert.match(
     forbiddenImports('node/raft/raft.ts', `import './testing/cluster.ts';`)[0]!,
-    /which is no part of the product$/,
+    /which is not product code$/,
   );
 });
 
 test('a file outside all modules is reported', () => {
-  assert.match(forbiddenImports('lib/x.ts', '')[0]!, /lies in no room/);
+  assert.match(forbiddenImports('lib/x.ts', '')[0]!, /belongs to no module/);
 });

@@ -4,13 +4,13 @@ import path from 'node:path';
 
 export const isCheck: boolean = process.argv.includes('--check');
 
-/** @param complaint the error text after the file name, if the file is out of date */
-export function makeFile(file: string, content: string, complaint: string): void {
+/** @param staleMessage the error text after the file name, if the file is out of date */
+export function writeGeneratedFile(file: string, content: string, staleMessage: string): void {
   if (!isCheck) {
     mkdirSync(path.dirname(file), { recursive: true });
     writeFileSync(file, content);
   } else if (!existsSync(file) || readFileSync(file, { encoding: 'utf8' }) !== content) {
-    fail(`${file} ${complaint}`);
+    fail(`${file} ${staleMessage}`);
   }
 }
 

@@ -1,33 +1,33 @@
 /**
- * The allowed dependencies between modules ("rooms" in the code). A file belongs to the module with the longest prefix
- * of its path, and files within a module may import each other. Tests, test support code in `testing/` directories, and
- * benchmarks may import anything; product code may not import them.
+ * The allowed dependencies between modules. A file belongs to the module with the longest prefix of its path, and files
+ * within a module may import each other. Tests, test support code in `testing/` directories, and benchmarks may import
+ * anything; product code may not import them.
  */
 import path from 'node:path';
 import { importsOf } from './imports-of.ts';
 
-type Room = {
+type ModuleRules = {
   /** The modules that this one may import, as path prefixes: a directory with a trailing slash, or a single file. */
-  readonly may: readonly string[];
+  readonly allowed: readonly string[];
   /** The packages and Node built-ins that this module may import. If absent, all are allowed. */
   readonly packages?: readonly string[];
 };
 
 const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util'];
 
-export const rooms: Readonly<Record<string, Room>> = {
-  'client/': { may: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
-  'node/raft/': { may: [], packages: [] },
-  'node/store/': { may: [], packages: pureNode },
-  'node/storage/': { may: ['node/store/', 'node/raft/types.ts'] },
-  'node/transport/': { may: ['node/raft/types.ts', 'node/storage/types.ts', 'node/file-error-reason.ts'] },
+export const modules: Readonly<Record<string, ModuleRules>> = {
+  'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
+  'node/raft/': { allowed: [], packages: [] },
+  'node/store/': { allowed: [], packages: pureNode },
+  'node/storage/': { allowed: ['node/store/', 'node/raft/types.ts'] },
+  'node/transport/': { allowed: ['node/raft/types.ts', 'node/storage/types.ts', 'node/file-error-reason.ts'] },
   'node/server/': {
-    may: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
+    allowed: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
   // Only the protocol. Request handlers are its consumers, so this module depends on none of the APIs.
-  'node/http2/': { may: ['node/server/response-budget.ts'] },
+  'node/http2/': { allowed: ['node/server/response-budget.ts'] },
   'node/api/': {
-    may: [
+    allowed: [
       'node/http2/',
       'node/server/',
       'node/store/',
@@ -38,7 +38,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
   },
   'node/etcd/': {
-    may: [
+    allowed: [
       'node/http2/',
       'node/etcd/proto/',
       'node/etcd/snapshot-file/to-etcd.ts',
@@ -56,11 +56,11 @@ export const rooms: Readonly<Record<string, Room>> = {
       'client/types.ts',
     ],
   },
-  'node/etcd/proto/': { may: ['node/store/types.ts', 'node/store/auth/state.ts'] },
-  'node/etcd/snapshot-file/': { may: ['node/etcd/proto/', 'node/storage/', 'node/store/'] },
-  'node/config/': { may: ['node/store/txn-size.ts', 'node/file-error-reason.ts'] },
+  'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts'] },
+  'node/etcd/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/storage/', 'node/store/'] },
+  'node/config/': { allowed: ['node/store/txn-size.ts', 'node/file-error-reason.ts'] },
   'node/metrics/': {
-    may: [
+    allowed: [
       'node/server/',
       'node/store/quotas/prefix-quotas.ts',
       'node/transport/types.ts',
@@ -68,19 +68,19 @@ export const rooms: Readonly<Record<string, Room>> = {
       'client/types.ts',
     ],
   },
-  'node/process/logging.ts': { may: ['node/server/observer.ts', 'node/process/standard-error.ts'] },
-  'node/process/standard-error.ts': { may: [] },
-  'node/file-error-reason.ts': { may: [], packages: [] },
-  'node/time-of-day.ts': { may: [], packages: [] },
-  'node/utf8.ts': { may: [], packages: ['node:buffer'] },
-  'node/process/version.ts': { may: ['client/types.ts', 'package.json'] },
+  'node/process/logging.ts': { allowed: ['node/server/observer.ts', 'node/process/standard-error.ts'] },
+  'node/process/standard-error.ts': { allowed: [] },
+  'node/file-error-reason.ts': { allowed: [], packages: [] },
+  'node/time-of-day.ts': { allowed: [], packages: [] },
+  'node/utf8.ts': { allowed: [], packages: ['node:buffer'] },
+  'node/process/version.ts': { allowed: ['client/types.ts', 'package.json'] },
   // The rest of node/ assembles the parts.
-  'node/': { may: ['node/', 'client/'] },
-  'operator/api/': { may: [] },
-  'operator/kube/': { may: [] },
-  'operator/certificates/': { may: [] },
+  'node/': { allowed: ['node/', 'client/'] },
+  'operator/api/': { allowed: [] },
+  'operator/kube/': { allowed: [] },
+  'operator/certificates/': { allowed: [] },
   'operator/resources/': {
-    may: [
+    allowed: [
       'operator/api/',
       'operator/kube/types.ts',
       'operator/kube/kinds.ts',
@@ -91,16 +91,19 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
     packages: pureNode,
   },
-  'operator/members/': { may: ['operator/api/', 'client/'] },
-  'operator/observe/': { may: ['operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'] },
-  'operator/decide/': { may: ['operator/api/', 'operator/observe/types.ts', 'client/types.ts'], packages: pureNode },
-  'operator/backups/': {
-    may: ['operator/api/', 'operator/observe/types.ts', 'operator/decide/types.ts'],
+  'operator/members/': { allowed: ['operator/api/', 'client/'] },
+  'operator/observe/': { allowed: ['operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'] },
+  'operator/decide/': {
+    allowed: ['operator/api/', 'operator/observe/types.ts', 'client/types.ts'],
     packages: pureNode,
   },
-  'operator/users/': { may: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
+  'operator/backups/': {
+    allowed: ['operator/api/', 'operator/observe/types.ts', 'operator/decide/types.ts'],
+    packages: pureNode,
+  },
+  'operator/users/': { allowed: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
   'operator/status/': {
-    may: [
+    allowed: [
       'operator/api/',
       'operator/observe/types.ts',
       'operator/decide/types.ts',
@@ -121,7 +124,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     packages: pureNode,
   },
   'operator/actions/': {
-    may: [
+    allowed: [
       'operator/api/',
       'operator/kube/',
       'operator/resources/',
@@ -134,12 +137,14 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
   },
   // The rest of operator/ assembles the parts.
-  'operator/': { may: ['operator/', 'client/', 'node/config/', 'node/process/logging.ts', 'node/process/version.ts'] },
+  'operator/': {
+    allowed: ['operator/', 'client/', 'node/config/', 'node/process/logging.ts', 'node/process/version.ts'],
+  },
   // This module may access a running member only through the client.
-  'backup/': { may: ['client/', 'node/raft/types.ts', 'node/storage/', 'node/store/'] },
-  'follow/': { may: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/etcd/snapshot-file/', 'node/store/'] },
+  'backup/': { allowed: ['client/', 'node/raft/types.ts', 'node/storage/', 'node/store/'] },
+  'follow/': { allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/etcd/snapshot-file/', 'node/store/'] },
   'cli/': {
-    may: [
+    allowed: [
       'backup/',
       'client/',
       'follow/',
@@ -162,7 +167,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // The plugin runs the operator's observation and decision logic on the user's machine.
   'kubectl/': {
-    may: [
+    allowed: [
       'client/',
       'cli/atomic-files.ts',
       'cli/drill/gaps.ts',
@@ -193,13 +198,13 @@ export const rooms: Readonly<Record<string, Room>> = {
       'operator/resources/pod-template.ts',
     ],
   },
-  'examples/': { may: ['client/'] },
+  'examples/': { allowed: ['client/'] },
   // Alerts are plain data, so that the operator can install them for a cluster. The dashboard SDK is not part of the
   // product.
-  'monitoring/alerts/': { may: ['monitoring/labels.ts'], packages: [] },
-  'monitoring/': { may: ['monitoring/'] },
+  'monitoring/alerts/': { allowed: ['monitoring/labels.ts'], packages: [] },
+  'monitoring/': { allowed: ['monitoring/'] },
   'tools/': {
-    may: [
+    allowed: [
       'node/config/',
       'node/metrics/metrics.ts',
       'monitoring/',
@@ -216,22 +221,24 @@ export const rooms: Readonly<Record<string, Room>> = {
  */
 export function forbiddenImports(file: string, source: string): string[] {
   if (isOutsideProduct(file)) return [];
-  const home = roomOf(file);
-  if (home === null) return [`${file}: lies in no room; add its folder to tools/import-rooms.ts`];
-  const { may, packages } = rooms[home]!;
+  const ownModule = moduleOf(file);
+  if (ownModule === null) return [`${file}: belongs to no module; add its directory to tools/import-rules.ts`];
+  const { allowed, packages } = modules[ownModule]!;
   const problems: string[] = [];
   for (const { specifier, line } of importsOf(source)) {
     if (specifier.startsWith('.')) {
       const target = path.posix.join(path.posix.dirname(file), specifier);
       if (isOutsideProduct(target)) {
-        problems.push(`${file}:${line}: may not import ${target}, which is no part of the product`);
+        problems.push(`${file}:${line}: may not import ${target}, which is not product code`);
         continue;
       }
-      if (roomOf(target) === home || may.some((prefix) => target.startsWith(prefix))) continue;
-      problems.push(`${file}:${line}: ${home} may not import ${target} (allowed: ${may.join(', ') || 'only itself'})`);
+      if (moduleOf(target) === ownModule || allowed.some((prefix) => target.startsWith(prefix))) continue;
+      problems.push(
+        `${file}:${line}: ${ownModule} may not import ${target} (allowed: ${allowed.join(', ') || 'only itself'})`,
+      );
     } else if (packages !== undefined && !packages.includes(specifier)) {
       problems.push(
-        `${file}:${line}: ${home} may not import ${specifier} (allowed: ${packages.join(', ') || 'no package'})`,
+        `${file}:${line}: ${ownModule} may not import ${specifier} (allowed: ${packages.join(', ') || 'no package'})`,
       );
     }
   }
@@ -242,10 +249,10 @@ function isOutsideProduct(file: string): boolean {
   return file.endsWith('.test.ts') || /(?:^|\/)testing\//.test(file) || /^(?:test|bench)\//.test(file);
 }
 
-function roomOf(file: string): string | null {
+function moduleOf(file: string): string | null {
   let longest: string | null = null;
-  for (const room of Object.keys(rooms)) {
-    if (file.startsWith(room) && room.length > (longest?.length ?? 0)) longest = room;
+  for (const prefix of Object.keys(modules)) {
+    if (file.startsWith(prefix) && prefix.length > (longest?.length ?? 0)) longest = prefix;
   }
   return longest;
 }

@@ -7,7 +7,7 @@ import { networkInterfaces } from 'node:os';
 import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import { ports } from '../../operator/api/names.ts';
 
-export class ModelledMembers {
+export class SimulatedMembers {
   /**
    * The address of all pods. It is a non-loopback address of this machine, because the API server rejects loopback
    * addresses in EndpointSlices.
@@ -17,12 +17,13 @@ export class ModelledMembers {
   /** The bootstrap record that each member has accepted, by `NAMESPACE/POD`. */
   readonly #accepted = new Map<string, ApiBootstrap>();
 
-  static async start(): Promise<ModelledMembers> {
+  static async start(): Promise<SimulatedMembers> {
     const address = Object.values(networkInterfaces())
       .flatMap((addresses) => addresses ?? [])
       .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
-    if (address === undefined) throw new Error('this machine has no IPv4 address but loopback: members need one');
-    const members = new ModelledMembers(address);
+    if (address === undefined)
+      throw new Error('the simulated members require a non-loopback IPv4 address, and this machine has none');
+    const members = new SimulatedMembers(address);
     await new Promise<void>((resolve, reject) => {
       members.#server.once('error', reject).listen(ports.client, address, resolve);
     });
@@ -42,7 +43,7 @@ export class ModelledMembers {
         const status = answer === null ? 503 : 200;
         response
           .writeHead(status, { 'content-type': 'application/json' })
-          .end(JSON.stringify(answer ?? { code: 'no_leader', message: 'the cluster has not formed' }));
+          .end(JSON.stringify(answer ?? { code: 'no_leader', message: 'the cluster is not bootstrapped' }));
       });
     });
     // Like real members, keep idle connections open longer than the operator does.
@@ -51,7 +52,7 @@ export class ModelledMembers {
 
   /** Whether the member would serve clients. */
   isServing(namespace: string, pod: string): boolean {
-    return this.#hasFormed(namespace, this.#accepted.get(`${namespace}/${pod}`));
+    return this.#hasBootstrapped(namespace, this.#accepted.get(`${namespace}/${pod}`));
   }
 
   async stop(): Promise<void> {
@@ -66,21 +67,21 @@ export class ModelledMembers {
       case 'GET /v1/status':
         return record === undefined ? parked(namespace, pod) : this.#memberStatus(namespace, pod, record);
       case 'GET /v1/cluster':
-        return record !== undefined && this.#hasFormed(namespace, record) ? clusterOf(record) : null;
+        return record !== undefined && this.#hasBootstrapped(namespace, record) ? clusterOf(record) : null;
       case 'POST /v1/bootstrap': {
         const accepted = record ?? (JSON.parse(body) as ApiBootstrap);
         this.#accepted.set(`${namespace}/${pod}`, accepted);
         return accepted;
       }
       default:
-        throw new Error(`${call}: the modelled members have no answer to this`);
+        throw new Error(`${call}: not implemented by the simulated members`);
     }
   }
 
   #memberStatus(namespace: string, pod: string, record: ApiBootstrap): ApiStatus {
     const id = record.founders.find(({ name }) => name === pod)?.id ?? 0;
-    const isFormed = this.#hasFormed(namespace, record);
-    const isLeader = isFormed && id === 1;
+    const isBootstrapped = this.#hasBootstrapped(namespace, record);
+    const isLeader = isBootstrapped && id === 1;
     const position = { commit: 10, applied: 10, last_index: 10, first_index: 1, config_index: 1, term: 2 };
     return {
       ...identityOf(namespace, pod),
@@ -90,22 +91,24 @@ export class ModelledMembers {
       founding: record,
       member_id: id,
       role: isLeader ? 'Leader' : 'Follower',
-      leader: isFormed ? 1 : 0,
+      leader: isBootstrapped ? 1 : 0,
       revision: 1,
       members: membersOf(record),
       quorum_critical: false,
       no_space: false,
-      ...(isLeader ? { peers: record.founders.filter((founder) => founder.id !== id).map(progressOf) } : {}),
+      ...(isLeader
+        ? { peers: record.founders.filter((initialMember) => initialMember.id !== id).map(progressOf) }
+        : {}),
     };
   }
 
-  #hasFormed(namespace: string, record: ApiBootstrap | undefined): boolean {
+  #hasBootstrapped(namespace: string, record: ApiBootstrap | undefined): boolean {
     return record?.founders.every(({ name }) => this.#accepted.has(`${namespace}/${name}`)) ?? false;
   }
 }
 
 function parked(namespace: string, pod: string): ApiStatus {
-  return { ...identityOf(namespace, pod), state: 'Parked', reason: 'NoData', message: 'waits to be told' };
+  return { ...identityOf(namespace, pod), state: 'Parked', reason: 'NoData', message: 'waiting to be bootstrapped' };
 }
 
 function identityOf(namespace: string, pod: string) {
@@ -123,7 +126,7 @@ function identityOf(namespace: string, pod: string) {
 }
 
 function membersOf({ founders }: ApiBootstrap): ApiMember[] {
-  return founders.map((founder) => ({ ...founder, role: 'Voter' }));
+  return founders.map((initialMember) => ({ ...initialMember, role: 'Voter' }));
 }
 
 function clusterOf(record: ApiBootstrap): ApiCluster {

@@ -7,7 +7,7 @@ import path from 'node:path';
  * @param directory must be absent or empty
  * @param fill receives the directory to fill and a scratch directory
  */
-export async function makeWhole(
+export async function createDirectoryAtomically(
   directory: string,
   fill: (unfinished: string, work: string) => Promise<void>,
 ): Promise<void> {

@@ -9,19 +9,19 @@ import { importsOf } from './imports-of.ts';
  * Returns one message for each strongly connected group of files, showing the shortest cycle through its first file.
  * @param sources the text of each file by its path, relative to the repository root and separated by slashes
  */
-export function importCircles(sources: ReadonlyMap<string, string>): string[] {
+export function importCycles(sources: ReadonlyMap<string, string>): string[] {
   const imports = new Map([...sources].map(([file, source]) => [file, importedFiles(file, source, sources)]));
   const explained = new Set<string>();
   const problems: string[] = [];
   for (const file of imports.keys()) {
     if (explained.has(file)) continue;
-    const circle = shortestCircle(file, imports);
-    if (circle === null) continue;
+    const cycle = shortestCycle(file, imports);
+    if (cycle === null) continue;
     // Fixing one cycle often fixes the others in its group, so report only one per group.
-    for (const member of filesInCirclesWith(file, imports)) explained.add(member);
+    for (const member of filesInCyclesWith(file, imports)) explained.add(member);
     problems.push(
-      `${[...circle, file].join(' -> ')}: these files import each other in a circle. ` +
-        'Move what they share into a file of its own that imports none of them, or pass it as a parameter',
+      `${[...cycle, file].join(' -> ')}: these files form an import cycle. ` +
+        'Move the shared code into a separate file that imports none of them, or pass it as a parameter',
     );
   }
   return problems;
@@ -35,16 +35,16 @@ function importedFiles(file: string, source: string, sources: ReadonlyMap<string
 }
 
 /** The files on the shortest import path from a file back to itself, or null if there is none. */
-function shortestCircle(start: string, imports: ReadonlyMap<string, readonly string[]>): string[] | null {
+function shortestCycle(start: string, imports: ReadonlyMap<string, readonly string[]>): string[] | null {
   const importerOf = reachedFrom(start, imports);
   let at = importerOf.get(start);
   if (at === undefined) return null;
-  const circle: string[] = [];
-  for (; at !== start; at = importerOf.get(at)!) circle.unshift(at);
-  return [start, ...circle];
+  const cycle: string[] = [];
+  for (; at !== start; at = importerOf.get(at)!) cycle.unshift(at);
+  return [start, ...cycle];
 }
 
-function filesInCirclesWith(file: string, imports: ReadonlyMap<string, readonly string[]>): string[] {
+function filesInCyclesWith(file: string, imports: ReadonlyMap<string, readonly string[]>): string[] {
   return [...reachedFrom(file, imports).keys()].filter((other) => reachedFrom(other, imports).has(file));
 }
 

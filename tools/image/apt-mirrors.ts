@@ -23,7 +23,7 @@ export function packagesIn(uris: string, mirrors: readonly string[]): readonly D
   const lines = [...uris.matchAll(/^'(\S+)' (\S+)_(\S+)_(\S+)\.deb \d+ SHA256:([0-9a-f]{64})$/gm)];
   const packages = lines.map(([, uri, name, version, architecture, sha256]) => {
     const mirror = mirrors.find((one) => uri!.startsWith(`${one}/`));
-    if (mirror === undefined) throw new Error(`${uri} lies on none of ${mirrors.join(', ')}`);
+    if (mirror === undefined) throw new Error(`${uri} is not on any of these mirrors: ${mirrors.join(', ')}`);
     return {
       name: name!,
       version: decodeURIComponent(version!),

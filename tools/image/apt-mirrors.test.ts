@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mirrorsIn, packagesIn } from './apt-addresses.ts';
+import { mirrorsIn, packagesIn } from './apt-mirrors.ts';
 
 test("only the mirrors of the image's Debian release are found, each once", () => {
   const uris = `'http://mirror.example/debian/dists/bookworm/InRelease' mirror_InRelease 0 

@@ -4,7 +4,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** Call this before starting any process or writing any file. */
-export function leaveNothingBehind(): void {
+export function cleanUpOnExit(): void {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
   // From now on, this process and its children create their temporary directories inside this one.
   process.env['TMPDIR'] = directory;

@@ -1,18 +1,18 @@
 /** Models the status updates of kubelets and provisioners: pods start and become ready, and claims are bound. */
 import { type PersistentVolumeClaim, type Pod, persistentVolumeClaimKind, podKind } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../../operator/kube/types.ts';
-import type { ModelledMembers } from './modelled-members.ts';
+import type { SimulatedMembers } from './simulated-members.ts';
 
 const PERIOD_MS = 500;
 
-export class ModelledNodes {
+export class SimulatedNodes {
   readonly #api: KubeApi;
-  readonly #members: ModelledMembers;
+  readonly #members: SimulatedMembers;
   readonly #namespace: string;
   #isRunning = true;
   readonly #ended: Promise<void>;
 
-  constructor(api: KubeApi, members: ModelledMembers, namespace: string) {
+  constructor(api: KubeApi, members: SimulatedMembers, namespace: string) {
     this.#api = api;
     this.#members = members;
     this.#namespace = namespace;

@@ -8,21 +8,25 @@ const PAUSE_MS = 5;
 const VALUE = Buffer.from('v');
 
 /** Reports the longest periods during `run` without a successful put and without a successful linearizable read. */
-export async function besideOthers<T>(member: MemberProcess, report: Report, run: () => Promise<T>): Promise<T> {
+export async function withBackgroundClients<T>(
+  member: MemberProcess,
+  report: Report,
+  run: () => Promise<T>,
+): Promise<T> {
   const others = await EtcdClient.connect(member);
   let isOver = false;
   const longestGapMs = async (ask: () => Promise<unknown>): Promise<number> => {
-    let answeredMs = performance.now();
+    let respondedMs = performance.now();
     let longestMs = 0;
     while (!isOver) {
       // A failed request does not end the gap.
-      const isAnswered = await ask().then(
+      const hasResponse = await ask().then(
         () => true,
         () => false,
       );
       const nowMs = performance.now();
-      longestMs = Math.max(longestMs, nowMs - answeredMs);
-      if (isAnswered) answeredMs = nowMs;
+      longestMs = Math.max(longestMs, nowMs - respondedMs);
+      if (hasResponse) respondedMs = nowMs;
       await sleep(PAUSE_MS);
     }
     return longestMs;
@@ -33,8 +37,8 @@ export async function besideOthers<T>(member: MemberProcess, report: Report, run
   } finally {
     isOver = true;
     const [putMs, readMs] = await Promise.all(gaps);
-    report('longest time in which no put of others was answered', putMs!, 'ms');
-    report('longest time in which no read of others was answered', readMs!, 'ms');
+    report('longest stall of background puts', putMs!, 'ms');
+    report('longest stall of background reads', readMs!, 'ms');
     others.close();
   }
 }

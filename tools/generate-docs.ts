@@ -1,10 +1,14 @@
 /** `npm run docs`: generates the configuration and metrics references. `--check` only verifies them. */
-import { makeFile } from './made-file.ts';
+import { writeGeneratedFile } from './generated-file.ts';
 import { metricsPage } from './metrics-page.ts';
 import { settingsPage } from './settings-page.ts';
 
-makeFile('docs/reference/configuration.md', settingsPage(), 'does not match the schema in node/config/settings.ts');
-makeFile(
+writeGeneratedFile(
+  'docs/reference/configuration.md',
+  settingsPage(),
+  'does not match the schema in node/config/settings.ts',
+);
+writeGeneratedFile(
   'docs/reference/metrics.md',
   await metricsPage(),
   'does not match the declarations in node/metrics/, operator/ and monitoring/',
