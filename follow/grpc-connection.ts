@@ -21,8 +21,11 @@ const MAX_MESSAGE_BYTES = 1 << 30;
 /** The flow-control window. Node's default of 64 KiB would throttle a distant source. */
 const WINDOW_BYTES = 8 << 20;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Pings detect a server that has died without closing the connection. */
-const PING_INTERVAL_MS = 5_000;
+/**
+ * Pings detect a server that has died without closing the connection. etcd closes a connection that sends them more often than every
+ * five seconds, or while it has no open stream.
+ */
+const PING_INTERVAL_MS = 10_000;
 
 /** The service and method, such as `etcdserverpb.KV/Range`, with the types of its request and its replies. */
 export type Method = { readonly path: string; readonly request: string; readonly reply: string };
@@ -40,6 +43,7 @@ export class GrpcConnection {
   readonly #url: string;
   readonly #session: ClientHttp2Session;
   readonly #pings: NodeJS.Timeout;
+  #openStreams = 0;
 
   /** @throws GrpcError `Unavailable` */
   static async open(url: string, tls: SecureClientSessionOptions): Promise<GrpcConnection> {
@@ -138,7 +142,10 @@ export class GrpcConnection {
 
   #request(headers: OutgoingHttpHeaders): ClientHttp2Stream {
     if (!this.#isOpen) throw new GrpcError(Code.Unavailable, `the connection to ${this.#url} was closed`);
-    return this.#session.request(headers);
+    this.#openStreams += 1;
+    return this.#session.request(headers).once('close', () => {
+      this.#openStreams -= 1;
+    });
   }
 
   close(): void {
@@ -148,6 +155,7 @@ export class GrpcConnection {
 
   #ping(): void {
     if (!this.#isOpen) return clearInterval(this.#pings);
+    if (this.#openStreams === 0) return;
     const silence = setTimeout(() => this.close(), PING_INTERVAL_MS).unref();
     this.#session.ping((error) => {
       clearTimeout(silence);
