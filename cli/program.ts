@@ -172,7 +172,7 @@ export async function quorateProgram(isWanted: (name: string) => boolean): Promi
   const program = new Command('quorate')
     .description('A replicated key-value store with the etcd v3 API.')
     .version(VERSION.quorate, '--version', 'print the version of this program')
-    .helpCommand('help [COMMAND]', 'show the help of a command')
+    .helpCommand('help [COMMAND]', 'show help for a command')
     .addHelpText('after', examples)
     .exitOverride()
     .configureOutput({ writeErr: (text) => void process.stderr.write(text.replace(/^error: /, 'quorate: ')) })

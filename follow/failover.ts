@@ -45,7 +45,7 @@ export async function failOver(options: FailoverOptions): Promise<void> {
       'the cluster has no record of its source, so the address cannot be verified and was not fenced: stop the former source yourself',
     );
   }
-  onMessage('waiting for the source, to fence it when it returns. Press Ctrl-C if it is gone for good');
+  onMessage('waiting for the source, to fence it when it returns. Press Ctrl-C if it is permanently lost');
   await fenceWhenBack(options, source, { ...promoted, sourceId: promoted.sourceId });
 }
 

@@ -4,7 +4,7 @@ import type { KeyValue } from '../node/store/types.ts';
 import type { Standby } from './cluster.ts';
 import type { SourceConnection } from './source.ts';
 
-/** A key as each side has it. The standby's has no value. */
+/** The same key on the standby and on the source. The standby's item omits the value. */
 export type KeyPair = { readonly key: Buffer; readonly standby: StandbyKey | null; readonly source: KeyValue | null };
 
 export type KeyPairOptions = {
@@ -20,8 +20,8 @@ const FIRST_PAGE_KEYS = 16;
 const MAX_PAGE_KEYS = 5_000;
 
 /**
- * Each range request to the source ends where a page of the standby ends. etcd walks all keys of a range whatever the limit, and blocks
- * writes meanwhile, so open-ended ranges would take quadratic time.
+ * Each range request to the source ends where a page of the standby ends. etcd scans all keys in a range regardless
+ * of the limit, and blocks writes meanwhile, so open-ended ranges would take quadratic time.
  *
  * @throws SourceCompacted
  */

@@ -31,7 +31,7 @@ type Setting<T> = {
 };
 
 const label = textMatching(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'a name of lowercase letters, digits and "-"');
-const anyText = textMatching(/./, 'a text');
+const anyText = textMatching(/./, 'a non-empty string');
 
 const settings: { readonly [Name in keyof OperatorConfig]: Setting<OperatorConfig[Name]> } = {
   namespace: {
@@ -60,7 +60,7 @@ const settings: { readonly [Name in keyof OperatorConfig]: Setting<OperatorConfi
     placeholder: 'true|false',
     type: bool,
     fallback: false,
-    help: 'The Helm chart provides the member alerts, so a RaftCluster gets its own only with prometheusRule: Enabled',
+    help: 'Whether the Helm chart provides the member alerts; if true, only RaftClusters with prometheusRule: Enabled get their own',
   },
   listen: {
     flag: 'listen',

@@ -48,7 +48,10 @@ export function eventsObserver(metrics: OperatorMetrics, log: Log): EventsObserv
   return {
     dropped: (reason, error) => {
       metrics.eventsDropped.inc();
-      log.write('warn', 'event_dropped', { reason, message: error?.message ?? 'too many' });
+      log.write('warn', 'event_dropped', {
+        reason,
+        message: error?.message ?? 'event rate limit or queue limit reached',
+      });
     },
   };
 }

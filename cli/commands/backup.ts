@@ -67,7 +67,7 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
     command
       .command('prune')
       .description(
-        'Remove old backups. Always keeps the newest backup, and the newest that was compared with the members.',
+        'Remove old backups. Always keeps the newest backup, and the newest one that was verified against the members.',
       )
       .requiredOption('--keep <N>', 'number of backups to keep', parsePositive)
       .action(async (options: StoredOptions & { keep: number }) => (await import('../backup/prune.ts')).prune(options)),

@@ -41,7 +41,7 @@ export function define(command: Command): void {
     )
     .option('--switch', 'switch over: catch up, compare all keys, stop writes to the source, and promote the standby')
     .option('--frozen', 'with --switch: do not fence the source, because you have stopped all its writers')
-    .option('--without-source', 'fail over: promote the standby although its source is lost')
+    .option('--without-source', 'fail over: promote the standby when its source is lost')
     .option('--accept-incomplete', 'with --without-source: promote a standby that has no complete copy')
     .option('--yes', 'do not ask for confirmation');
   addSourceOptions(command);
@@ -53,7 +53,7 @@ Examples:
   quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379 --switch    switch over; writes pause for about a second
 
 The cluster at --endpoints must be empty. It refuses writes until it is promoted. If you interrupt the command, run it again to resume.
-A copy needs free space for a snapshot of the source in TMPDIR.`,
+To copy the source, the command needs enough free space in TMPDIR for a snapshot of it.`,
   );
   command.action(run);
 }

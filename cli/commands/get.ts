@@ -19,13 +19,10 @@ type Options = ConnectionOptions & {
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[KEY]', 'the key, or with --prefix the prefix (default: all keys)')
+      .argument('[KEY]', 'the key, or the prefix if --prefix is set (default: all keys)')
       .option('--prefix', 'print all keys that start with KEY, one tab-separated key and value per line')
       .option('--revision <N>', 'read at this past revision', parsePositive)
-      .option(
-        '--serializable',
-        'read from the first member that responds without contacting the leader; faster, but possibly stale',
-      )
+      .option('--serializable', 'read the local state of the first member that responds; faster, but possibly stale')
       .option('--keys-only', 'with --prefix: omit the values')
       .option('--count', 'with --prefix: print only the number of keys')
       .option('--limit <N>', 'with --prefix: maximum number of keys', parsePositive)

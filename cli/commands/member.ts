@@ -18,7 +18,7 @@ export function define(command: Command): void {
 Examples:
   quorate member list
   quorate node --name m4 --listen-client 127.0.0.1:2385 --listen-peer 127.0.0.1:2386 --data-dir m4 &
-  quorate member add http://127.0.0.1:2385               add that empty member
+  quorate member add http://127.0.0.1:2385               add the member started above
   quorate member add http://127.0.0.1:2383 --replace 3   replace member 3, which has lost its data
   quorate member remove m4
   quorate member replace-voters m4 m5 m6                 move the cluster to these members`,

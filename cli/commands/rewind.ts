@@ -22,7 +22,7 @@ type Options = ConnectionOptions & { prefix?: true; to: Moment; yes?: true };
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[KEY]', 'the key, or with --prefix the prefix (default: all keys)')
+      .argument('[KEY]', 'the key, or the prefix if --prefix is set (default: all keys)')
       .option('--prefix', 'rewind all keys that start with KEY')
       .requiredOption(
         '--to <REVISION|TIME>',
@@ -42,7 +42,7 @@ Lists the differences between that revision and the present, one key per line, a
 
 Watchers see the changes as ordinary writes. The changes are split into several transactions if they are too large for
 one, or if a quota requires it. A transaction fails if one of its keys changed after the preview. You can go back as far
-as the last compaction. A time selects a revision from up to ten seconds earlier, never a later one.
+as the last compaction. If --to is a time, the selected revision may be up to ten seconds older, but is never newer.
 
 Examples:
   quorate watch orders/ --prefix --start-revision 400   find the revision of the mistake

@@ -16,7 +16,7 @@ const USUAL_REQUEST_BYTES = 1.5 * 2 ** 20;
 /**
  * Calls `use` with the file, or with a temporary decompressed copy if the file is compressed with gzip or zip.
  *
- * @param directory for the copy
+ * @param directory where the copy is written
  */
 export async function withDecompressed<T>(
   file: string,
@@ -33,7 +33,7 @@ export async function withDecompressed<T>(
       );
     });
     return use(copy).catch((error: unknown) => {
-      // The user has never seen the name of the copy.
+      // Name the user's file instead of the temporary copy.
       if (error instanceof Error) error.message = error.message.replaceAll(copy, `the content of ${file}`);
       throw error;
     });
@@ -42,7 +42,7 @@ export async function withDecompressed<T>(
 
 /**
  * Calls `use` with the file, after converting it if it is an etcd snapshot.
- * @param directory for temporary files, which are about as large as the snapshot
+ * @param directory where temporary files are written; they are about as large as the snapshot
  * @param goesOn whether revisions continue, as set by --go-on
  */
 export async function withConverted<T>(

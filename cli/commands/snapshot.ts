@@ -37,8 +37,8 @@ type RestoreOptions = {
 type FetchOptions = { tokenFile?: string; reportFile?: string; goOn?: boolean };
 
 const GO_ON =
-  'for a snapshot of an etcd that is permanently stopped: continue its revisions so that watches can resume, ' +
-  'instead of raising them by 10^12';
+  'continue the revisions of an etcd snapshot instead of raising them by 10^12, so that watches can resume; ' +
+  'use only if that etcd cluster is permanently stopped';
 
 export function define(command: Command): void {
   command.addHelpText(

@@ -21,7 +21,7 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
-Prints one line per change, with tab-separated revision, put or delete, key and value. A key or value that contains
+Prints one tab-separated line per change: revision, type (put or delete), key and value. A key or value that contains
 newlines, tabs or other control characters is printed as a JSON string. If a member becomes unavailable, the watch resumes
 on another member without missing or repeating events. It runs until Ctrl-C.
 

@@ -52,7 +52,7 @@ export class Gaps {
     return this.#kept;
   }
 
-  /** Records that this process is running. @param nowMs from a monotonic clock, here and below */
+  /** Records that this process is running. @param nowMs monotonic time, as in the methods below */
   look(nowMs: number): void {
     const lateMs = nowMs - this.#lookedMs - LOOK_EVERY_MS;
     if (lateMs >= REPORTED_STALL_MS) this.#stalledMs += Math.min(lateMs, nowMs - this.#endedMs);

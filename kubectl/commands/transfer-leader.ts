@@ -12,7 +12,7 @@ type Options = CommonOptions & { to?: string };
 export function define(command: Command): void {
   command
     .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
-    .option('--to <MEMBER>', 'name or ID of the new leader (default: the most caught-up voter)')
+    .option('--to <MEMBER>', 'name or ID of the new leader (default: the most up-to-date voter)')
     .addHelpText(
       'after',
       `

@@ -235,7 +235,7 @@ export const operatorDashboard: Dashboard = {
           'Lease',
           'none',
           'The current leader, and failed attempts to acquire or renew the Lease per five minutes.',
-          query('acts: {{pod}}', 'quorate_operator_leader'),
+          query('leader: {{pod}}', 'quorate_operator_leader'),
           query('failed: {{pod}}', 'increase(quorate_operator_lease_failures_total[5m])'),
         ),
       ],

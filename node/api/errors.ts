@@ -15,8 +15,8 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   unauthenticated: {
     status: 401,
     meaning:
-      'The request has no valid token or client certificate. Administrative calls need an administrator’s; with ' +
-      'authentication enabled, other calls need a user’s.',
+      'The request has no valid token or client certificate. Administrative calls require administrator credentials. With ' +
+      'authentication enabled, other calls require user credentials.',
   },
   permission_denied: {
     status: 403,
@@ -138,8 +138,8 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   no_leader: {
     status: 503,
     meaning:
-      'No leader was found within the request timeout, or the member has lost its leader and a watch, log ' +
-      'stream or backup would be stale. The request had no effect.',
+      'No leader was found within the request timeout, or the member ended or rejected a watch, log stream or backup ' +
+      'because it lost its leader. The request had no effect.',
   },
   not_ready: { status: 503, meaning: 'The member is starting or catching up. The request had no effect.' },
   parked: {

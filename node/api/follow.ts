@@ -82,7 +82,7 @@ export async function follow(exchange: Exchange): Promise<void> {
   await member.raiseFormat(firstFormatOf(command), options);
   const result = await member.propose(command, { ...options, ...adminPrivilege(exchange) });
   if (result.kind === 'Failed') throw refusalOf(result);
-  if (result.kind !== 'Follow') throw new Error(`a change of what is followed was answered with ${result.kind}`);
+  if (result.kind !== 'Follow') throw new Error(`unexpected result ${result.kind} for a Follow command`);
   exchange.json(200, { ...followedBy(exchange), source, revision: result.revision });
 }
 
@@ -111,7 +111,7 @@ export async function replay(exchange: Exchange): Promise<void> {
   const results = await Promise.all(replays.map((command) => member.propose(command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);
   const last = results.at(-1)!;
-  if (last.kind !== 'Follow') throw new Error(`a replay was answered with ${last.kind}`);
+  if (last.kind !== 'Follow') throw new Error(`unexpected result ${last.kind} for a Replay command`);
   const answer: ApiReplayAnswer = { revision: last.revision };
   exchange.json(200, answer);
 }

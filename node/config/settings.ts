@@ -136,7 +136,7 @@ const shape = {
     placeholder: 'TIME',
     help:
       'Interval between progress notifications on idle etcd watches that set progress_notify. etcd defaults to ' +
-      '10m, but watch caches such as that of kube-apiserver need seconds.',
+      '10m, but watch caches such as that of kube-apiserver need an interval of a few seconds.',
   }),
   stopTimeoutMs: always(durationMs('0', '10m'), 'Timing', 'stop-timeout', '10s', {
     placeholder: 'TIME',
@@ -147,13 +147,13 @@ const shape = {
   prestopTimeoutMs: always(durationMs('0', '10m'), 'Timing', 'prestop-timeout', '30s', {
     placeholder: 'TIME',
     help:
-      'Maximum time that /prestop on --listen-health waits while stopping this member would lose quorum. The ' +
+      'Maximum time that /prestop on --listen-health waits until this member can stop without quorum loss. The ' +
       'termination grace period of the pod must exceed this plus --stop-timeout.',
   }),
   prestopKey: maybe(prestopKey, 'Timing', 'prestop-key', {
     placeholder: 'KEY',
     help:
-      'Secret that moves /prestop on --listen-health to /prestop/KEY. Without it, any client that can reach that ' +
+      'Secret key that changes the /prestop path on --listen-health to /prestop/KEY. Without it, any client that can reach that ' +
       'port can remove this member from its Services.',
   }),
 
@@ -163,7 +163,7 @@ const shape = {
   }),
   maxTxnOperations: always(integer(1, MAX_TXN_OPERATIONS), 'Limits', 'max-txn-operations', '128', {
     placeholder: 'COUNT',
-    help: 'Maximum number of comparisons, and of operations in each branch, in a transaction. The first write with more than 128 moves the cluster to data format 6, which rules out a rollback.',
+    help: 'Maximum number of operations in a transaction, counted separately for the comparisons and for each branch. The first write with more than 128 upgrades the cluster to data format 6, after which you cannot roll back to an earlier release.',
   }),
   maxProposalsInFlight: always(integer(1, 1_000_000), 'Limits', 'max-writes-in-flight', '10000', {
     placeholder: 'COUNT',
@@ -176,7 +176,7 @@ const shape = {
   maxUncommittedBytes: always(sizeBytes('64KiB', '4GiB'), 'Limits', 'max-uncommitted-size', '64MiB', {
     placeholder: 'SIZE',
     help:
-      'Maximum size of uncommitted entries on the leader and, separately, of committed entries that are not yet ' +
+      'Maximum size of uncommitted entries on the leader. The same limit applies to committed entries that are not yet ' +
       'applied. Further writes fail with HTTP 429.',
   }),
   maxEntriesBytesPerMessage: always(sizeBytes('4KiB', '64MiB'), 'Limits', 'max-append-size', '1MiB', {
@@ -263,7 +263,7 @@ const shape = {
   }),
   adminCertificates: always(oneOf(['auto', 'root', 'any'] as const), 'Security', 'admin-certificates', 'auto', {
     placeholder: 'POLICY',
-    help: 'Client certificates that may make administrative HTTP calls while authentication is enabled. root: only those of users with the root role, as in etcd. any: all except OU=quorate-user. auto: root, but any in a cluster that enabled authentication or imported its users under an earlier release.',
+    help: 'Client certificates that may make administrative HTTP calls while authentication is enabled. root: only those of users with the root role, as in etcd. any: all except OU=quorate-user. auto: same as root, or same as any if the cluster enabled authentication or imported its users under an earlier release.',
   }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',
@@ -285,7 +285,7 @@ const shape = {
   terminationLog: always(filePath, 'Operation', 'termination-log', '/dev/termination-log', {
     placeholder: 'FILE',
     help:
-      'File that receives the reason when the data is damaged, if the file exists. Kubernetes shows it as the ' +
+      'If this file exists, the member writes the error to it when its data is damaged. Kubernetes shows it as the ' +
       'termination message.',
   }),
 };

@@ -12,7 +12,7 @@ import type { Http1Server } from './http1-bridge.ts';
 /** The HTTP/2 server. */
 export type Http2Acceptor = {
   /**
-   * Takes over a connection with no bytes consumed.
+   * Takes over a connection. None of its bytes have been consumed yet.
    * @param http1 serves HTTP/1.1 on a connection, which may be in-memory
    */
   accept(socket: Socket, http1: Http1Server): void;
@@ -85,7 +85,7 @@ export function shareByAlpn(server: HttpsServer, http2: Http2Acceptor): void {
   });
 }
 
-// biome-ignore lint/complexity/noBannedTypes: what Node's servers listen with has no type of its own
+// biome-ignore lint/complexity/noBannedTypes: Node types these listeners as Function
 function carriedBy(socket: Socket, server: Server | HttpsServer, serveHttp1: Function): Http1Server {
   return (connection) => {
     carriers.set(connection, socket);
@@ -103,7 +103,7 @@ function detectProtocol(first: Buffer): 'HTTP/1.1' | 'HTTP/2' | null {
 }
 
 /** Removes and returns the listener with which Node's server handles HTTP/1.1 connections. */
-// biome-ignore lint/complexity/noBannedTypes: what Node's servers listen with has no type of its own
+// biome-ignore lint/complexity/noBannedTypes: Node types these listeners as Function
 export function takeListener(server: Server | HttpsServer, event: string): Function {
   const listeners = server.listeners(event);
   const [listener] = listeners;

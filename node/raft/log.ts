@@ -61,10 +61,10 @@ export class Log {
     const last = this.lastIndex;
     assert(
       committed >= base.index && committed <= last,
-      `commit ${committed} outside the log (${base.index}, ${last}]`,
+      `commit index ${committed} is outside the log (${base.index}, ${last}]`,
     );
-    assert(applied >= base.index, `applied ${applied} is before the log's base ${base.index}`);
-    assert(applied <= committed, `applied ${applied} is above commit ${committed}`);
+    assert(applied >= base.index, `applied index ${applied} is before the log's base ${base.index}`);
+    assert(applied <= committed, `applied index ${applied} is above commit index ${committed}`);
     this.#handedOut = last;
     this.#durable = last;
     this.#committed = committed;
@@ -149,8 +149,8 @@ export class Log {
     let term = this.lastTerm;
     for (const entry of entries) {
       index++;
-      assert(entry.index === index, () => `entry ${entry.index} where ${index} is due`);
-      assert(entry.term >= term, () => `term falls from ${term} to ${entry.term} at entry ${index}`);
+      assert(entry.index === index, () => `expected entry ${index}, got entry ${entry.index}`);
+      assert(entry.term >= term, () => `term decreases from ${term} to ${entry.term} at entry ${index}`);
       term = entry.term;
       this.#entries.push(entry);
     }
@@ -169,7 +169,10 @@ export class Log {
     }
     if (known === entries.length) return;
     const conflict = (entries[known] as Entry).index;
-    assert(conflict > this.#committed, () => `entry ${conflict} conflicts with committed ${this.#committed}`);
+    assert(
+      conflict > this.#committed,
+      () => `entry ${conflict} conflicts with the log at or below commit index ${this.#committed}`,
+    );
     if (conflict <= this.lastIndex) this.#truncateFrom(conflict);
     this.append(known === 0 ? entries : entries.slice(known));
   }
@@ -213,7 +216,8 @@ export class Log {
     if (index <= this.#committed) return;
     assert(
       index <= this.lastIndex,
-      () => `commit ${index} is beyond the last entry ${this.lastIndex}: acknowledged entries were lost here`,
+      () =>
+        `commit index ${index} is beyond the last entry ${this.lastIndex}: acknowledged entries were lost on this member`,
     );
     const configuration = this.#lastConfiguration(this.#committed, index);
     if (configuration !== 0) this.#lastCommittedConfiguration = configuration;
@@ -225,7 +229,7 @@ export class Log {
   restore(snapshot: SnapshotMetadata): void {
     assert(
       snapshot.index > this.#committed,
-      () => `snapshot ${snapshot.index} is not ahead of commit ${this.#committed}`,
+      () => `snapshot index ${snapshot.index} is not above commit index ${this.#committed}`,
     );
     // The snapshot replaces everything after the committed prefix, so in-flight writes must not mark anything beyond
     // that prefix durable.
@@ -261,7 +265,7 @@ export class Log {
 
   /** Marks this batch and all earlier ones as durable. Returns the latest hard state among them. */
   finishWrite(token: AppendToken): HardState | null {
-    assert(token.sequence <= this.#sequence, () => `batch ${token.sequence} was never handed out`);
+    assert(token.sequence <= this.#sequence, () => `batch ${token.sequence} was never issued`);
     let hardState: HardState | null = null;
     while (this.#writes.length > 0) {
       const write = this.#writes[0] as Write;
@@ -297,7 +301,7 @@ export class Log {
   appliedTo(index: number): void {
     assert(
       index <= this.#applying,
-      () => `applied ${index}, but entries were handed out only through ${this.#applying}`,
+      () => `applied index ${index} is above ${this.#applying}, the last index issued for applying`,
     );
     while (this.#applies.length > 0 && (this.#applies[0] as Apply).lastIndex <= index) {
       this.#applyingBytes -= (this.#applies.shift() as Apply).sizeBytes;
@@ -308,7 +312,7 @@ export class Log {
 
   /** Drops the entries through `index`. */
   compact(index: number): void {
-    assert(index <= this.#applied, () => `truncation at ${index} is above applied ${this.#applied}`);
+    assert(index <= this.#applied, () => `truncation index ${index} is above applied index ${this.#applied}`);
     if (index <= this.#base.index) return;
     const term = this.termAt(index) as number;
     this.#entries.dropThrough(index);
@@ -337,7 +341,10 @@ export class Log {
     const { token, through } = write;
     // The entry reported durable must be the one that was submitted with this token.
     if (through === token.lastIndex && through >= this.#base.index) {
-      assert(this.matches(through, token.lastTerm), () => `durable entry ${through} is not of term ${token.lastTerm}`);
+      assert(
+        this.matches(through, token.lastTerm),
+        () => `durable entry ${through} does not have term ${token.lastTerm}`,
+      );
     }
     this.#durable = Math.max(this.#durable, through);
     if (token.snapshotIndex === 0) return;

@@ -11,12 +11,12 @@ export function propose(core: Core, data: readonly Uint8Array[]): Proposed {
   if (leader.role !== 'Leader') return refused('NotLeader');
   if (leader.transfer !== null) return refused('LeadershipTransfer');
   if (isBacklogged(core)) return refused('UnappliedLimit');
-  assert(data.length > 0, 'a proposal of no entries');
+  assert(data.length > 0, 'a proposal has no entries');
   const entries: Entry[] = [];
   let index = core.log.lastIndex;
   let sizeBytes = 0;
   for (const bytes of data) {
-    assert(bytes.length > 0, 'an empty proposal would look like a new leader');
+    assert(bytes.length > 0, 'an empty proposal would look like the no-op entry of a new leader');
     index++;
     const entry = { term: core.term, index, kind: EntryKind.Normal, data: bytes };
     entries.push(entry);

@@ -13,7 +13,7 @@ type StepDownReason = Extract<RaftEvent, { kind: 'SteppedDown' }>['why'];
 
 /** Adopts a higher term from a message, in any role (paper figure 2, rules for all servers). */
 export function adoptTerm(core: Core, term: number, leader: MemberId, from: MemberId): void {
-  assert(term > core.term, () => `term would fall from ${core.term} to ${term}`);
+  assert(term > core.term, () => `term would decrease from ${core.term} to ${term}`);
   const { state } = core;
   if (state.role === 'Leader') endLeadership(core, state, state.transfer?.to === from ? 'Transferred' : 'HigherTerm');
   else if (state.role === 'Follower') dropForwardedReads(core);

@@ -31,7 +31,7 @@ export const AUTHORS_FORMAT = 5;
 export const BACKUP_FORMAT = 3;
 
 /**
- * The format of snapshots converted from etcd, whatever the format of the cluster restored from them. Members that
+ * The format of snapshots converted from etcd, regardless of the format of the cluster restored from them. Members that
  * support only the previous format would bump revisions that must be preserved, and could not check etcd's password
  * hashes.
  */

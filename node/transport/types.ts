@@ -102,8 +102,8 @@ export type NetworkEvents = {
   connected(peer: MemberId, hello: Hello): void;
   /**
    * A handshake was refused by either side. Fires on every attempt. `address` is the dialed address, or the source of
-   * the refused call. `call` identifies the caller, because a refusal of the caller implies nothing about the member
-   * that was called.
+   * the refused call. `call` says which side dialed: a refusal of the dialing member implies nothing about the
+   * member that it dialed.
    */
   refused(address: string, reason: RefusedHandshake, call: 'Ours' | 'Theirs'): void;
   /**
@@ -118,7 +118,7 @@ export type NetworkEvents = {
  *
  * - `IncarnationMismatch` refers to the caller. If an unexpected member responds, the code is `MemberIdMismatch`.
  * - `NotReady`: the other side does not know its peers yet.
- * - `UnknownMember`: more unknown members are connected than replication lag can explain.
+ * - `UnknownMember`: the limit on connections from members that are not in the known membership was reached.
  *
  * For the other codes, the message names the two values that differ.
  */
@@ -162,8 +162,8 @@ export interface Network {
    * refused with `NotReady`. The list may include this member.
    *
    * @param lastMemberId unlisted IDs up to this one were removed, and are refused as such. Higher IDs are newer than
-   * this member's view, and are served while their stream lasts, because a lagging member may not know its leader yet
-   * (thesis section 4.1). Pass 0 if the list may be incomplete, such as a joiner's hints.
+   * this member's view, and are accepted while their stream stays open, because a lagging member may not know its
+   * leader yet (Raft thesis, section 4.1). Pass 0 if the list may be incomplete, as on a joining member.
    */
   setPeers(peers: readonly Peer[], lastMemberId: MemberId): void;
   /**

@@ -3,9 +3,9 @@
  * how long leadership is guaranteed (`validUntilMs`).
  *
  * Each process measures durations on its own monotonic clock and ignores the times in the Lease, so clock skew is
- * harmless. A candidate waits for the full lease duration after it last saw the Lease change. The leader counts from
- * just before it sent its last renewal, and only for the shorter renew deadline. The difference leaves time for writes
- * that are in flight when leadership ends.
+ * harmless. A candidate waits for the full lease duration after it last saw the Lease change. Leadership lasts only
+ * for the shorter renew deadline, measured from just before the last renewal was sent. The difference leaves time for
+ * writes that are in flight when leadership ends.
  */
 import { microTime, pause } from './clock.ts';
 import { isKubeError, isStaleView, type KubeError } from './errors.ts';
@@ -21,7 +21,7 @@ export interface LeaderElectionTimes {
   readonly retryPeriodMs: number;
 }
 
-/** The defaults of client-go's users, such as kube-controller-manager. */
+/** The same defaults as kube-controller-manager. */
 export const defaultLeaderElectionTimes: LeaderElectionTimes = {
   leaseDurationMs: 15_000,
   renewDeadlineMs: 10_000,
@@ -71,9 +71,10 @@ export class LeaderElection implements Leadership {
     this.#times = options.times ?? defaultLeaderElectionTimes;
     const { leaseDurationMs, renewDeadlineMs, retryPeriodMs } = this.#times;
     if (!(leaseDurationMs > renewDeadlineMs && renewDeadlineMs > 2 * retryPeriodMs && retryPeriodMs > 0)) {
-      throw new RangeError('leader election: lease duration > renew deadline > 2 retry periods > 0 must hold');
+      throw new RangeError('leader election requires lease duration > renew deadline > 2 * retry period > 0');
     }
-    if (leaseDurationMs % 1000 !== 0) throw new RangeError('leader election: the lease duration is in whole seconds');
+    if (leaseDurationMs % 1000 !== 0)
+      throw new RangeError('leader election: the lease duration must be a whole number of seconds');
     this.#running = this.#run();
   }
 
@@ -209,7 +210,7 @@ export class LeaderElection implements Leadership {
     this.#options.observer?.holderChanged(holder);
   }
 
-  /** Whether the holder has not changed the Lease for the lease duration that it wrote into the Lease. */
+  /** Whether the Lease has expired: it has been unchanged for its `leaseDurationSeconds`. */
   #hasRunOut(): boolean {
     const { lease, atMs } = this.#seen!;
     const durationMs = (lease.spec?.leaseDurationSeconds ?? this.#times.leaseDurationMs / 1000) * 1000;

@@ -15,7 +15,7 @@ import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts'
 /**
  * Returns the writes that bring the child objects to their desired state.
  *
- * @param sets from the same read as `observed`
+ * @param sets the StatefulSets, from the same read as `observed`
  * @param operatorNamespace the namespace in which the operator runs
  */
 export function pendingChildren(

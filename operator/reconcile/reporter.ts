@@ -42,7 +42,7 @@ export class Reporter {
     this.#log = log;
   }
 
-  /** The new status, including the fields of a `Record` and the blockers of the next action. */
+  /** The new status, including the fields that a `Record` action sets and the blockers of the next action. */
   statusOf({ view, decision: decided }: DecidedView): RaftClusterStatus {
     const { status } = view.cluster;
     const { action, plan, skipped } = decided;
@@ -70,7 +70,7 @@ export class Reporter {
   /** Writes a problem to the status as a blocker of the plan. */
   async showProblem({ view, decision }: DecidedView, cluster: RaftCluster, problem: string): Promise<void> {
     const plan = blockedPlan(decision.plan, problem);
-    // After a failed write, the status omits the fields that were to be recorded.
+    // Start from the stored status, which omits the fields of a `Record` action that failed.
     const status = this.#withCertificates(this.#parts.statusOf(view, { ...decision, plan }, cluster.status));
     try {
       await this.writeStatus(cluster, status);

@@ -45,7 +45,7 @@ export type RunActionParts = {
 };
 
 /**
- * @param cluster with the status that announces the action
+ * @param cluster the RaftCluster, with the status that announces the action
  * @throws KubeError, QuorateError if the action failed or its outcome is unknown
  */
 export async function runAction(

@@ -33,8 +33,7 @@ export class SoleOperator {
   #isKept = true;
 
   /**
-   * @param said from the status; undefined if no operator, or only one that does not record its name, managed the
-   * cluster
+   * @param said the operator named in the status; undefined if no operator has recorded its name
    * @param self the name of this operator
    */
   turnOf(said: OperatorInCharge | undefined, self: string, nowMs: number): Turn {

@@ -23,7 +23,7 @@ export type QuorateCommand = {
 };
 
 /**
- * The labels and annotations of such a pod. They include those of the member pods, which may, for example, tell a
+ * The labels and annotations of a command pod. They include those of the member pods, which may, for example, tell a
  * service mesh to skip the pod or to exit with it.
  *
  * @param labels the labels by which the operator identifies the pod
@@ -36,8 +36,8 @@ export function commandPodMeta(
 }
 
 /**
- * How long such a pod tolerates an unresponsive node. Members keep the Kubernetes default of five minutes because their
- * data is there. This pod can run anywhere, and other work waits for it.
+ * How long a command pod tolerates an unresponsive node. Members keep the Kubernetes default of five minutes because
+ * their data is on the node. A command pod can run anywhere, and other work waits for it.
  */
 const soonElsewhere = ['not-ready', 'unreachable'].map((taint) => ({
   key: `node.kubernetes.io/${taint}`,

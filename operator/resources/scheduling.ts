@@ -22,7 +22,7 @@ export function scheduling(cluster: RaftCluster, set: SetName): Partial<PodSpec>
   };
 }
 
-/** Keeps members on different nodes: a node that fails with two voters on it costs two votes at once. */
+/** Keeps members on different nodes, so that one node failure cannot take down two voters. */
 function defaultAffinity(cluster: RaftCluster, set: SetName): Affinity {
   const term = { labelSelector: { matchLabels: podsOf(cluster, set) }, topologyKey: 'kubernetes.io/hostname' };
   switch (cluster.spec.scheduling.defaults) {

@@ -11,7 +11,7 @@ export class IdleTimeout {
   readonly #timeoutMs: number;
   #timer: NodeJS.Timeout | null = null;
 
-  /** @param address of the blob, for the error */
+  /** @param address the blob's address, for the error message */
   constructor(address: string, timeoutMs: number) {
     this.#address = address;
     this.#timeoutMs = timeoutMs;

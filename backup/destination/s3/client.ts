@@ -11,8 +11,8 @@ const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * @param address of the bucket, for errors
- * @param endpoint of a store other than AWS; null uses the SDK's own configuration
+ * @param address the bucket's address, for error messages
+ * @param endpoint the URL of a store other than AWS; null uses the SDK's own configuration
  */
 export function openClient(address: string, endpoint: string | null, idleTimeoutMs: number): S3Client {
   const isElsewhere = endpoint !== null || process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'];

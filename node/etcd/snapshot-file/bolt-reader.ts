@@ -69,7 +69,7 @@ export class BoltReader {
     for await (const buckets of this.#tree(await this.#page(this.#meta.rootPage), 0)) {
       const found = buckets.find(({ key }) => key.equals(wanted));
       if (found === undefined) continue;
-      if (found.value.length < PAGE_HEAD_BYTES) throw damaged(`the bucket ${name} has no root`);
+      if (found.value.length < PAGE_HEAD_BYTES) throw damaged(`bucket ${name} has no root page`);
       const root = Number(found.value.readBigUInt64LE(0));
       yield* this.#tree(root === 0 ? found.value.subarray(PAGE_HEAD_BYTES) : await this.#page(root), 0);
       return;
@@ -77,13 +77,14 @@ export class BoltReader {
   }
 
   async *#tree(page: Buffer, depth: number): AsyncGenerator<readonly Entry[], void, undefined> {
-    if (page.length < PAGE_HEAD_BYTES) throw damaged('a page is cut short');
+    if (page.length < PAGE_HEAD_BYTES) throw damaged('a page is truncated');
     const kind = page.readUInt16LE(8);
     if (kind === LEAF) {
       yield entriesOf(page);
       return;
     }
-    if (kind !== BRANCH || depth === MAX_DEPTH) throw damaged(`a page of kind ${kind} is in a tree`);
+    if (kind !== BRANCH || depth === MAX_DEPTH)
+      throw damaged(`unexpected page of type ${kind} at B+tree depth ${depth}`);
     const below = elementsOf(page).map((at) => Number(page.readBigUInt64LE(at + 8)));
     for (const numbers of runsOf(below)) {
       const [first, last] = [numbers[0]!, numbers.at(-1)!];
@@ -101,7 +102,8 @@ export class BoltReader {
 
   /** @param start the bytes already read from the start of the page, which may have overflow pages */
   async #whole(number: number, start: Buffer): Promise<Buffer> {
-    if (Number(start.readBigUInt64LE(0)) !== number) throw damaged(`another page is in place of page ${number}`);
+    if (Number(start.readBigUInt64LE(0)) !== number)
+      throw damaged(`page ${number} has the wrong page ID in its header`);
     const pages = 1 + start.readUInt32LE(12);
     const bytes = pages * this.#meta.pageBytes;
     return start.length >= bytes ? start.subarray(0, bytes) : this.#read(number, pages);
@@ -109,7 +111,8 @@ export class BoltReader {
 
   async #read(number: number, pages: number): Promise<Buffer> {
     const { pageBytes, pageCount } = this.#meta;
-    if (number + pages > pageCount) throw damaged(`page ${number + pages - 1} is named, and there are ${pageCount}`);
+    if (number + pages > pageCount)
+      throw damaged(`page ${number + pages - 1} is out of range: the file has ${pageCount} pages`);
     return this.#file.read(number * pageBytes, pages * pageBytes);
   }
 }
@@ -131,7 +134,8 @@ function* runsOf(numbers: readonly number[]): Iterable<readonly number[]> {
 /** The offsets of a page's elements. */
 function elementsOf(page: Buffer): number[] {
   const count = page.readUInt16LE(10);
-  if (PAGE_HEAD_BYTES + count * ELEMENT_BYTES > page.length) throw damaged('a page has more elements than room');
+  if (PAGE_HEAD_BYTES + count * ELEMENT_BYTES > page.length)
+    throw damaged('the element count of a page exceeds its capacity');
   return Array.from({ length: count }, (_, n) => PAGE_HEAD_BYTES + n * ELEMENT_BYTES);
 }
 
@@ -140,11 +144,11 @@ function entriesOf(page: Buffer): Entry[] {
     const keyStart = at + page.readUInt32LE(at + 4);
     const keyEnd = keyStart + page.readUInt32LE(at + 8);
     const valueEnd = keyEnd + page.readUInt32LE(at + 12);
-    if (valueEnd > page.length) throw damaged('an entry reaches beyond its page');
+    if (valueEnd > page.length) throw damaged('an entry extends past the end of its page');
     return { key: page.subarray(keyStart, keyEnd), value: page.subarray(keyEnd, valueEnd) };
   });
 }
 
 function damaged(what: string): SnapshotDamaged {
-  return new SnapshotDamaged(`this is no database of etcd: ${what}. Save another snapshot with etcdctl snapshot save`);
+  return new SnapshotDamaged(`invalid etcd database: ${what}. Save a new snapshot with etcdctl snapshot save`);
 }

@@ -13,7 +13,7 @@ export type Compression = 'gzip' | 'zip';
 const MAGIC: Readonly<Record<Compression, string>> = { gzip: '\x1f\x8b\x08', zip: 'PK\x03\x04' };
 const ZLIB_OPTIONS = { chunkSize: 256 * 1024 };
 
-/** Detects the compression from the first bytes, whatever the file is named. Null for an uncompressed file. */
+/** Detects the compression from the first bytes, regardless of the file name. Null for an uncompressed file. */
 export async function compressionOf(path: string): Promise<Compression | null> {
   const head = (await withFile(path, (file) => file.read(0, 4))).toString('latin1');
   return (['gzip', 'zip'] as const).find((compression) => head.startsWith(MAGIC[compression])) ?? null;

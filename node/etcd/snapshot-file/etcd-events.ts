@@ -22,7 +22,7 @@ export const LAST_LEASE: bigint = 2n ** 63n - 1n;
 
 /** @throws MalformedMessage, SnapshotDamaged */
 export function decodeEtcdEvent({ key: position, value: message }: Entry): EtcdEvent {
-  if (position.length < POSITION_BYTES) throw new SnapshotDamaged('an event of this etcd has no revision');
+  if (position.length < POSITION_BYTES) throw new SnapshotDamaged('an event in the etcd snapshot has no revision');
   const modRevision = decodeNumber(position);
   const kind = position.length > POSITION_BYTES ? 'Delete' : 'Put';
   let key: Buffer = EMPTY;

@@ -36,7 +36,7 @@ export function withEtcdSnapshot<T>(path: string, use: (snapshot: EtcdSnapshot) 
       return await use({ buckets: new BoltReader(file, meta), sha256 });
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
-      const what = `${path} holds what no etcd from 3.4 to 3.7 writes`;
+      const what = `${path} is not in the snapshot format of etcd 3.4 to 3.7`;
       throw new SnapshotDamaged(`${what}: ${error.message}`, { cause: error });
     }
   });
@@ -47,13 +47,13 @@ async function verify(path: string, file: DiskFile, { pageBytes, pageCount }: Bo
   const contentBytes = pageBytes * pageCount;
   if (sizeBytes < contentBytes) {
     throw new SnapshotDamaged(
-      `${path} is cut short: it has ${sizeBytes} bytes of ${contentBytes + SHA256_BYTES}. Copy it again, or save another with etcdctl snapshot save`,
+      `${path} is truncated: it has ${sizeBytes} of ${contentBytes + SHA256_BYTES} bytes. Copy it again, or save a new snapshot with etcdctl snapshot save`,
     );
   }
   if (sizeBytes !== contentBytes + SHA256_BYTES) {
     throw new SnapshotDamaged(
-      `${path} does not end with its checksum, as a copy of etcd's member/snap/db does not: the last writes may be missing in it. ` +
-        'Save a snapshot with etcdctl snapshot save; where that etcd is lost, start one with a copy of its data folder first',
+      `${path} does not end with its checksum. It may be a copy of etcd's member/snap/db file, which can lack the latest writes. ` +
+        'Save a snapshot with etcdctl snapshot save. If that etcd cluster is lost, first start etcd on a copy of its data directory',
     );
   }
   const hash = createHash('sha256');
@@ -63,8 +63,8 @@ async function verify(path: string, file: DiskFile, { pageBytes, pageCount }: Bo
   const sha256 = hash.digest();
   if (!sha256.equals(await file.read(contentBytes, SHA256_BYTES))) {
     throw new SnapshotDamaged(
-      `${path} does not match the SHA-256 at its end: it is damaged, or a program has written to it, as etcdutl hashkv does to the file that it reads. ` +
-        'Copy it again, or save another with etcdctl snapshot save',
+      `${path} does not match its SHA-256 checksum: it is damaged, or a program has written to it, as etcdutl hashkv does. ` +
+        'Copy it again, or save a new snapshot with etcdctl snapshot save',
     );
   }
   return sha256;

@@ -11,7 +11,7 @@ import type { TestContext } from 'node:test';
 import { reflected } from '../proto/reflected.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 
-// biome-ignore lint/suspicious/noExplicitAny: tests name the fields that they look at
+// biome-ignore lint/suspicious/noExplicitAny: tests access arbitrary response fields
 export type Message = Record<string, any>;
 
 export type Outcome = {

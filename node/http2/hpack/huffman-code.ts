@@ -3,7 +3,7 @@
 /**
  * Code length in bits for each of the 256 octets, then for the end-of-string symbol, which must not appear in a string.
  */
-// biome-ignore format: sixteen in a row
+// biome-ignore format: keep 16 values per line
 const LENGTHS: readonly number[] = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
   28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 28,

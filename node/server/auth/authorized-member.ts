@@ -1,5 +1,5 @@
 /**
- * Wraps a member with the permissions of one caller. All client requests go through it, whatever the protocol. While
+ * Wraps a member with the permissions of one caller. All client requests go through it, on every protocol. While
  * authentication is disabled, everything is allowed. Otherwise, each call requires a user or the root role unless it is
  * marked as open here.
  *

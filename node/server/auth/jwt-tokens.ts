@@ -64,7 +64,7 @@ export class JwtTokens implements Tokens {
     if (known !== undefined) return known;
     const [, header = '', body = '', signature = ''] = SHAPE.exec(token) ?? [];
     const { method, verifyingKey } = this.#options;
-    // Always use the configured method, whatever the token claims. This prevents `alg: none` and the use of a public
+    // Always use the configured method, not the one in the token. This prevents `alg: none` and the use of a public
     // key as an HMAC secret.
     if (!isOfMethod(decodeJson(header), method)) throw invalidToken();
     const bytes = Buffer.from(signature, 'base64url');

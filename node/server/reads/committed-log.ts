@@ -1,6 +1,6 @@
 /**
  * Streams committed entries for archiving, in order, from any index that this member still has. The reader sets the
- * pace: at most one piece is buffered per reader, and later entries stay in the log.
+ * pace: at most one batch is buffered per reader, and later entries stay in the log.
  */
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import { encodePiece } from '../../storage/log/piece-codec.ts';
@@ -11,11 +11,11 @@ import { RequestError } from '../request-error.ts';
 /** A single large entry can exceed this size. */
 const PIECE_BYTES = 256 * 1024;
 /**
- * How long entries accumulate at the end of the log. One piece per write would be much more expensive for a busy
+ * How long entries accumulate at the end of the log. One batch per write would be much more expensive for a busy
  * member.
  */
 const GATHER_MS = 100;
-/** After this long without entries, an empty piece shows that the stream is alive. */
+/** After this long without entries, an empty batch shows that the stream is alive. */
 const QUIET_MS = 5000;
 
 export type CommittedLogDependencies = {
@@ -51,7 +51,7 @@ export class CommittedLog {
     let lastSentMs = Number.NEGATIVE_INFINITY;
     for await (const entries of this.#entries(from)) {
       if (signal.aborted || this.#isStopped) return;
-      // An empty piece claims that nothing was written, which a member without a leader cannot know.
+      // An empty batch asserts that nothing was written, which a member without a leader cannot know.
       const isQuiet = clock.nowMs() - lastSentMs >= QUIET_MS && raft.status().leader !== NO_MEMBER;
       if (entries.length > 0 || isQuiet) {
         yield encodePiece(entries, number++);

@@ -19,7 +19,7 @@ export function decodeReplays(data: Uint8Array): Replay[] {
   const replays: Replay[] = [];
   for (let n = 0; n < count; n += 1) {
     const command = readCommand(reader);
-    if (command.kind !== 'Replay') throw new DamagedRecord(`a command ${command.kind} is among revisions to replay`);
+    if (command.kind !== 'Replay') throw new DamagedRecord(`expected a Replay command, got ${command.kind}`);
     replays.push(command);
   }
   reader.end();

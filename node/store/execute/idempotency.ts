@@ -45,8 +45,8 @@ export function withAnswer(window: ResultWindow, sizeBytes: number): ResultWindo
 }
 
 /**
- * Whether a failure is stored with its idempotency key. One that depends only on the request is not: a retry fails the
- * same way.
+ * Whether a failure is stored with its idempotency key. Failures that depend only on the request are not stored,
+ * because a retry fails the same way.
  *
  * The message of a stored failure is replicated state, and its length counts toward `sizeBytes`. Rewording it requires a
  * new data format, or members of two versions would disagree on when the window is full.

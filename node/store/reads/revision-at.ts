@@ -21,7 +21,7 @@ export type RevisionAt =
 /** A wall clock that is being slewed falls slightly behind leader time, which does not count as a step back. */
 const SMALLEST_STEP_MS = 1000;
 
-/** @param times in log order */
+/** @param times the recorded times, in log order */
 export async function findRevisionAt(
   times: AsyncIterable<RecordedTime>,
   wallMs: number,

@@ -1,6 +1,6 @@
 /**
  * Maintains key counts for the whole store in blocks of a few hundred consecutive keys, which takes a few megabytes for
- * ten million keys. The counts are always exact, whatever the block boundaries. A store without saved counts starts
+ * ten million keys. The counts are always exact, regardless of block boundaries. A store without saved counts starts
  * with a single block, and oversized blocks are split after their keys have been read (block-splitter.ts).
  */
 import type { DraftEvent } from '../execute/draft.ts';

@@ -5,8 +5,9 @@
  *
  * A crash in between leaves these rows behind, with the keys' lease attachments already deleted. The first chunk
  * therefore writes a marker row with the affected key range, and the final batch deletes it. A store that finds the
- * marker on opening rolls back the chunks, and the entry is applied again from the log. Earlier releases cannot roll
- * back and would leave keys whose lease has ended, so the metadata version makes them refuse this state (meta.ts).
+ * marker on opening rolls back the chunks, and the entry is applied again from the log. Earlier releases lack this
+ * rollback and would keep keys after their lease ends, so the metadata version stops them from opening such a store
+ * (meta.ts).
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -51,7 +52,7 @@ export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   const reader = new ByteReader(row);
   const revision = reader.varint();
   const keys = { key: reader.bytes(), rangeEnd: keyAfter(reader.rest()) };
-  // The keys in these ranges were deleted earlier, and their attachments may have been too.
+  // Skip keys under earlier range tombstones, whose lease attachments may already be deleted.
   const tombstoned = new KeyRanges((await readRangeTombstones(engine)).map((tombstone) => tombstone.keys));
   const current = new CurrentSource(engine, 0, [], null, tombstoned);
   for await (const page of current.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {

@@ -34,7 +34,7 @@ export class MemoryEngine implements Engine {
   }
 
   async write(batch: readonly EngineOperation[]): Promise<void> {
-    if (this.#isWriting) throw new Error('a write was started before the last one had ended');
+    if (this.#isWriting) throw new Error('a write started while another was in progress');
     this.#isWriting = true;
     await this.beforeWrite();
     const changed = new Map<string, Row | null>();
