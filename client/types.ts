@@ -322,6 +322,8 @@ export type ApiFollowed = {
   revision: number;
   compacted_revision: number;
   auth_revision: number;
+  /** Present while authentication is enabled. */
+  auth_enabled?: true;
   replication?: ApiReplication;
 };
 /** A cluster's role in replication between clusters. Absent if `quorate follow` 0.2 or later has never changed it. */

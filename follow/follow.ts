@@ -101,7 +101,7 @@ class Follower {
       const { clusterId } = await connection.position();
       this.#assertCanFollow(before, clusterId);
       // An etcd that is too old fails here, before the cluster becomes a standby.
-      await connection.authRevision();
+      await connection.authStatus();
       const isSourceQuorate = await connection.isQuorate();
       await this.#inspectSource(connection, isSourceQuorate, before);
       this.#epoch = replicationOf(before).epoch + 1;

@@ -24,7 +24,7 @@ test('an etcd that is too old to be followed is reported as such', async (t) => 
   const connection = await connectTo(t, null, (name) =>
     name === 'AuthStatus' ? fail(Code.Unimplemented, 'unknown method AuthStatus for service etcdserverpb.Auth') : REPLY,
   );
-  await assert.rejects(connection.authRevision(), { name: 'FollowError', message: /older than 3\.5/ });
+  await assert.rejects(connection.authStatus(), { name: 'FollowError', message: /older than 3\.5/ });
 });
 
 test('concurrent calls that meet an expired token share one login, and all succeed', async (t) => {

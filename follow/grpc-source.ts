@@ -8,7 +8,7 @@ import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import { FollowError, SourceCompacted, SourceUnavailable } from './error.ts';
 import { GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
 import { withSnapshotFile } from './snapshot-file.ts';
-import type { RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
+import type { AuthStatus, RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
 
 export type GrpcSourceOptions = Pick<Source, 'admin' | 'usesClientCertificate'> & {
   readonly endpoints: readonly string[];
@@ -126,8 +126,9 @@ class MemberConnection implements SourceConnection {
     return body?.includes('"quorate"') ?? false;
   }
 
-  async authRevision(): Promise<number> {
-    return Number((await this.#call<{ authRevision: bigint }>(AUTH_STATUS, {})).authRevision);
+  async authStatus(): Promise<AuthStatus> {
+    const { authRevision, enabled } = await this.#call<{ authRevision: bigint; enabled: boolean }>(AUTH_STATUS, {});
+    return { revision: Number(authRevision), isEnabled: enabled };
   }
 
   async *watch(fromRevision: number, signal: AbortSignal): AsyncGenerator<SourceBatch, void, undefined> {

@@ -86,9 +86,11 @@ export class Replicator {
   }
 
   async hasSameUsers(): Promise<boolean> {
-    const { context, connection } = this.session;
-    const [standby, sourceRevision] = await Promise.all([context.standby.followed(), connection.authRevision()]);
-    return standby.auth_revision === sourceRevision;
+    const { context, connection, epoch } = this.session;
+    const [standby, source] = await Promise.all([context.standby.followed(), connection.authStatus()]);
+    // etcd enables authentication without a new auth revision. Members that lack data format 6 do not report the flag.
+    const hasSameMode = epoch === null || (standby.auth_enabled ?? false) === source.isEnabled;
+    return hasSameMode && standby.auth_revision === source.revision;
   }
 
   async #read(queue: EventQueue): Promise<void> {

@@ -3,6 +3,8 @@ import type { ApiUsers } from '../client/types.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import type { ClusterAdmin } from './cluster.ts';
 
+export type AuthStatus = { readonly revision: number; readonly isEnabled: boolean };
+
 export type Source = {
   /** Connects to the first endpoint that responds. @throws SourceUnavailable, FollowError */
   connect(): Promise<SourceConnection>;
@@ -20,7 +22,7 @@ export type SourceConnection = {
   /** The cluster ID and the current revision, read linearizably. */
   position(): Promise<{ readonly clusterId: string; readonly revision: number }>;
   isQuorate(): Promise<boolean>;
-  authRevision(): Promise<number>;
+  authStatus(): Promise<AuthStatus>;
   /** Ends when the signal is aborted. @throws SourceCompacted */
   watch(fromRevision: number, signal: AbortSignal): AsyncIterable<SourceBatch>;
   /** @throws SourceCompacted */

@@ -19,6 +19,7 @@ export function followedToJson(
     revision: store.revision,
     compacted_revision: store.compactedRevision,
     auth_revision: store.auth.revision,
+    ...(store.auth.isEnabled ? { auth_enabled: true } : {}),
     ...replicationField(store.replication),
   };
 }

@@ -203,3 +203,23 @@ test('an etcd that serves gRPC and HTTP on separate ports is followed, and fence
   assert.match(failedOver.stdout, /accepts no more writes.*etcd still renews leases/);
   assert.match(JSON.stringify(await put()), /corrupt cluster/);
 });
+
+test('the standby enables authentication when etcd does, although the auth revision stays the same', async () => {
+  await using world = await setUp(1);
+  const { theirs, ours, cluster, args } = world;
+  await theirs.raw('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password: 'secret' });
+  await theirs.raw('Auth/UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'root', role: 'root' });
+  await using _following = start([...args, '--source-user=root:secret']);
+  await until(
+    'the standby to be in sync',
+    async () => (await cluster.client().followed()).replication?.state === 'Following',
+  );
+
+  await theirs.raw('Auth/AuthEnable', 'AuthEnableRequest', {});
+  await until('the standby to require a login', () =>
+    ours.raw('KV/Range', 'RangeRequest', ALL).then(
+      () => false,
+      (error: Error) => /user name is empty/.test(error.message),
+    ),
+  );
+});
