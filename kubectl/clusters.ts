@@ -12,7 +12,7 @@ export async function listClusters({ api }: Kubernetes, namespace: string | null
   return items.map(readCluster).sort((a, b) => keyOf(a).localeCompare(keyOf(b), 'en'));
 }
 
-/** @param name optional if the namespace has only one RaftCluster */
+/** @param name the name of the RaftCluster; may be omitted if the namespace has only one */
 export async function chooseCluster(kubernetes: Kubernetes, name: string | undefined): Promise<RaftCluster> {
   const { api, namespace } = kubernetes;
   if (name !== undefined) {

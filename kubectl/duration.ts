@@ -16,7 +16,7 @@ export function formatAge(ms: number): string {
 /** Parses a duration such as `500ms`, `90s`, `10m` or `1h30m` into milliseconds. */
 export function parseDurationMs(text: string): number {
   const ms = parseDuration(text);
-  // In kubectl, a bare 0 means no limit, so it must not become the shortest possible limit.
+  // Reject a bare 0. In kubectl it means no timeout, but here it would become the shortest possible timeout.
   if (ms === null || /^\+?0$/.test(text))
     throw new InvalidArgumentError('It must be a duration such as 90s, 10m or 1h30m.');
   return Math.max(1, Math.ceil(ms));

@@ -71,7 +71,7 @@ export class BackupController {
     this.#warnings = new Warnings(parts.api, parts.clock);
   }
 
-  /** @param key `NAMESPACE/NAME` of a RaftCluster, which may not exist */
+  /** @param key the RaftCluster, as `NAMESPACE/NAME`; it need not exist */
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock } = this.#parts;
     if (!leadership.isLeader) return {};
@@ -140,7 +140,8 @@ export class BackupController {
   }
 
   /**
-   * Uses events to explain a pod that is rejected or waits for a Secret or volume. Neither Job nor pod status says why.
+   * Looks up the events that explain why the Job's pod is rejected or is waiting for a Secret or volume. The status of
+   * the Job and the pod does not include the reason.
    */
   async #explained(namespace: string, job: BackupJob): Promise<BackupJob> {
     if (job.hasStarted || job.waitingFor !== null || job.outcome !== null) return job;
@@ -183,7 +184,10 @@ export class BackupController {
     }
   }
 
-  /** Creates the Job. A user-created RaftBackup first gets the cluster as its owner, so that it is deleted with it. */
+  /**
+   * Creates the Job. First makes the RaftCluster the owner of a user-created RaftBackup, so that both are deleted
+   * together.
+   */
   async #start(run: BackupRun, cluster: RaftCluster, fence: Fence): Promise<void> {
     const { api, image } = this.#parts;
     const { name, uid, resourceVersion } = run;
@@ -212,7 +216,7 @@ export class BackupController {
     this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
   }
 
-  /** Explains a Job name conflict; null if the Job belongs to this run and is just not cached yet. */
+  /** Explains a Job name conflict; null if the Job belongs to this run but is not in the cache yet. */
   async #whyTaken(
     { namespace, name }: ObjectName,
     run: string,

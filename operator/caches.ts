@@ -39,7 +39,7 @@ export type OperatorCaches = Caches & {
   readonly secrets: Cache<Secret>;
   readonly services: Cache<Service>;
   readonly endpointSlices: Cache<EndpointSlice>;
-  /** Null if the operator's RBAC role comes from a release that did not create this kind. */
+  /** Null if the operator lacks permission for this kind, because its RBAC role comes from an older release. */
   readonly deployments: Cache<Deployment> | null;
   readonly networkPolicies: Cache<NetworkPolicy> | null;
   /** Null if the CRD is not installed. */
@@ -203,7 +203,10 @@ function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
   return JSON.stringify([uid, generation, clusterID, isAvailable, hasReadyVoter, hasNewRights, follow?.state]);
 }
 
-/** Whether a change may affect a cluster. Metadata-only changes do not, and kubelets update their nodes constantly. */
+/**
+ * Whether a change to a node may affect a cluster. Metadata-only changes are ignored, because kubelets update their
+ * nodes constantly.
+ */
 function saysSomethingNew({ before, after }: Change<KubeObject>): boolean {
   const said = (object: KubeObject | null) => JSON.stringify({ ...object, metadata: undefined });
   return said(before) !== said(after);

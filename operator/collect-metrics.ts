@@ -5,7 +5,7 @@ import type { OperatorMetrics } from './metrics.ts';
 import { isOfAnother } from './observe/cluster-kind.ts';
 import type { Caches } from './observe/source.ts';
 
-/** @param operatorName used to exclude clusters that another operator manages */
+/** @param operatorName the name of this operator; clusters that another operator manages are excluded */
 export function collectClusters(
   metrics: OperatorMetrics,
   { clusters }: Caches,

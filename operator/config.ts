@@ -135,7 +135,7 @@ export function operatorFlags(command: Command): Flags {
 export function parseOperatorConfig(flags: Flags, env: Environment): OperatorConfig {
   const problems: string[] = [];
   const values = all.map(([name, { flag, type, fallback }]) => {
-    // An empty variable counts as unset, which is how manifests omit one.
+    // An empty variable counts as unset, because manifests often use an empty value to omit a setting.
     const text = flags[flag] ?? (env[variableOf(flag)] || undefined);
     if (text === undefined) return [name, fallback];
     const result = type.safeParse(String(text));

@@ -1,6 +1,6 @@
 /**
  * Polls one member of each cluster every second for the current leader. Elections are invisible to Kubernetes, but the
- * leader Service must track them. The poller asks a follower, which survives a leader failure.
+ * leader Service must track them. The poller asks a follower, because a follower still responds when the leader fails.
  */
 import { labels } from './api/names.ts';
 import type { RaftCluster } from './api/types.ts';
@@ -25,7 +25,10 @@ const PERIOD_MS = 1000;
 export class LeaderPoller {
   readonly #parts: LeaderPollerParts;
   readonly #asking = new Set<string>();
-  /** Avoids parsing every spec each second. The key is the cached object, which is replaced on every change. */
+  /**
+   * Caches parsed RaftClusters, to avoid parsing every spec each second. The key is the object in the watch cache,
+   * which is replaced on every change.
+   */
   readonly #read = new WeakMap<Stored<RaftClusterObject>, RaftCluster>();
   #timer: Timer | null = null;
 

@@ -16,7 +16,7 @@ export type LogArchiveStatusParts = {
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
 };
 
-/** Null if archiving is not configured or the cluster takes no writes. */
+/** The archiving status; null if archiving is not configured or the cluster accepts no writes. */
 export async function logArchiveStatus(
   cluster: RaftCluster,
   { api, deployments, fetch }: LogArchiveStatusParts,

@@ -15,7 +15,7 @@ export type Log = {
   readonly flush: () => void;
 };
 
-/** @param stream defaults to standard error */
+/** @param stream the destination of the log; defaults to standard error */
 export function createLog(level: Level | 'silent', stream?: LoggerOptions['destination']): Log {
   const { lines, flush } = openLines(level, null, stream);
   return over(lines, flush);

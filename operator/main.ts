@@ -44,9 +44,9 @@ const always: Leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFIN
 
 /**
  * Runs until the lease is lost, or until SIGTERM or SIGINT, which cause a clean stop and release the lease.
- *
  * @returns the exit code
- * @throws ConfigError, including when the API server or image cannot be found; a system error if it cannot listen
+ * @throws ConfigError, including when the API server or image cannot be found; a system error if the health server
+ * cannot listen
  */
 export async function runOperator(flags: Flags, env: Environment): Promise<number> {
   const config = parseOperatorConfig(flags, env);

@@ -23,8 +23,8 @@ export async function userCertificate(
 }
 
 /**
- * A member that may treat every certificate as an administrator's, or null. The version that introduced user certificates also
- * introduced `auth_enabled` in the member status.
+ * The name of a member that may treat every certificate as an administrator certificate; null if there is none. Support
+ * for user certificates is detected from `auth_enabled` in the member status, which the same version introduced.
  */
 export async function memberWithoutUserAuth({ status }: RaftCluster, members: Members): Promise<string | null> {
   for (const { name } of status.members ?? []) {

@@ -62,10 +62,13 @@ export type UserControllerParts = {
 
 /** What the controller remembers about an available cluster. */
 type ClusterMemory = {
-  /** A restored or recreated cluster has other users, so it starts with an empty memory. */
+  /**
+   * Identifies the cluster. A restored or recreated cluster has different users, so this state is discarded when the
+   * identity changes.
+   */
   readonly identity: string;
   readonly verified: VerifiedPasswords;
-  /** Whether the cluster had neither RaftUsers nor leftovers, so that the members need not be queried again. */
+  /** Whether the cluster had neither RaftUsers nor leftover users. If so, the members need not be queried again. */
   isUnused: boolean;
 };
 
@@ -120,7 +123,7 @@ export class UserController {
     this.#parts = parts;
   }
 
-  /** @param key `NAMESPACE/NAME` of a RaftCluster, which need not exist */
+  /** @param key the RaftCluster, as `NAMESPACE/NAME`; it need not exist */
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock, log } = this.#parts;
     if (!leadership.isLeader) return {};
@@ -170,7 +173,7 @@ export class UserController {
   #memoryOf(key: string, { metadata, status }: RaftCluster, blocker: Readiness | null): ClusterMemory {
     const identity = `${metadata.uid}/${status.clusterID}`;
     const known = this.#memories.get(key);
-    // An unavailable cluster may come back with other data, for example after a quorum recovery.
+    // An unavailable cluster may return with different data, for example after a quorum recovery.
     if (known?.identity === identity && blocker?.reason !== 'ClusterUnavailable') return known;
     const memory = { identity, verified: new VerifiedPasswords(), isUnused: false };
     this.#memories.set(key, memory);
@@ -225,7 +228,8 @@ export class UserController {
 
     await this.#removeOrphans(run, context, allowed, blocker === null ? fullRemoval : loginRemoval);
     await forEachUser((reconciler) => reconciler.revoke());
-    // Without authentication, an old password grants nothing, so replacing it can wait until the cluster is unblocked.
+    // While authentication is disabled, an old password grants no extra access, so replacing it can wait until the
+    // cluster is unblocked.
     if (blocker === null || clusterUsers.stored.isAuthEnabled) {
       await this.#syncRootPassword(run, context);
       await forEachUser((reconciler) => reconciler.syncPassword());

@@ -71,7 +71,7 @@ export class UserReconciler {
     await this.#converge(async () => revocationSteps(this.#state()));
   }
 
-  /** Gives the current login the password from the Secret, which revokes the password that it had. */
+  /** Sets the current login's password to the one in the Secret, which revokes its previous password. */
   async syncPassword(): Promise<void> {
     const { api, clusterUsers } = this.#context;
     const { namespace, spec } = this.#user;
@@ -102,7 +102,10 @@ export class UserReconciler {
     );
   }
 
-  /** Never writes based on a cache: a stale one would revoke a valid login or generate a password twice. */
+  /**
+   * Executes the planned steps. If the plan was based on a cache, it first rereads the objects and plans again, because
+   * a stale cache could revoke a valid login or generate a password twice.
+   */
   async #converge(plan: () => Promise<readonly UserStep[]>): Promise<void> {
     let steps = await plan();
     if (steps.length > 0 && !this.#isFresh) {
@@ -178,7 +181,7 @@ export class UserReconciler {
     if (unsupported !== null) return unsupported;
     if (spec.passwordSecretRef !== undefined && this.#suppliedPassword === null)
       return { reason: 'PasswordMissing', message: missingPassword('spec.passwordSecretRef', spec.passwordSecretRef) };
-    // Only the first certificate waits: an unavailable member must not block renewals.
+    // Check member support only before the first certificate, so that an unavailable member cannot block renewals.
     if (spec.authentication === 'Password' || clusterUsers.stored.users.has(firstLogin(id, uid))) return null;
     const member = await memberWithoutUserAuth(cluster, members);
     if (member === null) return null;

@@ -1,4 +1,6 @@
-/** Connects to the API server from the user's kubeconfig, selected the same way as by kubectl. */
+/**
+ * Connects to the API server that the user's kubeconfig names. The kubeconfig and context are selected as in kubectl.
+ */
 import { existsSync } from 'node:fs';
 import { UserError } from '../../cli/user-error.ts';
 import { VERSION } from '../../node/process/version.ts';

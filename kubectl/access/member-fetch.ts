@@ -10,14 +10,17 @@ import { openPodStream } from './pod-stream.ts';
 
 export type MemberFetch = {
   readonly fetch: Fetch;
-  /** The error with which the API server denied the user access to a pod, or null if it has not. */
+  /** The error with which the API server denied the user access to a pod; null if no access was denied. */
   readonly refusal: () => KubeError | null;
   readonly close: () => Promise<void>;
 };
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** @param tls null if the members use plain HTTP; without a certificate and key, only the member is authenticated */
+/**
+ * @param tls the TLS credentials; null if the members use plain HTTP. If they include no client certificate, only the
+ * member is authenticated.
+ */
 export function memberFetch(
   server: ApiServer,
   tls: Partial<MemberTls> | null,

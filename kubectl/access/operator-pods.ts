@@ -17,8 +17,8 @@ export type OperatorPods = {
 };
 
 /**
- * Finds the operator's pods. An operator in the cluster's own namespace manages only that namespace, and takes
- * precedence.
+ * Finds the operator's pods. An operator that runs in the RaftCluster's namespace manages only that namespace, and
+ * takes precedence over other operators.
  */
 export async function findOperatorPods(api: KubeApi, namespace: string): Promise<OperatorPods> {
   let found: readonly Stored<Pod>[] = [];
@@ -39,7 +39,7 @@ export async function findOperatorPods(api: KubeApi, namespace: string): Promise
   return { pods: own.length > 0 ? own : found, obstacle: found.length > 0 ? null : obstacle, isForbidden };
 }
 
-/** The operator's default image for clusters, or null if its pod does not show it. */
+/** The operator's default image for clusters; null if it cannot be determined from the operator's pod. */
 export function imageOf(pod: Stored<Pod> | undefined): string | null {
   return (pod === undefined ? null : flagOf(pod, 'image')) ?? operatorIn(pod)?.image ?? null;
 }

@@ -9,7 +9,10 @@ import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { formatAge } from '../duration.ts';
 import { findOperatorPods, flagOf, USUAL_NAMESPACE } from './operator-pods.ts';
 
-/** `Absent`: `why` is a clause that completes a sentence. `Unknown`: the user may lack permission to find out. */
+/**
+ * For `Absent`, `why` is the reason, as a clause for use in a sentence. `Unknown` means that the check was
+ * inconclusive, for example because the user lacks permission.
+ */
 export type OperatorPresence =
   | { readonly kind: 'Acts' | 'Unknown' }
   | { readonly kind: 'Absent'; readonly why: string };

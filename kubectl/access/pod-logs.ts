@@ -43,7 +43,8 @@ export async function* podLog(
   if (signal.aborted) stop();
   try {
     const received = readLines(requests, ask, reading.signal);
-    // A followed log may be silent for hours, and until then not even the response headers arrive.
+    // Following has no timeout: a log may have no output for hours, and the response headers arrive only with the first
+    // line.
     if (options.follow === true) yield* received;
     else
       yield* prompt(received, deadlineMs, () =>

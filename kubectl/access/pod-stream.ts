@@ -59,8 +59,8 @@ async function connect(
       reject(new KubeError('Unreachable', `${description}: ${error.message || String(error)}`, { cause: error }));
     });
     socket.once('unexpected-response', (request, response: IncomingMessage) => {
-      // After the response is read, the request releases its connection, which the API server keeps open for a minute
-      // or more. That would delay the exit of this process.
+      // Close the connection. Otherwise it would stay open for a minute or more after the response is read, and delay
+      // the exit of this process.
       const connection = request.socket;
       void refusalOf(response, description).then((error) => {
         reject(error);

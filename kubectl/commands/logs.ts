@@ -120,7 +120,10 @@ async function showAsWritten(reading: Reading, find: () => Promise<Pods>): Promi
   );
 }
 
-/** @param onRefused called instead of throwing, so that the other logs continue */
+/**
+ * @param onRefused a callback that receives the API server's error. If it is given, the error is not thrown, so the
+ * other logs continue.
+ */
 async function* readable(
   { kubernetes, key, options, signal }: Reading,
   pod: Stored<Pod>,

@@ -36,7 +36,7 @@ async function saveSnapshot(file: string, name: string | undefined, options: Com
   if (isStream && process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect the output, or specify a file', 2);
   const kubernetes = await openKubernetes(options);
-  // Keep a failure exit code until everything is written, because the process exits immediately if the reader of
+  // Set a failure exit code until everything is written, because the process exits immediately if the reader of
   // standard output closes the pipe.
   process.exitCode = 1;
   try {

@@ -67,7 +67,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
         await breakOnceBegun({ ...options, lookEveryMs, signal }, workload);
       } catch (error) {
         if (!options.signal.aborted || !workload.hasBegun) throw error;
-        // Deleting the Job deletes the writers' pod, which first receives a signal that stops it like Ctrl-C.
+        // Deleting the Job sends a termination signal to the writers, which handle it like Ctrl-C.
         await removeJob();
         const deadline = AbortSignal.any([end.signal, AbortSignal.timeout(FINAL_REPORT_MS)]);
         await untilOver(workload, lookEveryMs, deadline).catch(() => {
@@ -118,6 +118,6 @@ async function breakOnceBegun(
     forMs: request.forMs,
     onFaultResult,
   });
-  // Keep honoring the signal until the writers finish, although no more faults are injected.
+  // No more faults are injected, but the user can still interrupt the drill until the writers finish.
   await untilOver(workload, lookEveryMs, signal);
 }

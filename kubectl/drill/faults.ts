@@ -26,8 +26,8 @@ export type Target = {
 export type Fault = {
   readonly name: string;
   /**
-   * The estimated recovery time, used until one has been measured. A fault is not started if it would outlast the
-   * writers.
+   * The estimated recovery time, used until the actual time has been measured. A fault is not injected if the writers
+   * would finish before the recovery.
    */
   readonly usuallyMs: (voters: number) => number;
   /** Injects the fault and returns the pods that must be replaced. */

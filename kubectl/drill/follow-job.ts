@@ -35,7 +35,7 @@ export async function startedPod(
   }
 }
 
-/** Only the Job's events show that a quota, a LimitRange or an admission policy rejected its pod. */
+/** Throws if a quota, a LimitRange or an admission policy rejected the Job's pod. Only the Job's events report this. */
 async function throwIfRefused(
   api: KubeApi,
   { namespace, name, uid }: ObjectName & { readonly uid: string },

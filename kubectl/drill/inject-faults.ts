@@ -15,7 +15,7 @@ export type FaultResult = {
   readonly fault: string;
   /** The time until the cluster had recovered. */
   readonly took_ms: number;
-  /** Null if no gap was long enough to report. */
+  /** The longest pause in writes; null if no pause was long enough to report. */
   readonly longest_gap: Gap | null;
 };
 
@@ -26,7 +26,7 @@ export type FaultRun = {
   /** How long the writers run. */
   readonly forMs: number;
   readonly onFaultResult: (result: FaultResult) => void;
-  /** The recovery timeout of a fault, per pod. */
+  /** The time allowed for recovery from a fault, per voter. */
   readonly timeoutPerPodMs?: number;
 };
 
@@ -42,7 +42,8 @@ export async function injectFaults(run: FaultRun): Promise<void> {
     if (workload.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
     workload.takeLongestGap();
     await endure(fault, run);
-    // The writers' report contains their findings. The outcome of this fault is unknown.
+    // The writers have finished and report their own findings. The outcome of this fault is unknown, so it is not
+    // reported.
     if (workload.isOver) return;
     const took_ms = Math.round(performance.now() - beganMs);
     tookMs.set(fault, took_ms);
@@ -63,7 +64,7 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
       trouble = await troubleNow(target, replaced);
     }
     trouble = 'no writes succeed';
-    // Gaps reported after the next write belong to the next fault.
+    // Wait for the next successful write. Gaps that are reported after it belong to the next fault.
     for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {

@@ -16,8 +16,9 @@ export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
 }
 
 /**
- * Why the drill's clients cannot log in, or null if they can or do not need to.
- * @param isAuthEnabled as the leader reports it, since `quorate auth enable` bypasses the spec; undefined if unknown
+ * Why the drill's clients cannot log in; null if they can or do not need to.
+ * @param isAuthEnabled whether the leader reports that authentication is enabled; undefined if unknown. The spec is not
+ * sufficient, because `quorate auth enable` bypasses it.
  */
 export function loginBlocker(
   { spec }: RaftCluster,

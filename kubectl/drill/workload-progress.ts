@@ -11,7 +11,7 @@ export class WorkloadProgress {
   writes = 0;
   /** Null until the writers finish. */
   report: Report | null = null;
-  /** The last line that was not JSON. It explains why the program exited if there is no report. */
+  /** The last line that was not JSON. If there is no report, this line explains why the program exited. */
   lastMessage = 'its pod was terminated or deleted';
   #longestGap: Gap | null = null;
 

@@ -2,7 +2,7 @@
 import { setName } from '../../operator/api/names.ts';
 import type { Action } from '../../operator/decide/types.ts';
 
-/** @param cluster name of the RaftCluster */
+/** @param cluster the name of the RaftCluster */
 export function describeAction(action: Action, cluster: string): string {
   switch (action.kind) {
     case 'Record':

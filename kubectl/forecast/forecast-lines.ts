@@ -23,7 +23,8 @@ export function forecastLines(cluster: string, { steps, end, plan }: Forecast): 
 }
 
 /**
- * Actions shown without a reason: a status record contains its own, and the routine steps for a new member need none.
+ * The actions that are shown without a reason. The message of a `Record` already includes one, and the routine steps
+ * for a new member need none.
  */
 const plain: ReadonlySet<Action['kind']> = new Set(['Record', 'MarkVolume', 'Join']);
 

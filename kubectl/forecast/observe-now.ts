@@ -63,8 +63,8 @@ export async function observeNow(
 
 /**
  * The template hashes as the operator would compute them. The operator's version may differ from the plugin's and
- * produce a different template from the same spec. The plugin therefore only compares its own templates before and
- * after the change, and keeps the operator's hash if they are equal.
+ * produce a different template from the same spec. The plugin therefore compares its own templates from before and
+ * after the change. If they are equal, it keeps the operator's hash.
  */
 function hashesLikeOperators(own: TemplateHashes, current: RaftCluster | null, { sets }: Observed): TemplateHashes {
   if (current === null || current.status.observedGeneration !== current.metadata.generation) return own;

@@ -17,7 +17,7 @@ const LONG_AGO_MS = 86_400_000;
 /** A placeholder for the URL from which the initial members fetch a restored archive. */
 const RESTORED = 'restored';
 
-/** The observation once things have settled. Returns the same object if nothing changes. */
+/** The observation after these automatic changes. Returns the same object if nothing changes. */
 export function settle(before: Observed, decision: Decision): Observed {
   const applied = decision.desired.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
   const slots = setNames.flatMap((set) => slotsOf(applied, set));
@@ -62,7 +62,7 @@ function apply(now: Observed, { desired }: Decision): Observed {
   return { ...now, slots, pdb, restorer, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
 }
 
-/** The member slots: the ordinals that the StatefulSet requests, plus volumes left by former members. */
+/** The member slots: one for each ordinal of the StatefulSet, and one for each volume that a former member left. */
 function slotsOf(now: Observed, set: SetName): Slot[] {
   const live = now.sets[set];
   const known = now.slots.filter((slot) => slot.set === set);
@@ -201,7 +201,7 @@ function asMember(
   now: Observed,
   cluster_id: string,
 ): ApiStatus {
-  // A member that was told to join has the leader's entries as soon as its volume is marked with its ID.
+  // A member that was told to join is assumed to have caught up as soon as its volume is marked with its ID.
   const isIn =
     said?.state === 'Member' || slot.volume?.memberId === member.id || now.cluster.status.founding !== undefined;
   const { leader, term, lastIndex } = leaderOf(now);
@@ -274,7 +274,10 @@ function leaderOf({ slots, configuration }: Observed): { leader: number; term: n
   return { leader: member_id, term, lastIndex };
 }
 
-/** Adds the leader's view of the members that keep up with it. Its view of the other members is unchanged. */
+/**
+ * Adds the replication progress of the responding followers to the leader's status. Its entries for other members are
+ * unchanged.
+ */
 function withPeers(now: Observed): readonly Slot[] {
   const statuses = now.slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
   const following = statuses.filter(({ state, role }) => state === 'Member' && role !== 'Leader');

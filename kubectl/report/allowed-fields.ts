@@ -30,8 +30,8 @@ const podSpec: Allowed = {
 };
 
 /**
- * Lists every field of the RaftCluster spec, so that a new field is not omitted by accident. The omitted fields contain
- * free-form user input.
+ * The allowlist for the RaftCluster spec. It lists every field, so that a new field is not omitted by accident. Fields
+ * that contain free-form user input are set to false.
  */
 const clusterSpec: { readonly [Field in keyof RaftClusterSpec]-?: boolean } = {
   ...fieldsOf('replicas', 'readReplicas', 'image', 'imagePullPolicy', 'version', 'progressDeadlineSeconds', 'storage'),

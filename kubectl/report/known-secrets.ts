@@ -23,8 +23,8 @@ export function secretsIn(object: unknown): string[] {
 }
 
 /**
- * The value of an annotation, if it may be a secret. Annotations of Kubernetes and its tools contain names and times,
- * and the one that contains a whole object would never match anyway.
+ * The value of an annotation, if it may be a secret. The annotations of Kubernetes and its tools are skipped: they
+ * contain only names, times, or a whole serialized object that would not match any other text.
  */
 function valueOfAnnotation([name, value]: readonly [string, unknown]): string[] {
   const isPlain = /(?:^|\.)(?:kubernetes\.io|k8s\.io|quorate\.dev|argoproj\.io|helm\.sh)\//.test(name);

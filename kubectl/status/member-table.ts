@@ -47,13 +47,13 @@ export function memberViews(
   });
 }
 
-/** An outside member that has been silent for this long is shown as away. */
+/** A member that the operator does not manage is shown as away after this long without contact with the leader. */
 const AWAY_AFTER_MS = 10_000;
 
 /**
- * The members that the operator did not create, such as a learner in another region. They cannot be queried from here,
- * so their progress comes from the leader.
- * @param cluster name of the RaftCluster
+ * The members that the operator did not create, such as a learner in another region. The plugin cannot query them, so
+ * it takes their progress from the leader.
+ * @param cluster the name of the RaftCluster
  */
 export function outsideViews(cluster: string, reports: ReadonlyMap<string, MemberReport>): MemberView[] {
   const leader = [...reports.values()]

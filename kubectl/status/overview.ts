@@ -4,7 +4,7 @@ import type { RaftCluster } from '../../operator/api/types.ts';
 import type { OperatorPresence } from '../access/operator-presence.ts';
 import { conditionOf } from './cluster-lines.ts';
 
-/** Also the format of `-o json`. */
+/** One row of the table. This is also the format of `-o json`. */
 type ClusterOverview = {
   readonly namespace: string;
   readonly name: string;

@@ -3,10 +3,9 @@ import { series } from './series.ts';
 
 /**
  * A query that returns 1 for each cluster whose condition has this status, and no series for the others. Only the
- * leading operator exports conditions; `max` removes duplicates during a leader change.
- *
- * @param labels see `Alert.expr`
- * @param wanted condition reasons that must not trigger the alert
+ * elected operator exports conditions; `max` removes duplicates during a leader change.
+ * @param labels the label matchers to add to every selector; see `Alert.expr`
+ * @param wanted the condition reasons that must not trigger the alert
  */
 export function condition(
   type: string,

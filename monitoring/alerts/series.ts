@@ -1,6 +1,6 @@
 /** Builds PromQL selectors and quantile queries. */
 
-/** @param labels see `Alert.expr` */
+/** @param labels the label matchers to add to the selector; see `Alert.expr` */
 export function series(metric: string, labels: string, ...more: readonly string[]): string {
   const matchers = [labels, ...more].filter((matcher) => matcher !== '').join(',');
   return matchers === '' ? metric : `${metric}{${matchers}}`;

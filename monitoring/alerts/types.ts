@@ -15,8 +15,9 @@ export type Alert = {
   /** How long the condition must hold, as a Prometheus duration. */
   readonly for: string;
   /**
-   * @param labels matchers added to every selector, without braces, such as `namespace="a",quorate_dev_cluster="b"`;
-   * may be empty
+   * Builds the PromQL expression.
+   * @param labels the label matchers to add to every selector, without braces, such as
+   * `namespace="a",quorate_dev_cluster="b"`; may be empty
    */
   readonly expr: (labels: string) => string;
   /** A one-line summary, which may use `{{ $labels.x }}` templates. */
@@ -38,8 +39,7 @@ export type RuleGroup = {
 
 /**
  * Builds a Prometheus rule group that contains only this alert.
- *
- * @param labels see `Alert.expr`
+ * @param labels the label matchers to add to every selector; see `Alert.expr`
  */
 export function ruleGroup(alert: Alert, labels = ''): RuleGroup {
   return {

@@ -6,7 +6,7 @@ import type { Dashboard, Query } from './types.ts';
 const MEMBERS = `namespace=~"$namespace",${CLUSTER_LABEL}=~"$cluster",${MEMBER_LABEL}=~"$member"`;
 const MEMBER = `{{${MEMBER_LABEL}}}`;
 
-/** @param more additional matchers */
+/** @param more additional label matchers */
 const series = (metric: string, ...more: readonly string[]): string => `${metric}{${[MEMBERS, ...more].join(',')}}`;
 const rate = (metric: string, ...more: readonly string[]): string =>
   `rate(${series(metric, ...more)}[$__rate_interval])`;

@@ -6,7 +6,7 @@ const CLUSTERS = 'namespace=~"$namespace",name=~"$cluster"';
 /** Restricts process metrics to operators, by joining on a metric that only operators export. */
 const OPERATORS = 'and on (instance) quorate_operator_leader';
 
-/** Counts clusters by condition. Only the leading operator exports conditions. */
+/** Counts clusters by condition. Only the elected operator exports conditions. */
 const clustersWith = (type: string, status: string, more = ''): string =>
   `sum(quorate_operator_cluster_condition{${CLUSTERS},type="${type}",status="${status}"${more}}) or vector(0)`;
 const quantile = (q: number, histogram: string, by: string): string =>

@@ -2,7 +2,9 @@
 import { sentence } from '../api/sentence.ts';
 import type { Action, ActionEvent, Plan } from '../decide/types.ts';
 
-/** The subject and reason of an action. Users look here first when a pod disappears. */
+/**
+ * The subject and reason of an action. Events include them because users check the events first when a pod disappears.
+ */
 type Why = Pick<Plan, 'subject' | 'reason'>;
 
 /** The event for a completed action. Every action has one: a missing case does not compile. */

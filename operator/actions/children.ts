@@ -75,8 +75,8 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
     return null;
   }
   if (live === null) await refuseForeign(kind, object, api);
-  // A StatefulSet is applied with the size that was read, so that size must still be current. A late apply would undo
-  // scaling, and an apply that creates the object would give an existing cluster the size of a new one.
+  // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
+  // Otherwise a late apply could undo scaling, or reset an existing cluster to its initial size.
   if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
   const asRead = isSized(kind) && live !== null ? versionOf(await upgradeManagedFields(kind, live, api, fence)) : {};
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
@@ -110,7 +110,8 @@ async function refuseForeign(kind: Kind<KubeObject>, object: ChildWrite['object'
   const owner = controllerOf(present.metadata);
   const isLabelled = present.metadata.labels?.[labels.cluster] === wanted?.[labels.cluster];
   if (owner === undefined ? isLabelled : owner.uid === ownerReferences[0]?.uid) return;
-  // Deletion of an old object can hang, as with a Service whose load balancer is never removed, so do not wait for it.
+  // Report the conflict instead of waiting for the old object to be deleted. Deletion can hang, as with a Service whose
+  // load balancer is never removed.
   if (isLabelled && owner?.kind === ownerReferences[0]?.kind) {
     throw new NameTaken(`${kind.kind} ${name} still belongs to a deleted RaftCluster`);
   }
@@ -124,7 +125,10 @@ export class NameTaken extends Error {
   override readonly name = 'NameTaken';
 }
 
-/** Removes external additions to lists and selectors. Server-side apply would keep such a container, port or label. */
+/**
+ * Removes external additions to lists and selectors, such as a container, port or label. Server-side apply would keep
+ * them.
+ */
 async function undoAdditions(
   kind: Kind<KubeObject>,
   object: KubeObject,

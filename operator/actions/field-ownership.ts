@@ -1,6 +1,7 @@
 /**
- * Makes fields that were created by POST removable. They are owned by the operator's Update entry in `managedFields`,
- * so a later apply could never remove them. This converts the entry to Apply, like client-go's csaupgrade.
+ * Allows server-side apply to remove fields that were created by POST. Those fields are owned by the operator's Update
+ * entry in `managedFields`, so an apply would never remove them. This module converts the entry to Apply, like
+ * client-go's csaupgrade.
  */
 import { operatorName } from '../api/names.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../kube/types.ts';

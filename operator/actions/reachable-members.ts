@@ -1,7 +1,10 @@
 /** Selects the members to contact for a request that needs the leader. */
 import type { Observed } from '../observe/types.ts';
 
-/** The names of this cluster's responding members, leader first. The others would forward the request. */
+/**
+ * The names of this cluster's responding members. The leader comes first, because the others would have to forward the
+ * request.
+ */
 export function reachableMembers({ slots, cluster, configuration }: Observed): readonly string[] {
   const clusterId = configuration?.cluster_id ?? cluster.status.clusterID;
   const answering = slots.flatMap(({ name, report }) =>

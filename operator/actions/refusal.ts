@@ -31,8 +31,8 @@ export function adviceOn(error: unknown): string | null {
 
 const advices: { readonly [Code in KubeErrorCode]?: string } = {
   Forbidden: 'Check resource quotas, admission policies and RBAC. The operator retries automatically.',
-  // An admission policy can return this code. If the operator's own credentials were invalid, the preceding reads would
-  // have failed.
+  // An admission policy can return this code. The operator's credentials are not the cause, because the preceding reads
+  // succeeded.
   Unauthorized: 'Check the admission policies. The operator retries automatically.',
   Invalid: 'Check the spec field that configures this object. The operator retries automatically.',
   BadRequest:

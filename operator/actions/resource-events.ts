@@ -1,6 +1,6 @@
 /**
- * Builds the Kubernetes events for resource writes: one event per kind of write and reconciliation, regardless of the
- * number of objects. Pure.
+ * Builds the Kubernetes events for resource writes. A reconciliation emits one event for each kind of write, regardless
+ * of the number of objects. Pure.
  */
 
 import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';

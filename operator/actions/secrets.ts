@@ -1,6 +1,6 @@
 /**
- * Creates the Secrets of a RaftCluster that hold random tokens or issued certificates. They are generated once and
- * never overwritten on the basis of uncertain state.
+ * Creates the Secrets of a RaftCluster that hold random tokens or issued certificates. They are generated once, and are
+ * never overwritten based on a cached copy.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -34,7 +34,7 @@ import type { Fence } from './fence.ts';
 
 export type ReadSecret = (name: string) => Stored<Secret> | null;
 
-/** The inputs to certificates other than the RaftCluster. */
+/** The inputs for issuing certificates, other than the RaftCluster. */
 export type Surroundings = {
   readonly nowMs: number;
   /** The DNS domain of the Kubernetes cluster. */
@@ -113,7 +113,7 @@ export async function writeSecrets(
     requestOf(cluster, group, around),
     currentOf(cluster, group, read),
   );
-  // The template gets a write of its own, so that an invalid label never blocks a renewal.
+  // Apply `spec.secretTemplate` in a separate write, so that an invalid label never blocks a renewal.
   if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, present.values(), api, fence);
   // Write the CA first: if it were lost after the certificate was written, the certificate could not be renewed.
   if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
@@ -146,7 +146,9 @@ function takeOver(
   return api.patch(secretKind, { namespace, name }, { metadata: { ownerReferences } }, version);
 }
 
-/** Null if the Secret matches `spec.secretTemplate`, or if the operator did not generate it. */
+/**
+ * The patch that applies `spec.secretTemplate`; null if the Secret already matches or the operator did not generate it.
+ */
 function templatePatch({ spec }: RaftCluster, secret: Stored<Secret> | null): ReturnType<typeof metadataPatch> {
   if (secret?.metadata.labels?.[labels.managedBy] !== operatorName) return null;
   return metadataPatch(secret.metadata, templateMetadata(spec.secretTemplate));

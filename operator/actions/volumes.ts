@@ -93,8 +93,7 @@ export async function shieldVolumes(
 
 /**
  * Protects volumes from Argo CD, skipping those for which the API server or an admission policy forbids the change.
- *
- * @throws KubeError if a retry may succeed, because an unprotected volume could be lost
+ * @throws KubeError for any other failure. The caller must retry, because Argo CD could delete an unprotected volume.
  */
 export async function shieldWhereAllowed(
   volumes: readonly VolumeRef[],

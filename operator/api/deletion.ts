@@ -1,4 +1,7 @@
-/** The deletion state of a RaftCluster. A protected one keeps running, although the deletion cannot be undone. */
+/**
+ * The deletion state of a RaftCluster. A deleted RaftCluster with deletion protection keeps running, although the
+ * deletion cannot be undone.
+ */
 
 /** A RaftCluster with a parsed or unparsed spec. */
 type Deletable = {
@@ -11,11 +14,11 @@ export function isLeaving({ metadata, spec }: Deletable): boolean {
   return metadata.deletionTimestamp !== undefined && spec.deletionProtection !== true;
 }
 
-/** Whether the RaftCluster was deleted and only deletion protection keeps it. */
+/** Whether the RaftCluster was deleted, but deletion protection blocks its removal. */
 export function isHeldBack({ metadata, spec }: Deletable): boolean {
   return metadata.deletionTimestamp !== undefined && spec.deletionProtection === true;
 }
 
-/** The permanent blocker in the plan of such a RaftCluster. */
+/** The blocker that the plan shows while deletion protection blocks a deletion. */
 export const heldBack =
   'the RaftCluster was deleted but has deletion protection: set spec.deletionProtection to false to finish the deletion';

@@ -68,7 +68,8 @@ export const annotations = {
 /**
  * On volumes: annotations that keep Argo CD from deleting them. Argo CD assigns any ownerless object with the
  * `instance` label to the Application of that name. Since the volumes are not in Git, it would prune them once the
- * StatefulSet is gone. Other tools track objects in their own inventory (Flux, Helm) or with their own labels.
+ * StatefulSet is gone. Other tools are not affected: they track objects in their own inventory (Flux, Helm) or with
+ * their own labels.
  */
 export const argoCdProtection = {
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',

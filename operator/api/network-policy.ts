@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { rules } from './rules.ts';
 
 /**
- * Typed, unlike the fields passed through to pods, so that kubectl rejects a typo that would allow too much traffic.
+ * A label selector. Unlike the fields that are passed through to pods, it has a full schema, so that kubectl rejects a
+ * typo that would allow too much traffic.
  */
 const labelSelector = z.object({
   matchLabels: z

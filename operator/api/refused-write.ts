@@ -26,7 +26,10 @@ export function refusalWithAdvice(refused: RefusedWrite): string {
   return `${wholeSentence(refusalText(refused))} ${refused.advice}`;
 }
 
-/** Whether the refusal leaves the disruption budget out of date. A budget that cannot be deleted still protects. */
+/**
+ * Whether the refusal leaves the disruption budget out of date. A refused deletion does not count, because the budget
+ * still protects the voters.
+ */
 export function isOfBudget({ kind, task }: RefusedWrite): boolean {
   return kind === 'PodDisruptionBudget' && task !== 'delete';
 }

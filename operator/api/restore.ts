@@ -41,7 +41,10 @@ export function archiveText(archive: ArchiveToRestore): string {
   return JSON.stringify(archive);
 }
 
-/** Whether bootstrap must wait for the archive restore. Initial members that are already recorded have the snapshot. */
+/**
+ * Whether bootstrap must wait for the archive restore. Once the initial members are recorded in the status, they
+ * already have the snapshot.
+ */
 export function needsArchive(cluster: Pick<RaftCluster, 'spec' | 'status'>): boolean {
   return archiveToRestore(cluster) !== null && cluster.status.founding === undefined;
 }

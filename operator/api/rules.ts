@@ -4,7 +4,10 @@
  */
 
 export type Rule = {
-  /** The CEL expression. `self` is the new value and `oldSelf` the previous one. Rules with `oldSelf` skip creation. */
+  /**
+   * The CEL expression. `self` is the new value and `oldSelf` the previous one. Rules that use `oldSelf` are not
+   * evaluated on creation.
+   */
   readonly rule: string;
   /** The error message for an object that violates the rule. */
   readonly message: string;

@@ -2,7 +2,9 @@
 import { z } from 'zod';
 import { rules } from './rules.ts';
 
-/** Matches five cron fields. A condition reports schedules that match but never fire, such as February 31. */
+/**
+ * Matches five cron fields. A schedule that matches but never fires, such as February 31, is reported in a condition.
+ */
 const pattern: string = (() => {
   const field = (value: string): string => {
     const part = `([*](/[1-9][0-9]*)?|${value}(-${value}(/[1-9][0-9]*)?)?)`;

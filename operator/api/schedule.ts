@@ -4,8 +4,9 @@ import { Cron } from 'croner';
 export type Schedule = { readonly schedule: string; readonly timeZone: string };
 
 /**
- * `Never`: the CRD accepts schedules that never fire, such as February 31, and time zones that this Node version does
- * not know. Throwing an error instead would abort every reconciliation and leave the cluster unmanaged.
+ * The result is `Never` for a schedule that never fires, such as February 31, or a time zone that this Node version
+ * does not know. The CRD accepts both, and throwing an error would abort every reconciliation and leave the cluster
+ * unmanaged.
  */
 export type NextTime =
   | { readonly kind: 'At'; readonly timeMs: number }

@@ -145,7 +145,7 @@ export const raftClusterSpec = z
   })
   .meta(
     rules({
-      // Writes resume once 1.5 times this amount is free, which must be possible on a volume of this size.
+      // Writes resume once 1.5 times `minFreeSpace` is free, so the volume must be large enough for that.
       rule: '!has(self.config.minFreeSpace) || quantity(self.config.minFreeSpace).add(quantity(self.config.minFreeSpace)).compareTo(quantity(self.storage.size)) <= 0',
       message: 'config.minFreeSpace must be at most half of storage.size',
       fieldPath: '.config.minFreeSpace',
@@ -167,8 +167,9 @@ export const raftClusterRules: Record<string, unknown> = rules(
       'RaftCluster',
   },
   {
-    // The source may change until the initial members are recorded. After bootstrap it may be removed, because it is no
-    // longer needed and would be restored again after an accident. A standby keeps following until its switchover.
+    // `bootstrap` may change until the initial members are recorded. After bootstrap it may be removed: it is no longer
+    // needed, and recreating the cluster after an accident would restore it again. A standby's `follow` may change at
+    // any time.
     rule: 'has(self.spec.bootstrap) == has(oldSelf.spec.bootstrap) && (!has(self.spec.bootstrap) || self.spec.bootstrap == oldSelf.spec.bootstrap || (has(self.spec.bootstrap.follow) && has(oldSelf.spec.bootstrap.follow))) || (has(self.status.hasFormed) && self.status.hasFormed ? !has(self.spec.bootstrap) : !has(self.status.founding))',
     message:
       'bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster ' +

@@ -39,7 +39,10 @@ export type BackupPlan = {
   readonly againAfterMs: number;
 };
 
-/** The interval for polling a running Job, whose pods do not report why they wait, and for retrying a refused Job. */
+/**
+ * The interval for polling a running Job and for retrying a refused Job. Polling is needed because a pod's status does
+ * not show why it is waiting.
+ */
 const RUNNING_MS = 10_000;
 /** The maximum single wait, because the wall clock may be adjusted. */
 const LONGEST_WAIT_MS = 60_000;
@@ -75,7 +78,10 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
   };
 }
 
-/** A run whose Job was refused lets others go first, because the quota or policy may affect only that run. */
+/**
+ * Whether a run may start. A run whose Job was recently refused yields to other runs, because the quota or policy may
+ * affect only that run.
+ */
 function mayStart({ refused }: BackupRun, nowMs: number): boolean {
   return refused === null || nowMs - refused.triedMs >= RUNNING_MS;
 }
@@ -122,8 +128,8 @@ function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus):
 }
 
 /**
- * The maximum clock skew between operators and the API server. A run dated further in the future came from a wrong
- * clock, and would suppress all backups until that date.
+ * The maximum clock skew between operators and the API server. A run that is dated further in the future is ignored: a
+ * wrong clock created it, and it would suppress all backups until that date.
  */
 const CLOCKS_DIFFER_MS = 3_600_000;
 

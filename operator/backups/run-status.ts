@@ -15,8 +15,7 @@ type Reason = 'Waiting' | 'Running' | 'Proved' | 'Failed';
 
 /**
  * Computes the next status of a run.
- *
- * @param blocker why no backup of its RaftCluster can start; null if one can
+ * @param blocker the reason why no backup of the run's RaftCluster can start; null if one can
  */
 export function nextStatus(
   { status, job, refused }: BackupRun,

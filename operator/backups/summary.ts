@@ -5,7 +5,10 @@ import type { BackupStatus } from '../api/types.ts';
 import type { BackupRun } from '../observe/types.ts';
 import { type EvaluatedRun, isOver, problemOf } from './run-status.ts';
 
-/** How long a run may have a problem before the RaftCluster reports it. A new claim is briefly unbound. */
+/**
+ * How long a run may have a problem before the RaftCluster reports it. Brief problems, such as a new claim that is not
+ * bound yet, are normal.
+ */
 const TIMEOUT_MS = 60_000;
 
 /** @param before the previous summary, which remains valid if all RaftBackups are deleted */

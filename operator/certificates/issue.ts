@@ -47,10 +47,9 @@ export async function issueCa(commonName: string, validity: Validity): Promise<K
 }
 
 /**
- * Issues a certificate for servers and clients alike: members use the same one to accept and to open connections, and
- * the operator connects to members with it.
- *
- * @param hosts the subject alternative names: DNS names, also with wildcards, and IP addresses
+ * Issues a certificate for both server and client authentication. Members use it to accept and to open connections, and
+ * the operator uses it to connect to members.
+ * @param hosts the subject alternative names: IP addresses and DNS names, which may have wildcards
  */
 export function issueCertificate(ca: KeyPair, hosts: readonly string[], validity: Validity): Promise<KeyPair> {
   // The subject is not a DNS name, because Kubernetes names often exceed the 64-character limit of a common name (RFC

@@ -40,7 +40,10 @@ const DAY_MS = 24 * 60 * 60_000;
 const CA_VALIDITY_MS = 5 * 365 * DAY_MS;
 /** How long before a CA expires its successor is issued. */
 const CA_RENEW_BEFORE_MS = 365 * DAY_MS;
-/** How long a new CA is trusted before it signs. The kubelet takes minutes to update a Secret in running pods. */
+/**
+ * How long a new CA must be trusted before it signs certificates. The kubelet takes minutes to update a Secret in
+ * running pods.
+ */
 const TRUST_FIRST_MS = 60 * 60_000;
 const CERTIFICATE_MS = 90 * DAY_MS;
 const CERTIFICATE_RENEW_BEFORE_MS = 30 * DAY_MS;
@@ -155,7 +158,8 @@ async function issued(step: Exclude<CaStep, { kind: 'Keep' }>, commonName: strin
 function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: string): CaStep {
   const keep = (ca: CaSecret): CaStep => ({ kind: 'Keep', ca });
   if (current === null || !isUsable(current['ca.crt'], current['ca.key'], nowMs)) {
-    // Keep trusting all current CAs. Members still use their certificates and would otherwise reject each other.
+    // Keep trusting all current CAs. Members still use certificates from those CAs and would otherwise reject each
+    // other.
     return { kind: 'First', former: formerOf(trustedByMembers, nowMs) };
   }
   const kept = { 'ca.crt': current['ca.crt'], 'ca.key': current['ca.key'], ...formerOf(current['former.crt'], nowMs) };
@@ -227,7 +231,10 @@ function isCurrent(
   );
 }
 
-/** Whether certificate and key match and have not expired. False also for malformed PEM, so that it is issued again. */
+/**
+ * Whether the certificate matches the key and has not expired. Returns false for malformed PEM, so that the certificate
+ * is reissued.
+ */
 function isUsable(certificatePem: string, keyPem: string, nowMs: number): boolean {
   try {
     const certificate = new X509Certificate(certificatePem);

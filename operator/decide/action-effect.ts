@@ -16,8 +16,8 @@ export type Effect =
   /** The RaftCluster is deleted, unless it has another finalizer. */
   | { readonly kind: 'ClusterGone' }
   /**
-   * The record defines a cluster with these members. The members in `slots` have accepted it, and bootstrap the cluster
-   * once they are a quorum.
+   * The bootstrap record defines a cluster with these members. The members in `slots` have accepted the record, and
+   * they bootstrap the cluster once they form a quorum.
    */
   | {
       readonly kind: 'Formed';

@@ -1,6 +1,7 @@
 /**
- * Adds an empty member with a marked volume as a learner. Learners are added one at a time, or two at a time when
- * scaling from one voter to three. If another incarnation has the same name, it must be replaced first.
+ * Adds an empty member as a learner once its volume is marked. Learners are added one at a time, or two at a time when
+ * scaling from one voter to three. If the configuration has a member with the same name and another incarnation, that
+ * member must be replaced first.
  */
 import {
   type ClusterView,
@@ -23,7 +24,7 @@ function addVoter(view: ConfiguredView): Outcome {
   return addFirst(view, instancesOf(view, 'Voters'));
 }
 
-/** A joining read replica delays the next one; a lost read replica does not. */
+/** Adds the next read replica. It waits for a replica that is still joining, but not for a lost one. */
 function addReader(view: ConfiguredView): Outcome {
   const isJoining = ({ member, status, isMember }: Instance): boolean =>
     member !== null && isMember && status !== null && status.state !== 'Member';

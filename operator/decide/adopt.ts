@@ -1,7 +1,7 @@
 /**
- * Records the cluster ID as soon as a pod or volume reveals it: after the first initial member accepts the bootstrap
- * record, after the status was lost, or when a deleted RaftCluster of the same name left volumes. After that the
- * cluster is never bootstrapped again, no matter what is lost.
+ * Records the cluster ID as soon as a pod or volume reveals it. This happens after the first initial member accepts the
+ * bootstrap record, after the status was lost, or when a deleted RaftCluster of the same name left volumes. Once the ID
+ * is recorded, the cluster is never bootstrapped again, even if its data is lost.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { clusterIdClaims } from './cluster-id.ts';
@@ -28,7 +28,10 @@ export const adopt: Rule = (view) => {
   return record(found, 'Normal', hasFounded ? 'Formed' : 'Adopted', message, cluster.metadata.name);
 };
 
-/** Treats volumes with data but no pods as hibernated members. They start first, regardless of the requested size. */
+/**
+ * Treats volumes with data but no pods as hibernated members. These members start before the cluster scales to the
+ * requested size.
+ */
 function sleeping(view: ClusterView): Pick<RaftClusterStatus, 'hibernation'> {
   if ((view.sets.Voters?.replicas ?? 0) > 0) return {};
   const replicas = endOfData(view, 'Voters');

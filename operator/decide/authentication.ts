@@ -8,7 +8,7 @@ import { action, externalBlocker, type Rule, skip } from './rule.ts';
 export const authentication: Rule<ConfiguredView> = (view) => {
   const { spec, leader, cluster } = view;
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
-  // A standby gets its users, and whether they are required, from its source.
+  // A standby replicates its users and its authentication setting from its source.
   if (leader.status.following !== undefined || leader.status.replication?.state === 'AwaitingSource') return skip;
   const isEnabled = spec.authentication === 'Enabled';
   if (leader.status.auth_enabled === isEnabled) return skip;
@@ -21,9 +21,9 @@ export const authentication: Rule<ConfiguredView> = (view) => {
 };
 
 /**
- * Why `spec.authentication` cannot be applied yet; null if it can. A member of an older version rejects the operator's token
- * once authentication is on, so the operator could not turn it off again. A member that is down causes no delay if it will
- * start with an image that is known to support authentication.
+ * Why `spec.authentication` cannot be applied yet; null if it can. A member of an older version rejects the operator's
+ * token once authentication is enabled, so the operator could not disable it again. A member that is down causes no
+ * delay if it will start with an image that is known to support authentication.
  */
 export function authenticationDelay(view: ClusterView): string | null {
   const members = view.instances.filter(({ isMember }) => isMember);

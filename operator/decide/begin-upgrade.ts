@@ -55,8 +55,9 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
 }
 
 /**
- * Why the desired image need not wait for a window or for other clusters; null if it must wait. In these cases waiting
- * would keep members down, or continue the rollout of a withdrawn image, for as long as another cluster is unhealthy.
+ * Why the desired image is applied without waiting for a window or for other clusters; null if it must wait. In these
+ * cases, an unhealthy cluster elsewhere would otherwise keep this cluster's members down, or prolong the rollout of a
+ * withdrawn image.
  */
 function whyAtOnce(view: ClusterView): string | null {
   const { spec, status } = view;
@@ -66,7 +67,7 @@ function whyAtOnce(view: ClusterView): string | null {
   return status.lastGoodImage === wantedImage(view) ? 'it is the last image with which all members were healthy' : null;
 }
 
-/** Advice for members that are down while the cluster waits for its turn; empty if there is none. */
+/** Advice for the user if members are down while the upgrade waits for another cluster; empty if there is none. */
 function adviceMeanwhile(view: ClusterView): string {
   const { image, lastGoodImage } = view.status;
   if (lastGoodImage === undefined || lastGoodImage === image || !needsAnotherImage(view)) return '';
@@ -84,8 +85,8 @@ function needsAnotherImage(view: ClusterView): boolean {
 }
 
 /**
- * The first unhealthy member that the upgrade must wait for. No member can be healthy before bootstrap or during
- * hibernation.
+ * The first unhealthy member that the upgrade must wait for. The upgrade does not wait before bootstrap or during
+ * hibernation, when no member can be healthy.
  */
 function firstToWaitFor(view: ClusterView): Instance | undefined {
   const { spec, status, instances } = view;
@@ -113,8 +114,9 @@ function isBrokenByCurrentImage(view: ClusterView, instance: Instance): boolean 
 }
 
 /**
- * Whether the pod was created with another image than `status.image`. Pods of earlier operator versions do not record the
- * requested image, and a webhook may have rewritten theirs. Their template hash still identifies it.
+ * Whether the pod was created with an image other than `status.image`. Pods of earlier operator versions do not record
+ * the requested image, and a webhook may have rewritten the container's image. For those pods, the template hash
+ * identifies the image.
  */
 function runsOtherImage({ status, observed }: ClusterView, { pod, set }: Instance): boolean {
   if (pod === null || pod.image === null || pod.image === status.image) return false;

@@ -8,8 +8,8 @@ import { firstOf, type Outcome, type Rule } from './rule.ts';
 import type { Action } from './types.ts';
 
 /**
- * Identifies an action across reconciliations. It omits what changes while the intent stays the same: resourceVersions,
- * and the timestamps in the fields of a `Record`.
+ * Identifies an action across reconciliations. The key omits values that vary between attempts: resourceVersions, and
+ * the timestamps in the fields of a `Record`.
  */
 export function actionKey(action: Action): string {
   return JSON.stringify(action.kind === 'Record' ? action.event : action, (name, value: unknown) =>
@@ -17,7 +17,10 @@ export function actionKey(action: Action): string {
   );
 }
 
-/** Lets later rules run while the action of `rule` is blocked. Use it only if they do not assume that the action is done. */
+/**
+ * Lets later rules run while the action of `rule` is blocked. Use it only if those rules do not assume that the action
+ * has completed.
+ */
 export function skippable<View extends ClusterView>(rule: Rule<View>): Rule<View> {
   return (view) => unlessBlocked(view, rule(view));
 }

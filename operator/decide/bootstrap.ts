@@ -47,7 +47,9 @@ export const bootstrapCluster: Rule = (view) => {
   return scaleToTarget(view) ?? recordInitialMembers(view);
 };
 
-/** Sends the bootstrap record to initial members that have not received it although the cluster is bootstrapped. */
+/**
+ * After the cluster is bootstrapped, sends the bootstrap record to the initial members that have not received it yet.
+ */
 export const finishBootstrap: Rule = (view) => {
   const founding = bootstrapRecordOf(view);
   if (founding === undefined || founding.cluster_id !== view.status.clusterID) return skip;
@@ -90,8 +92,9 @@ function recordInitialMembers(view: ClusterView): Outcome {
     ...(founders.length < size ? [`${size - founders.length} of ${size} pods do not exist yet`] : []),
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
-  // The template hash excludes the snapshot to avoid restarts later, so such a pod does not count as outdated. Two
-  // restores of one archive can produce different states, and the spec may name another snapshot by now.
+  // Replace any pod that has the wrong snapshot: the spec may name another snapshot by now, and two restores of one
+  // archive can differ. The pod does not count as outdated, because the template hash excludes the snapshot to avoid
+  // later restarts.
   const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
     return action(
@@ -163,8 +166,8 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
 }
 
 /**
- * Has one initial member read the snapshot first. It is always the same member, because one that became unavailable
- * after the request could have read different data.
+ * Asks one initial member to read the snapshot before the others. The same member is asked every time, because a member
+ * that became unavailable after an earlier request may already have read different data.
  */
 function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: readonly ApiFounder[]): Outcome {
   const first = record.founders.find(({ name, incarnation }) => {
@@ -223,7 +226,8 @@ function newBootstrapRecord(
     incarnation: incarnation ?? '',
   }));
   const snapshot_path = snapshotPath(cluster);
-  // An older image would reject the field. Its cluster accepts writes until the follower has connected.
+  // An older image would reject the `standby` field. Without the field, the cluster accepts writes until the follower
+  // has connected.
   const isStandby =
     cluster.spec.bootstrap?.follow !== undefined &&
     instances.every(({ status }) => (status?.format ?? 0) >= STANDBY_FORMAT);

@@ -37,7 +37,10 @@ export function clusterIdClaims({ instances }: ClusterView): readonly Claim[] {
   });
 }
 
-/** The expected cluster IDs: none before an ID is known, and also the previous ID during a quorum recovery. */
+/**
+ * The expected cluster IDs. The list is empty until an ID is known, and also includes the previous ID during a quorum
+ * recovery.
+ */
 function expectedIds({ status }: ClusterView): readonly string[] {
   const ids = [status.clusterID ?? status.founding?.cluster_id];
   const recovery = status.quorumRecovery;

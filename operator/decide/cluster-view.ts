@@ -19,8 +19,8 @@ export type Instance = {
   /** The status reported by the pod's member; null if it does not respond. */
   readonly answer: ApiStatus | null;
   /**
-   * Like `answer`, but null once the pod is terminating. Such a pod may report on a volume that is gone by the next
-   * reconciliation, so decisions must not rely on it.
+   * Like `answer`, but null once the pod is terminating. Decisions must not rely on a terminating pod, because its
+   * volume may be gone by the next reconciliation.
    */
   readonly status: ApiStatus | null;
   readonly error: string | null;
@@ -32,11 +32,14 @@ export type Instance = {
   readonly incarnation: string | null;
   /** The configuration member with this slot's name. Its data may be elsewhere or lost. */
   readonly member: ApiMember | null;
-  /** Whether this slot holds that member's data. */
+  /** Whether this slot holds the data of `member`. */
   readonly isMember: boolean;
   /** Whether the pod was created from an older template. A terminating pod does not count as outdated. */
   readonly isOutdated: boolean;
-  /** Whether the member is serving, knows a leader, and is caught up according to the leader (if it responds). */
+  /**
+   * Whether the member is serving, knows a leader, and has caught up. The last check is skipped if the leader does not
+   * respond.
+   */
   readonly isThere: boolean;
   /** Whether the member's data differs from the majority's. It still votes, but must not be a source of data. */
   readonly differs: boolean;
@@ -60,14 +63,14 @@ export type ClusterView = {
   readonly voters: readonly ApiMember[];
   /**
    * The leader according to the members with the latest term. It may be unreachable or about to stop. Until another
-   * member is elected, it must transfer leadership, and it tracks the followers' progress.
+   * member is elected, only this member can transfer leadership and report the followers' progress.
    */
   readonly leader: Instance | null;
 };
 
 /**
- * A view whose membership was just confirmed by a linearizable read. Members may join, leave or restart only on the
- * basis of such a view.
+ * A view whose membership was just confirmed by a linearizable read. Every decision to add, remove or restart a member
+ * requires a `ConfiguredView`.
  */
 export type ConfiguredView = ClusterView & { readonly configuration: ApiCluster };
 
@@ -158,7 +161,7 @@ export function objectionToRestart(view: ClusterView, instance: Instance): strin
   if (instance.member?.role !== 'Voter') return null;
   const healthy = healthyVotersExcept(view, instance.name);
   const needed = quorumOf(view.voters.length);
-  // With one or two voters every restart causes an interruption, and the user requested the restart.
+  // With one or two voters, a restart always interrupts service. Allow it anyway, because the user requested it.
   if (view.voters.length <= 2) {
     return healthy >= view.voters.length - 1 ? null : 'the other voter is not healthy';
   }
@@ -184,7 +187,7 @@ export function isInSync(view: ClusterView, instance: Instance): boolean {
   return keepsUp(instance.member.id, leader, view.spec);
 }
 
-/** Whether the member reports that it has no data. Only such a member can bootstrap or join a cluster. */
+/** Whether the member reports that it has no data. Only an empty member can bootstrap or join a cluster. */
 export function isEmpty(instance: Instance): boolean {
   const { status } = instance;
   return (

@@ -23,8 +23,8 @@ export const deletion: Rule = (view) => {
     return action({ kind: 'RemoveFinalizer', toShield: [], podsStay: false }, metadata.name, reason);
   }
   if (isHeldBack(view.cluster)) {
-    // A foreground deletion, as used by Argo CD, makes Kubernetes delete the dependents first. That includes the
-    // StatefulSet and its pods, each time they are recreated.
+    // A foreground deletion, as used by Argo CD, makes Kubernetes delete the dependents first. Kubernetes would delete
+    // the StatefulSet and its pods each time the operator recreated them.
     if (metadata.finalizers.includes(foregroundFinalizer)) {
       const reason = 'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its pods';
       return action({ kind: 'StopCascade' }, metadata.name, reason);
@@ -69,7 +69,7 @@ function letStop({ observed }: ClusterView): Outcome | null {
 }
 
 /**
- * Deletes the volumes after the pods have stopped. A restarting pod would recreate its volume, which would then leak.
+ * Deletes the volumes after the pods have stopped. If a pod restarted, its volume would be recreated and never deleted.
  */
 function deleteVolumes(view: ClusterView): Outcome {
   const { cluster, sets, instances } = view;
@@ -96,8 +96,8 @@ function deleteVolumes(view: ClusterView): Outcome {
 }
 
 /**
- * Removes the finalizer, which also deletes the StatefulSet unless the pods are orphaned. Until then the StatefulSet
- * keeps retained volumes from being treated as orphans.
+ * Removes the finalizer. Kubernetes then deletes the StatefulSet, unless the pods are orphaned. Until then, the
+ * StatefulSet keeps the retained volumes from being treated as orphans.
  */
 function letGo(view: ClusterView, reason: string, podsStay = false): Outcome {
   const toShield = unshieldedVolumes(view).map(ref);

@@ -21,7 +21,7 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     mayApply:
       mayApply &&
       !observed.isNamespaceTerminating &&
-      // Unwritable objects (a rejected spec, a name conflict) must not block deletion.
+      // An object that cannot be written, because of a rejected spec or a name conflict, must not block deletion.
       !isLeaving(view.cluster) &&
       status.image !== undefined &&
       status.target !== undefined,
@@ -58,9 +58,9 @@ function replicasOf(view: ClusterView, set: SetName): number {
 }
 
 /**
- * The number of pods that a drain must leave: a quorum of the current or target voters, whichever is larger. A
- * percentage of the current pods would let a drain break the quorum during a member replacement. Null for one or two
- * voters, which tolerate no failure.
+ * The number of pods that must stay available during a drain: a quorum of the current or target voters, whichever is
+ * larger. A percentage of the current pods would let a drain break the quorum during a member replacement. Null for one
+ * or two voters, which tolerate no failure.
  */
 function minAvailable({ spec, voters, target, configuration, observed, status }: ClusterView): number | null {
   if (spec.disruption.mode === 'Disabled' || spec.replicas === 0 || status.hibernation !== undefined) return null;

@@ -8,7 +8,10 @@ import { isoTime, ref } from './cluster-view.ts';
 import { action, externalBlocker, firstOf, note, type Rule, record, skip } from './rule.ts';
 import { growthOf, smallestOfMembers, wantedSizeIn } from './volume-size.ts';
 
-/** Records the size before any expansion, so that all volumes get it, including those of future members. */
+/**
+ * Records the new size before any volume expands, so that all volumes get the same size, including those of future
+ * members.
+ */
 export const chooseLargerSize: Rule = (view) => {
   const growth = growthOf(view);
   switch (growth.kind) {
@@ -48,7 +51,8 @@ export const growVolumes: Rule = (view) =>
         action({ kind: 'GrowVolume', volume: ref(volume), size: to }, volume.name, reason);
       const leastBytes = instance.isMember ? 0 : smallestOfMembers(view);
       if (leastBytes <= volume.requestedBytes || leastBytes >= bytes) return growTo(size, why);
-      // If a quota refuses the full size, a new member can still join with as much as the others have.
+      // If a quota rejects the full size, fall back to the size of the other members' volumes, so that a new member can
+      // still join.
       return firstOf([
         growTo(size, why),
         growTo(bytesText(leastBytes), 'a new member needs as much space as the others'),
@@ -58,8 +62,8 @@ export const growVolumes: Rule = (view) =>
 
 /**
  * Lowers a claim's request after a failed expansion, which Kubernetes would otherwise retry forever. Kubernetes accepts
- * a lower request that still exceeds the volume's capacity. Versions before 1.32 reject it, so no other rule may depend
- * on this one.
+ * a lower request that still exceeds the volume's capacity. Kubernetes versions before 1.32 reject any lower request,
+ * so no other rule may depend on this one.
  */
 export const takeBackGrowth: Rule = (view) =>
   firstOf(

@@ -1,13 +1,13 @@
 /**
- * Records which cluster this one follows, and when it has been promoted. After that, `spec.bootstrap.follow` has no effect. The follower
- * pod does the work, and the members report its progress.
+ * Records the source cluster of a standby, and later the switchover. After the switchover, `spec.bootstrap.follow` has
+ * no effect. The follower pod performs the replication, and the members report its progress.
  */
 import type { SourceToFollow } from '../api/follow.ts';
 import { follower } from '../api/names.ts';
 import type { ConfiguredView } from './cluster-view.ts';
 import { externalBlocker, note, type Rule, record, skip } from './rule.ts';
 
-/** Members send no event when their replication state changes. */
+/** The polling interval. Members send no event when their replication state changes. */
 const LATER_MS = 5_000;
 
 export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) => {
@@ -26,7 +26,8 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
     }
     return externalBlocker(stateOf(asked.mode, clusterID, name), LATER_MS);
   }
-  // A new leader that has not applied its predecessor's entries yet is still at revision 1.
+  // Revision 1 does not indicate a switchover: it comes from a new leader that has not applied its predecessor's
+  // entries yet.
   if (known?.state === 'Following' && revision > 1) {
     const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
     return record({ follow: { ...known, state: 'TakenOver' } }, 'Normal', 'TakenOver', message, name);

@@ -1,6 +1,7 @@
 /**
- * Starts the replacement of one lost member. Either its data is known to be gone, or it has been unavailable beyond the
- * threshold and only a new volume can help. This rule only records the replacement; `continueReplacement` performs it.
+ * Starts the replacement of one lost member. Either its data is known to be gone, or it has been unavailable for longer
+ * than `notReadyAfterSeconds` and only a new volume can help. This rule only records the replacement;
+ * `continueReplacement` performs it.
  */
 import type { ApiMember } from '../../client/types.ts';
 import { labels } from '../api/names.ts';
@@ -131,7 +132,8 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     };
   }
   if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod is still terminating` };
-  // The wait for a member that is opening its data is bounded too: with a hung disk it would stay alive forever.
+  // The wait for a member that is opening its data also has a timeout, because a hung disk would keep it in that state
+  // forever.
   if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {
     return { kind: 'Leave', why: `${away}, but it is running and still opening its data` };
   }
@@ -149,9 +151,9 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
 }
 
 /**
- * Assesses a member whose pod cannot be scheduled. It needs no new volume if it waits for capacity or its disk can be
- * attached elsewhere. It needs one if its disk was local to a node that is gone, but a Node object may be missing only
- * briefly and return with the disk.
+ * Assesses a member whose pod cannot be scheduled. The member keeps its volume if the pod is waiting for capacity or
+ * the disk can be attached to another node. It needs a new volume if the disk was local to a node that is gone.
+ * However, a Node object may be missing only briefly and then return with the disk.
  */
 function assessUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
   const { name, volume } = instance;
@@ -178,7 +180,9 @@ function isImageTrouble(waitingReason: string | null): boolean {
   return waitingReason !== null && waitingReason !== 'CrashLoopBackOff';
 }
 
-/** Whether the leader is in contact with a member that the operator cannot reach. Such a member is participating. */
+/**
+ * Whether the leader is in contact with a member that the operator cannot reach. If so, the member is participating.
+ */
 function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boolean {
   const contactMs = answerOfLeader(leader)?.peers?.find((peer) => peer.id === id)?.last_contact_ms ?? null;
   return contactMs !== null && contactMs < 10_000;

@@ -5,7 +5,10 @@
 import { isLeaving } from '../api/deletion.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
 
-/** The timeout multiplier for a member that is opening its data. With a new volume it would have to start over. */
+/**
+ * The timeout multiplier for a member that is opening its data. It gets more time because a replacement would have to
+ * start from an empty volume.
+ */
 const OPENING_TIMES = 12;
 
 /**
@@ -35,7 +38,8 @@ export function lostForMs(view: ClusterView, name: string): number | null {
 }
 
 /**
- * How long to wait for a lost member. A member that crashes while opening its data may be observed between restarts.
+ * How long to wait for a lost member. The longer timeout applies only while the member reports that it is opening its
+ * data, so it may not apply between the restarts of a crashing member.
  */
 export function lostTimeoutMs({ spec }: ClusterView, instance: Instance | null): number {
   return spec.healing.notReadyAfterSeconds * 1000 * (instance?.isOpening === true ? OPENING_TIMES : 1);

@@ -20,7 +20,8 @@ export function maintenanceWindow(
   const starts: number[] = [];
   const problems: string[] = [];
   for (const { start, durationMinutes } of windows) {
-    // Any window that started earlier has ended, so this is the start of the open window or of the next one.
+    // Search from one window duration ago. Any window that started before then has ended, so the result is the start of
+    // the open window or of the next one.
     const next = nextTime({ schedule: start, timeZone }, nowMs - durationMinutes * 60_000);
     if (next.kind === 'At') starts.push(next.timeMs);
     else problems.push(next.problem);

@@ -1,6 +1,6 @@
 /**
- * Marks each volume with the identity of its data, as reported by its member. This happens before the member is used:
- * an unmarked volume is never deleted, and could not be identified if it were found later.
+ * Marks each volume with the identity of its data, as reported by its member. A volume is marked before its member is
+ * added, because an unmarked volume could not be identified later and is never deleted.
  */
 import { type ClusterView, type Instance, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';

@@ -1,7 +1,8 @@
 /**
  * Handles the StatefulSets of a deleted RaftCluster of the same name. Orphaned ones (`kubectl delete --cascade=orphan`)
- * are adopted without a restart. All others and their pods must be gone before new ones are created: a StatefulSet that
- * finds its pod name taken retries only after minutes, because it is not notified when the name is free.
+ * are adopted without a restart. The others and their pods must be gone before new StatefulSets are created. If a pod
+ * name is still taken, the StatefulSet controller retries only after minutes, because it is not notified when the name
+ * becomes free.
  */
 import { type SetName, setName } from '../api/names.ts';
 import type { SetView } from '../observe/types.ts';

@@ -83,8 +83,8 @@ export const quorumLoss: Rule = (view) => {
 };
 
 /**
- * Whether all members may be started. They may not if a lost status could have recorded a recovery: some members may
- * have been stopped permanently, and a survivor may be running under a new cluster ID.
+ * Whether all members may be started. This is unsafe if the status was lost and a quorum recovery may have been in
+ * progress: some members may have been stopped permanently, and the survivor may be running under a new cluster ID.
  */
 function mayStartAll({ spec, status }: ClusterView): boolean {
   if (status.quorumRecovery !== undefined) return true;
@@ -146,7 +146,7 @@ function isGone(view: ClusterView, { name, incarnation }: Voter): boolean {
   return isWithoutUse(instance);
 }
 
-/** Whether the member reports that it has no data, or none that it can ever serve. */
+/** Whether the member reports that it has no usable data. */
 function isWithoutUse({ status }: Instance): boolean {
   return status?.state === 'Parked' && status.reason !== 'NewerFormat';
 }
@@ -169,8 +169,8 @@ function hasData(status: ApiStatus | null): status is ApiStatus {
 }
 
 /**
- * The members that could continue alone, most up-to-date log first. The first one has every committed entry that any of
- * them has.
+ * The members that could continue alone, sorted with the most up-to-date log first. The first member has every
+ * committed entry that any of the others has.
  */
 function survivorsOf(view: ClusterView, voters: readonly Voter[]): readonly Instance[] {
   return view.instances
@@ -216,7 +216,7 @@ function consent(view: ClusterView, offered: Offer, survivors: readonly Instance
       `spec.quorumRecovery.survivor is ${chosen}, which has no data or is not responding`,
     ]);
   }
-  // This member has the most up-to-date log, but its data is corrupt. Only the user can decide which matters more.
+  // This member has the most up-to-date log, but its data is corrupt. The user must choose the survivor.
   if (spec.quorumRecovery.survivor === undefined && instanceNamed(view, chosen)?.differs === true) {
     return wait('quorum is lost', [
       `the data of ${chosen} differs from the former majority's: set spec.quorumRecovery.survivor to one of ` +

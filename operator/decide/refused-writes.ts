@@ -11,9 +11,9 @@ export function refusedWrites({ observed }: ClusterView): readonly string[] {
 }
 
 /**
- * Why no healthy voter may restart; null if the disruption budget protects the current voters. This covers both the
- * budget and the pod labels that it selects. Without that protection, a restart could coincide with a drain that evicts
- * another voter, and only the rollout can afford to wait.
+ * Why no healthy voter may restart; null if the disruption budget protects the current voters. Both the budget and the
+ * pod labels that it selects must be up to date. Otherwise a restart could coincide with a drain that evicts another
+ * voter. The operator cannot delay the drain, so it delays the rollout.
  */
 export function objectionToRestartUnprotected(view: ClusterView): string | null {
   const { observed, voters, spec } = view;
@@ -32,9 +32,9 @@ function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite
 }
 
 /**
- * Why the cluster must not grow to this many voters; null if drains would preserve quorum. A budget that could not be
- * raised allows more evictions as voters are added. Without any budget an extra voter does no harm, so a replaced
- * member can still be promoted.
+ * Why the cluster must not grow to this many voters; null if drains would preserve quorum. If `minAvailable` could not
+ * be raised, each added voter allows one more eviction. If there is no budget at all, an extra voter does no harm, so a
+ * replacement member can still be promoted.
  */
 export function objectionToVoters({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;
@@ -43,8 +43,8 @@ export function objectionToVoters({ observed }: ClusterView, voters: number): st
 }
 
 /**
- * Why the cluster must not be bootstrapped; null if the members can reach each other. Otherwise they would never elect
- * a leader.
+ * Why the cluster must not be bootstrapped; null if nothing prevents it. Without the peer Service, the members cannot
+ * reach each other and would never elect a leader.
  */
 export function objectionToBootstrap({ observed }: ClusterView, peerService: string): string | null {
   const isMissing = observed.refused.some(

@@ -1,5 +1,5 @@
 /**
- * Replaces outdated pods whose members are not participating, since the current template cannot make things worse. This
+ * Replaces outdated pods whose members are not participating, since restarting them cannot reduce availability. This
  * recovers from the rollout of a broken image once the spec is reverted.
  */
 import { type ClusterView, type Instance, isEmpty, ref } from './cluster-view.ts';

@@ -20,7 +20,7 @@ export const restoreArchive: Rule = ({ cluster, observed: { restorer } }) => {
   }
 };
 
-/** Every change to the restore pod triggers a reconciliation. */
+/** Waits without polling, because every change to the restore pod triggers a reconciliation. */
 const waitFor = (blockers: readonly string[], mayTakeAnyTime: boolean) =>
   wait('the archive must be restored before the initial members start', blockers, {
     requeueAfterMs: null,

@@ -50,7 +50,7 @@ function needsRestart(view: ClusterView, instance: Instance): boolean {
 }
 
 /**
- * Whether a volume's file system fails to resize online, which usually takes a minute or two. If the resize is still
+ * Whether the online resize of a volume's file system is stuck. A resize usually takes a minute or two. If it is still
  * pending after a pod restart, another restart would not help.
  */
 function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeView, { createdMs }: PodView): boolean {
@@ -84,8 +84,9 @@ function settled(view: ClusterView, instance: Instance): Outcome {
 }
 
 /**
- * Whether the StatefulSet cannot create the claim of a new member. Restarted pods are still recreated then: they have their
- * claims, and the controller handles lower ordinals first. A refused pod is different: the next one may be refused too.
+ * Whether the StatefulSet cannot create the claim of a new member. This does not block the rollout: existing members
+ * already have their claims, and the controller recreates lower ordinals first. A rejected pod does block the rollout,
+ * because the next pod may be rejected too.
  */
 function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instance): boolean {
   return volume === null && ordinal >= endOfMembers(view, set);

@@ -21,7 +21,10 @@ export type Outcome =
       readonly mayApply: boolean;
       readonly mayTakeAnyTime: boolean;
     }
-  /** Reports a blocker and lets later rules run. A consequence is listed after their blockers. */
+  /**
+   * Reports a blocker and lets later rules run. With `isConsequence`, the blocker is listed after the blockers of those
+   * rules.
+   */
   | {
       readonly kind: 'Note';
       readonly blockers: readonly string[];
@@ -73,8 +76,8 @@ export function note(blocker: string, requeueAfterMs: number | null = LATER_MS):
 }
 
 /**
- * A note about waiting for another cluster, a maintenance window or the user. Such a wait may take any amount of time,
- * and does not by itself make the cluster stuck.
+ * A note about waiting for another cluster, a maintenance window or the user. The wait is exempt from the progress
+ * deadline.
  */
 export function externalBlocker(blocker: string, requeueAfterMs: number | null = null): Remark {
   return { kind: 'Note', blockers: [blocker], requeueAfterMs, mayTakeAnyTime: true };

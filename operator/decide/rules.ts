@@ -1,7 +1,7 @@
 /**
- * All rules, in the order of evaluation. The first one that returns an action or waits decides the reconciliation. A blocked
- * action of a `skippable` rule does not stop the rules after it. The other rules guard what later ones rely on, such as
- * the cluster's identity or that its members are meant to run.
+ * All rules, in the order of evaluation. The first one that returns an action or waits decides the reconciliation. If
+ * the action of a `skippable` rule is blocked, the later rules still run. The other rules are not skippable because
+ * they establish preconditions for later ones, such as the cluster's identity or that its members should be running.
  */
 
 import { addMembers } from './add-members.ts';

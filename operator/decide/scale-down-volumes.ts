@@ -1,8 +1,8 @@
 /**
  * Deletes or retains volumes whose ordinals the StatefulSet no longer has, according to `spec.storage.scaleDownPolicy`.
  * A volume whose incarnation is in the configuration is never touched. An unmarked volume created for this RaftCluster
- * never held member data, because volumes are marked before their member is added. The exception is a slot whose name a
- * member still has: its mark may have been removed.
+ * never held member data, because volumes are marked before their member is added. However, an unmarked volume is kept
+ * if the configuration still has a member with the slot's name, because the mark may have been removed.
  */
 import { type ConfiguredView, holds, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';

@@ -79,8 +79,8 @@ function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation
 }
 
 /**
- * Why a healthy member must not be removed yet; null if the remaining voters reach the target size and are all healthy
- * or waiting for capacity.
+ * Why a healthy member must not be removed yet; null if at least the target number of voters would remain, and each of
+ * them is healthy or waiting for node capacity.
  */
 function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null {
   if (role !== 'Voter') return null;
@@ -94,8 +94,8 @@ function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null
 }
 
 /**
- * Whether the pod has lacked node capacity for longer than the unavailability threshold, and no other pod is about to
- * free capacity. Before that, an autoscaler may still add a node.
+ * Whether the pod has lacked node capacity for longer than `notReadyAfterSeconds`, and no other pod is about to free
+ * capacity. Until then, an autoscaler may still add a node.
  */
 function isCapacityNeeded(view: ClusterView, { name, pod }: Instance): boolean {
   const isCapacityComing = view.instances.some(

@@ -8,7 +8,10 @@ import type { NodeView } from '../observe/types.ts';
 import { ref } from './cluster-view.ts';
 import { action, firstOf, note, type Rule, skip } from './rule.ts';
 
-/** A claim is created before its pod, but the claims may have been listed before the pods. */
+/**
+ * How long a pod must exist before its claim counts as missing. A claim is created before its pod, but the list of
+ * claims may be older than the list of pods.
+ */
 const CLAIM_SEEN_MS = 5_000;
 
 export const stuckPods: Rule = ({ instances, nowMs }) =>

@@ -32,7 +32,8 @@ export const updateTargetSize: Rule<ConfiguredView> = (view) => {
     );
     const isOurs = ({ volume }: Instance): boolean => volume!.ownerUid === view.cluster.metadata.uid;
     if (isLeaving || stale.some(isOurs)) return note(`${subject} is waiting for the previous scale-down to finish`);
-    // The operator never deletes a volume marked by an earlier RaftCluster of the same name, so the user must.
+    // The operator never deletes a volume marked by an earlier RaftCluster of the same name, so the user must delete
+    // it.
     const inTheWay = stale.find(({ ordinal }) => ordinal < wanted)?.volume?.name;
     if (inTheWay !== undefined)
       return note(`${subject} is waiting for you to delete volume ${inTheWay}, left by an earlier RaftCluster`);

@@ -1,7 +1,7 @@
 /**
  * Deletes pods that use a terminating volume. Kubernetes keeps the volume while a pod uses it, and no member can join
- * in that slot until it is gone. The user may have deleted the volume, or the operator did for a replacement whose
- * status was then lost.
+ * in that slot until the volume is gone. Either the user deleted the volume, or the operator deleted it for a
+ * replacement and then lost the status.
  */
 import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';

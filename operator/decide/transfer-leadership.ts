@@ -3,7 +3,7 @@ import { answerOfLeader, type ClusterView, type Instance } from './cluster-view.
 import { canBeUpdated } from './replace-broken-pods.ts';
 import { action, note, type Outcome } from './rule.ts';
 
-/** @param reason why the leader must step down */
+/** @param reason the reason why the leader must step down */
 export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {
   const successor = successorOf(view, leader);
   if (successor === null) return note(`${leader.name} is the leader, and no other voter can take over`);
@@ -15,8 +15,8 @@ export function transferLeadership(view: ClusterView, leader: Instance, reason: 
 }
 
 /**
- * Chooses a healthy voter as the next leader. It prefers one that stays and has an up-to-date pod, so that leadership
- * moves only once, and then the one with the longest log.
+ * Chooses a healthy voter as the next leader. It prefers a voter that is not being removed and has an up-to-date pod,
+ * so that leadership moves only once. Among those, it picks the one with the longest log.
  */
 function successorOf(view: ClusterView, leader: Instance): Instance | null {
   const peers = answerOfLeader(leader)?.peers ?? [];

@@ -8,7 +8,7 @@ import type { RaftClusterStatus } from '../api/types.ts';
 export type Decision = {
   /** The action for this reconciliation; null if the cluster is waiting or idle. */
   readonly action: Action | null;
-  /** The actions that rules ask for, but that are blocked. The reconciler retries them when it has no other action. */
+  /** The actions that rules requested but that are blocked. The reconciler retries them when it has no other action. */
   readonly skipped: readonly PlannedAction[];
   readonly plan: Plan;
   /**
@@ -100,7 +100,9 @@ export type Action =
       /** The cluster's restore source; null if the cluster started empty. */
       readonly restoredFrom: string | null;
     }
-  /** Deletes a volume only if a fresh linearizable read shows cluster `clusterId` without `incarnation`. */
+  /**
+   * Deletes a volume only if a fresh linearizable read shows that cluster `clusterId` has no member with `incarnation`.
+   */
   | {
       readonly kind: 'DeleteVolume';
       readonly volume: VolumeRef;

@@ -4,7 +4,7 @@ import type { RaftCluster } from '../api/types.ts';
 import { type ClusterView, type Instance, isoTime } from './cluster-view.ts';
 
 const GIB = 2 ** 30;
-/** Volumes expand by a quarter when less than this fraction is free. More than a third is free afterward. */
+/** Volumes expand by 25% when less than this fraction is free. More than a third is free afterward. */
 const LEAST_FREE = 1 / 5;
 const GROWTH = 5 / 4;
 /** EBS allows one modification of a volume every six hours. */
@@ -51,7 +51,7 @@ export function growthOf(view: ClusterView): Growth {
     ({ isWanted, volume }) => isWanted && volume !== null && !volume.isTerminating,
   );
   const chosenBytes = bytesOf(status.volumeGrowth?.size ?? '0');
-  // A claim that still requests less than the chosen size may have been refused, by a quota for example.
+  // If a claim still requests less than the chosen size, its expansion may have been rejected, for example by a quota.
   const isUnfinished = (instance: Instance): boolean =>
     instance.volume!.requestedBytes < chosenBytes || hasFailed(instance, mostBytes);
   if (chosenBytes > mostBytes && instances.some(isUnfinished))
@@ -90,7 +90,7 @@ export function growthOf(view: ClusterView): Growth {
 /** Whether a volume has so little free space that writes may soon be rejected. */
 function isFillingUp({ spec }: ClusterView, { answer }: Instance): boolean {
   if (answer?.disk_free_bytes === undefined || answer.disk_size_bytes === undefined) return false;
-  // Members accept writes again once 1.5 times this amount is free.
+  // Members accept writes again once 1.5 times `minFreeSpace` is free.
   const refusedBelow = bytesOf(spec.config.minFreeSpace ?? '0');
   return answer.disk_free_bytes < Math.max(answer.disk_size_bytes * LEAST_FREE, 1.5 * refusedBelow);
 }

@@ -18,8 +18,7 @@ export interface ApiServer {
   tls(): Promise<Tls>;
   /**
    * The request headers that carry the credentials.
-   *
-   * @param refresh whether the API server has just refused the previous ones
+   * @param refresh whether the API server has just rejected the previous credentials
    */
   credentials(refresh: boolean): Promise<Readonly<Record<string, string | string[]>>>;
 }

@@ -28,7 +28,7 @@ export const defaultCacheTimes: CacheTimes = {
 
 export interface CacheObserver {
   listed(kind: string, count: number, durationMs: number): void;
-  /** Called when a list or watch failed and will be retried; 410 (Gone) and a silent watch count as failures. */
+  /** Called when a list or watch failed and will be retried. A 410 (Gone) and an idle timeout count as failures. */
   failed(kind: string, error: KubeError, retryInMs: number): void;
 }
 
@@ -146,7 +146,8 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
   }
 
   /**
-   * Resolves when the API server ends the watch. Throws KubeError if it fails, falls silent or sends invalid events.
+   * Resolves when the API server ends the watch. Throws KubeError if the watch fails, exceeds the idle timeout or
+   * delivers invalid events.
    */
   async #watch(alive: () => void): Promise<void> {
     const watchMs = this.#jittered(this.#times.watchMs);
@@ -171,11 +172,12 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
         this.#lastContactMs = this.#clock.nowMs();
         this.#take(next.value);
       }
-      // If not even a bookmark arrived, the version may be ahead of the API server, as after an etcd restore. Such a
-      // watch stays silent forever, so list again.
+      // If not even a bookmark arrived, the resource version may be ahead of the API server's, as after an etcd
+      // restore. A watch from that version would never deliver events, so list again.
       if (!heard) this.#resourceVersion = null;
       if (this.#clock.nowMs() - began < watchMs / 2) {
-        // A proxy or a stopping API server ends watches early. Without a backoff, retries would flood it.
+        // A proxy, or an API server that is shutting down, may end watches early. Treat this as a failure, so that
+        // retries back off.
         throw new KubeError('Unreachable', `watch ${this.kind.kind}: ended early`);
       }
       alive();
@@ -216,7 +218,8 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
       const isRepeated =
         known === null ? event.type === 'DELETED' : !isOlder(known.metadata.resourceVersion, resourceVersion);
       if (isRepeated) return;
-      // An out-of-order event may be outdated or may be the latest for its object. Only a list can tell.
+      // An out-of-order event may be outdated or may be the latest for its object, so list again to get the current
+      // state.
       this.#resourceVersion = null;
       throw new KubeError('ServerError', `watch ${this.kind.kind}: events out of order at ${resourceVersion}`);
     }

@@ -1,4 +1,7 @@
-/** HTTP connections to one API server. A request without a response throws KubeError; a status such as 404 does not. */
+/**
+ * HTTP connections to one API server. A request that gets no response throws KubeError. An error status, such as 404,
+ * is returned to the caller.
+ */
 import type { Readable } from 'node:stream';
 import { buildConnector, Pool } from 'undici';
 import type { ApiServer } from './api-server.ts';
@@ -13,14 +16,17 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
   /** Describes the request in error messages, for example `get Pod default/db-0`. */
   readonly description: string;
-  /** True for a watch, which would otherwise occupy one of the few connections for requests. */
+  /**
+   * Whether the request is long-running, like a watch. These use a separate pool, so that they do not occupy the few
+   * connections for ordinary requests.
+   */
   readonly lasting?: boolean;
 }
 
 export interface HttpAnswer {
   readonly status: number;
   readonly retryAfter: string | undefined;
-  /** Throws KubeError while it is read, for example when the connection is lost. */
+  /** Reading the body can throw KubeError, for example when the connection is lost. */
   readonly body: AsyncIterable<Buffer>;
 }
 
@@ -134,7 +140,10 @@ function failureOf({ signal, description }: HttpRequest, error: unknown): KubeEr
   });
 }
 
-/** Falls back to the code: an AggregateError (every address of a host name refused) has an empty message. */
+/**
+ * The error's message, or its code if the message is empty. Node throws an AggregateError without a message when every
+ * address of a host refuses the connection.
+ */
 function messageOf(error: unknown): string {
   const { message, code } = error as NodeJS.ErrnoException;
   return message || (code ?? String(error));

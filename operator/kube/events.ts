@@ -23,8 +23,7 @@ export interface EventsOptions {
 export interface EventsObserver {
   /**
    * Called when an event is dropped.
-   *
-   * @param error why the API server rejected it; null if one of the operator's own limits suppressed it
+   * @param error the API server's error; null if one of the operator's own limits suppressed the event
    */
   dropped(reason: string, error: KubeError | null): void;
 }
@@ -56,7 +55,7 @@ export class Events implements EventRecorder {
   readonly #options: EventsOptions;
   /** Least recently used first. */
   readonly #series = new Map<string, Series>();
-  /** By the subject's uid and the reason; least recently used first. */
+  /** The rate limiters, keyed by the subject's UID and the reason; least recently used first. */
   readonly #budgets = new Map<string, Throttle>();
   readonly #waiting = new Set<Series>();
   readonly #stopping = new AbortController();
@@ -124,7 +123,10 @@ export class Events implements EventRecorder {
     this.#writing ??= this.#writeAll(false);
   }
 
-  /** If not due, a repeat is only counted. A later repeat, or `stop`, writes the count. */
+  /**
+   * Whether the event's count may be written again. Until then, repeats are counted in memory, and a later repeat or
+   * `stop` writes the count.
+   */
   #isDue({ writtenAtMs }: Series): boolean {
     return this.#options.clock.nowMs() - writtenAtMs >= recountMs;
   }
@@ -212,7 +214,10 @@ function truncated(message: string): string {
     .replace(/\uFFFD+$/, '')} …`;
 }
 
-/** Makes the entry the most recently used one, and drops the least recently used one beyond `most` entries. */
+/**
+ * Marks the entry as the most recently used. Evicts the least recently used entry if the map has more than `most`
+ * entries.
+ */
 function touch<V>(map: Map<string, V>, key: string, value: V, most: number): void {
   map.delete(key);
   map.set(key, value);

@@ -10,7 +10,8 @@ export interface Impersonation {
 
 /**
  * @param user the name of the kubeconfig user that makes the requests
- * @throws Error if `as` is missing, because the API server would then use the caller's own permissions
+ * @throws Error if other impersonation fields are set without `as`, because the API server would then use the caller's
+ * own permissions
  */
 export function impersonationHeaders(user: string, given: Impersonation): Readonly<Record<string, string | string[]>> {
   const { as: name, 'as-uid': uid, 'as-groups': groups = [], 'as-user-extra': extra = {} } = given;

@@ -91,7 +91,7 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
   };
 }
 
-/** The user for a context without one, such as a context for a proxy that adds its own credentials. */
+/** The anonymous user for a context that names no user, for example because a proxy adds the credentials. */
 const nobody: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, directory: '.' };
 
 /** The token file takes precedence over the inline token. It is read every time, because the token may be rotated. */

@@ -105,7 +105,7 @@ export class LeaderElection implements Leadership {
     const { api, lease } = this.#options;
     const deadlineMs = this.#times.retryPeriodMs;
     try {
-      // Read the Lease again, since the renewal that was just aborted may have been carried out.
+      // Read the Lease again, since the renewal that was just aborted may have taken effect.
       const found = await api.get(leaseKind, lease, { deadlineMs });
       if (found === null || this.#isHeldByAnother(found)) return;
       const { uid, resourceVersion } = found.metadata;
@@ -139,7 +139,7 @@ export class LeaderElection implements Leadership {
   async #acquireOrRenew(): Promise<void> {
     const { clock } = this.#options;
     if (this.#state === 'Leader') {
-      // No read is needed, because the resourceVersion makes the write fail if the Lease has changed.
+      // Renew without reading the Lease first. The resourceVersion makes the write fail if the Lease has changed.
       const sentMs = clock.nowMs();
       try {
         await this.#take(this.#seen?.lease ?? null);
@@ -222,7 +222,7 @@ export class LeaderElection implements Leadership {
     // The election ended during the write. This process may hold the Lease, but must not act as leader.
     if (this.#state === 'Over') return;
     const untilMs = sentMs + this.#times.renewDeadlineMs;
-    // The response may arrive after the leadership that it grants has expired.
+    // The leadership period may have expired before the response arrived.
     if (clock.nowMs() >= untilMs) {
       if (this.#state === 'Leader') this.#lose('the response to the last renewal arrived too late');
       return;

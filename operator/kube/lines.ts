@@ -1,6 +1,6 @@
 /**
- * Splits a stream of bytes into lines. Drops an incomplete last line, which is what remains of an event when a watch
- * breaks off in the middle of it.
+ * Splits a stream of bytes into lines. Drops an incomplete last line, which occurs when a watch is disconnected in the
+ * middle of an event.
  */
 export async function* lines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
   // Splits the bytes and decodes whole lines only, because a chunk may end in the middle of a UTF-8 character.

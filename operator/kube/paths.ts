@@ -1,7 +1,7 @@
 /** URL paths of the Kubernetes API. */
 import type { Kind, KubeObject, ObjectName } from './types.ts';
 
-/** The path of all objects of a kind in a namespace; `''` stands for all namespaces, or for a cluster-scoped kind. */
+/** The path of all objects of a kind in a namespace. Pass `''` for all namespaces or for a cluster-scoped kind. */
 export function collectionPath({ apiVersion, plural }: Kind<KubeObject>, namespace: string): string {
   const within = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   return `${groupPath(apiVersion)}${within}/${plural}`;
@@ -15,7 +15,7 @@ export function objectPath(kind: Kind<KubeObject>, { namespace, name }: ObjectNa
   return subresource === undefined ? object : `${object}/${subresource}`;
 }
 
-/** `/api/v1`, `/apis/apps/v1`. */
+/** The path of an API group version, such as `/api/v1` or `/apis/apps/v1`. */
 function groupPath(apiVersion: string): string {
   return apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
 }

@@ -13,7 +13,7 @@ import type { Clock, RequestOptions } from './types.ts';
 export interface RequestObserver {
   /** @param code the HTTP status, or the code of the KubeError if there was no response */
   requestEnded(verb: string, kind: string, code: string, durationMs: number): void;
-  /** @param delayMs how long the client's own rate limit, or a 429 of the API server, delays a request */
+  /** @param delayMs the delay caused by the client's rate limit or by a 429 response */
   throttled(delayMs: number): void;
 }
 

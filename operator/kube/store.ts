@@ -22,7 +22,7 @@ export class Store<T extends KubeObject> {
   put(object: Stored<T>): Change<T>[] {
     const { namespace = '', name, uid, resourceVersion } = object.metadata;
     const before = this.get(namespace, name);
-    // An object that was deleted and created again under its name is a different one, so report a deletion first.
+    // An object that was deleted and recreated with the same name is a different object, so report a deletion first.
     if (before !== null && before.metadata.uid !== uid) return [...this.remove(before), ...this.put(object)];
     if (before?.metadata.resourceVersion === resourceVersion) return [];
     const after = deepFreeze(withoutManagedFields(object));
@@ -43,7 +43,7 @@ export class Store<T extends KubeObject> {
     return [{ namespace, name, before, after: null }];
   }
 
-  /** Replaces the contents by these objects, and returns the changes, including deletions that a watch missed. */
+  /** Replaces the contents with these objects and returns the changes, including deletions that a watch missed. */
   replace(objects: readonly Stored<T>[]): Change<T>[] {
     const kept = new Set(objects.map(keyOf));
     const gone = this.list().filter((object) => !kept.has(keyOf(object)));

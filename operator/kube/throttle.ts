@@ -1,6 +1,6 @@
 /**
- * A rate limit (token bucket) for the operator's own requests, so that neither a bug nor a burst of events floods the
- * API server. First come, first served: each request reserves the next free point in time.
+ * A token bucket rate limiter for the operator's requests, so that neither a bug nor a burst of events floods the API
+ * server. Requests are served in order: each one reserves the next available send time.
  */
 export interface Rate {
   readonly perSecond: number;
@@ -11,7 +11,7 @@ export interface Rate {
 export class Throttle {
   readonly #spacingMs: number;
   readonly #credit: number;
-  /** When the bucket will be full again. Each request advances this time by one spacing. */
+  /** When the bucket will be full again. Each request advances this time by the interval between two tokens. */
   #fullAtMs = Number.NEGATIVE_INFINITY;
   #heldUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -20,7 +20,7 @@ export class Throttle {
     this.#credit = this.#spacingMs * (burst - 1);
   }
 
-  /** Reserves the next free slot and returns the delay until then in milliseconds. */
+  /** Reserves the next available send time and returns the delay until then in milliseconds. */
   reserve(nowMs: number): number {
     const free = Math.max(this.#fullAtMs, nowMs);
     this.#fullAtMs = free + this.#spacingMs;
@@ -32,7 +32,7 @@ export class Throttle {
     return Math.max(this.#fullAtMs - this.#credit, this.#heldUntilMs) > nowMs;
   }
 
-  /** Delays every request until then, as an overloaded API server demands with `Retry-After`. */
+  /** Delays all requests until `untilMs`, to honor the `Retry-After` header of an overloaded API server. */
   hold(untilMs: number): void {
     this.#heldUntilMs = Math.max(this.#heldUntilMs, untilMs);
   }

@@ -54,7 +54,7 @@ export interface ObjectName {
 export interface Scope {
   readonly namespace?: string;
   readonly labelSelector?: string;
-  /** Few kinds have selectable fields. */
+  /** A field selector. Only a few kinds have selectable fields. */
   readonly fieldSelector?: string;
 }
 
@@ -63,7 +63,10 @@ export type KubeErrorCode =
   | 'NotFound'
   /** The API server does not serve this kind, because its CRD is not installed. */
   | 'KindNotServed'
-  /** A precondition (resourceVersion, uid) no longer holds, or another field manager owns a field. Read it again. */
+  /**
+   * A precondition (resourceVersion, uid) no longer holds, or another field manager owns a field. Read the object
+   * again.
+   */
   | 'Conflict'
   | 'AlreadyExists'
   /** The requested resourceVersion has been compacted. List again. */
@@ -99,8 +102,8 @@ export interface RequestOptions {
   /** The timeout of the whole request, including waits and retries; default: the client's timeout (10 s). */
   readonly deadlineMs?: number;
   /**
-   * The monotonic time (Clock.nowMs) after which the request is neither sent (`TooLate`) nor awaited. Pass
-   * `Leadership.validUntilMs` with every write, so that a former leader writes nothing.
+   * The monotonic time (Clock.nowMs) after which the client neither sends the request (`TooLate`) nor waits for its
+   * response. Pass `Leadership.validUntilMs` with every write, so that a former leader writes nothing.
    */
   readonly notAfterMs?: number;
   readonly signal?: AbortSignal;
@@ -174,8 +177,9 @@ export interface KubeApi {
   list<T extends KubeObject>(kind: Kind<T>, scope: Scope, options?: ListOptions): Promise<ObjectList<T>>;
 
   /**
-   * The changes after a resourceVersion, and bookmarks. Ends when the API server ends the watch. Throws KubeError, also
-   * for an ERROR event (usually `Gone`). Has no deadline: the caller must notice a watch that falls silent.
+   * Yields the changes after a resourceVersion, and bookmarks, until the API server ends the watch. Throws KubeError on
+   * failure, including for an ERROR event (usually `Gone`). There is no deadline, so the caller must detect an idle
+   * watch.
    */
   watch<T extends KubeObject>(kind: Kind<T>, scope: Scope, options: WatchOptions): AsyncIterable<WatchEvent<T>>;
 
@@ -183,11 +187,11 @@ export interface KubeApi {
   create<T extends KubeObject>(kind: Kind<T>, object: T, options?: RequestOptions): Promise<Stored<T>>;
 
   /**
-   * Server-side apply as field manager `quorate`: creates the object, or sets the given fields and removes fields that
-   * this manager applied earlier and no longer gives. Writes nothing if nothing changes. With `uid`, it throws
-   * `Conflict` instead of creating the object. Throws TypeError for a `resourceVersion` without `uid`, which would not
-   * prevent creation. Fields set by `create` are never removed, unless their entry in `managedFields` is first
-   * converted to operation `Apply`.
+   * Server-side apply as field manager `quorate`. Creates the object, or sets the given fields and removes those that
+   * this manager applied earlier and now omits. Writes nothing if nothing changes. With `uid`, it throws `Conflict`
+   * instead of creating the object. Throws TypeError for a `resourceVersion` without `uid`, which would not prevent
+   * creation. Fields set by `create` are never removed, unless their entry in `managedFields` is first converted to
+   * operation `Apply`.
    */
   apply<T extends KubeObject>(kind: Kind<T>, object: T, options?: ApplyOptions): Promise<Stored<T>>;
 
@@ -278,9 +282,9 @@ export interface EventSubject {
 
 export interface EventNote {
   readonly type: 'Normal' | 'Warning';
-  /** Why, in one CamelCase word, for example `MemberRemoved`. */
+  /** The reason, as one CamelCase word, for example `MemberRemoved`. */
   readonly reason: string;
-  /** What was done, as a CamelCase verb, for example `RemoveMember`. */
+  /** The action, as a CamelCase verb, for example `RemoveMember`. */
   readonly action: string;
   /** A sentence for the user. */
   readonly message: string;

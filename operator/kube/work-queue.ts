@@ -33,7 +33,7 @@ export interface WorkQueueOptions {
   readonly observer?: WorkQueueObserver;
 }
 
-/** The state of a key that is waiting, running or failed last time. Other keys have no entry. */
+/** The state of a key that is waiting, is running, or failed on its last attempt. Other keys have no entry. */
 interface Entry {
   failures: number;
   running: boolean;
@@ -111,7 +111,7 @@ export class WorkQueue {
     for (const key of this.#ready) {
       if (this.#running >= this.#workers) return;
       this.#ready.delete(key);
-      // Count the worker before it starts: its synchronous prefix may add keys, which reenters this function.
+      // Count the worker before it starts: it may add keys before its first `await`, which reenters this function.
       this.#running += 1;
       const run = this.#run(key, this.#entryOf(key));
       this.#runs.add(run);

@@ -1,7 +1,6 @@
 /**
- * Connections to members. TLS checks the host name of the pod, but the connection goes to the IP address that the
- * Kubernetes API reports for it. DNS is slower: a new pod's name can take half a minute to resolve, because resolvers
- * cache that it does not exist.
+ * Connections to members. TLS verifies the pod's host name, but the connection goes to the pod's IP address from the
+ * Kubernetes API. DNS is too slow: because of negative caching, a new pod's name can take half a minute to resolve.
  */
 import { lookup as lookupByDns } from 'node:dns';
 import type { LookupFunction } from 'node:net';
@@ -17,7 +16,10 @@ const CONNECT_TIMEOUT_MS = 1500;
 /** Shorter than a member's keep-alive time (5 s), so that no request uses a connection that the member is closing. */
 const KEEP_ALIVE_MS = 3000;
 
-/** @param addressOf the IP address of the pod with that host name, or null if unknown: then DNS resolves the name */
+/**
+ * @param addressOf a function that returns the IP address of the pod with a given host name. If it returns null, DNS
+ * resolves the name.
+ */
 export class MemberConnections {
   readonly #lookup: LookupFunction;
   readonly #plain: Agent;
@@ -37,8 +39,8 @@ export class MemberConnections {
   }
 
   /**
-   * @param cluster key of the RaftCluster, the same as for `forget`
-   * @param tls null for plain HTTP
+   * @param cluster the key of the RaftCluster, as passed to `forget`
+   * @param tls the TLS credentials; null for plain HTTP
    */
   fetchFor(cluster: string, tls: MemberTls | null): Fetch {
     if (tls === null) return this.#plainFetch;

@@ -20,13 +20,19 @@ export type HttpMembersOptions = {
   readonly distanceMs?: number;
 };
 
-/** For requests that a member answers from its own state. */
+/** The deadline for requests that a member serves from its local state. */
 const LOCAL_DEADLINE_MS = 2000;
-/** The preStop hook blocks for longer, but only its immediate effect is needed. */
+/**
+ * The deadline for calling the preStop hook. It is short because the hook makes the member unready immediately, and its
+ * response is not needed.
+ */
 const HOOK_DEADLINE_MS = 500;
-/** For requests that need the agreement of a quorum. */
+/** The deadline for requests that need a quorum. */
 const QUORUM_DEADLINE_MS = 3000;
-/** For changes, which wait for disk writes: on a quorum for a membership change, and twice for a joint change. */
+/**
+ * The deadline for changes, which wait for disk writes. A membership change waits for a quorum, and a joint change does
+ * so twice.
+ */
 const CHANGE_DEADLINE_MS = 8000;
 
 /** Tries each member once. The next reconciliation observes the cluster again and retries a failed call. */

@@ -20,7 +20,10 @@ import type { Users } from './users.ts';
  */
 export interface Members {
   status(name: string): Promise<ApiStatus>;
-  /** Whether the member is alive but still opening its data, when only its health port responds. Never rejects. */
+  /**
+   * Whether the member is alive but still opening its data. In that state, only its health port responds. Never
+   * rejects.
+   */
   isOpening(name: string): Promise<boolean>;
   /** Reads the Raft configuration (the list of members) linearizably, which needs a quorum. */
   cluster(names: readonly string[]): Promise<ApiCluster>;
@@ -34,8 +37,8 @@ export interface Members {
   /** Call this before stopping all members. For one minute, this member's preStop hook does not wait for quorum. */
   stopTogether(name: string): Promise<void>;
   /**
-   * Makes the member unready for ten seconds, so that no Service routes to it and its responses close their
-   * connections. Never rejects: a removal without this step is only less graceful.
+   * Makes the member unready for ten seconds. Services stop routing to it, and it closes each connection after the
+   * response. Never rejects, because a member can be removed without this step, although less gracefully.
    */
   leaveServices(name: string): Promise<void>;
   transferLeader(names: readonly string[], to: number): Promise<void>;

@@ -1,4 +1,7 @@
-/** Asks the log archiver pod why it is not ready. It retries instead of exiting, so there is no termination message. */
+/**
+ * Asks the log archiver pod why it is not ready. The archiver retries instead of exiting, so it leaves no termination
+ * message.
+ */
 import { isIPv6 } from 'node:net';
 import { z } from 'zod';
 

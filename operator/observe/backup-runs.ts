@@ -57,7 +57,8 @@ function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
   const newestFirst = pods.toSorted((a, b) => createdMs(b) - createdMs(a));
   const [newest] = newestFirst;
   const words = newestFirst.map(terminationMessage).filter((said) => said !== null);
-  // Kubernetes retries if a sidecar fails after the backup was taken.
+  // The report may come from an older pod, because Kubernetes retries the Job if a sidecar fails after the backup was
+  // taken.
   const report = words.map(reportIn).find((said) => said !== null) ?? null;
   const failure = endOf(job, 'Failed');
   const isOutlived = newest !== undefined && isOutlivedByOthers(newest);

@@ -10,7 +10,8 @@ import { nodeView } from './pod-view.ts';
 import type { CriticalNode, Slot } from './types.ts';
 
 /**
- * The critical node and its voters. Null if every node may fail, or if there are too few voters to tolerate a failure.
+ * The critical node and its voters. Null if the cluster survives the loss of any one node, or if it has too few voters
+ * to tolerate a failure.
  */
 export function crowdedNode(
   members: readonly ApiMember[],
@@ -28,10 +29,11 @@ export function crowdedNode(
 }
 
 /**
- * The names of the nodes that could run a voter: healthy nodes without another voter that the spec and disk allow.
- *
+ * The names of the nodes that could run a voter: healthy nodes that have no other voter and satisfy the constraints of
+ * the spec and the disk.
  * @param taken the nodes that run the cluster's voters
- * @param disk null if unknown, in which case it may be local to the voter's current node
+ * @param disk the location of the voter's disk; null if unknown, in which case the disk may be local to the voter's
+ * current node
  */
 export function nodesFor(
   { scheduling }: Pick<RaftClusterSpec, 'scheduling'>,
@@ -84,7 +86,8 @@ type Term = { readonly matchExpressions?: readonly Expression[]; readonly matchF
 type Selector = { readonly nodeSelectorTerms: readonly Term[] };
 
 /**
- * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons never match here.
+ * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons are not supported
+ * and never match.
  */
 function selects(selector: Selector | undefined, labels: Readonly<Record<string, string>>): boolean {
   if (selector === undefined) return true;

@@ -12,7 +12,7 @@ export type NodeLabel = { readonly key: string; readonly value: string };
 const ownLabel = /\/(?:hostname|node|nodename|nodeid)$/;
 
 /**
- * The label of the node that has a local disk; null for a network disk that any node, or any in its zone, can attach.
+ * The label that identifies the node of a local disk; null for a network disk, which can be attached to other nodes.
  */
 export function nodeOfDisk({ spec }: PersistentVolume): NodeLabel | null {
   const [term, ...others] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];

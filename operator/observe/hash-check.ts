@@ -8,8 +8,7 @@ const NOBODY_KNOWS_WHOSE = 0;
 /**
  * The result according to the member with the highest applied index. Alarms are raised and disarmed through log
  * entries, which other members may not have applied yet.
- *
- * @param clusterId the ID in the status; if absent, members of any cluster count
+ * @param clusterId the cluster ID in the status; if undefined, members of any cluster are considered
  */
 export function comparisonOf(
   slots: readonly Slot[],

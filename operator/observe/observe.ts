@@ -133,7 +133,10 @@ async function warningOf(
   return (await warningsOf({ namespace, by: { uid: pod.uid } }))[0];
 }
 
-/** Needs events, because a pod does not report a missing Secret, and a rejected pod does not exist. */
+/**
+ * The state of the restore pod. This reads events, because a pod does not report a missing Secret, and a rejected pod
+ * does not exist.
+ */
 async function viewRestorer(
   cluster: RaftCluster,
   pods: readonly Stored<Pod>[],
@@ -171,8 +174,8 @@ async function viewVolumes(
 }
 
 /**
- * Finds the claims of known members that lack their labels, such as manually copied ones. The StatefulSet matches
- * claims by name, so such a claim is the member's volume and must not be treated as missing.
+ * Finds the claims of known members that lack the operator's labels, such as manually copied claims. The StatefulSet
+ * matches claims by name, so an unlabeled claim is still the member's volume and must not be treated as missing.
  */
 async function claimsByName(
   { metadata: { namespace }, status }: RaftCluster,

@@ -14,7 +14,10 @@ type Cluster = Stored<RaftClusterObject>;
 /** A rollout whose plan has not changed for this long, beyond `minReadySeconds`, is stuck. */
 const STUCK_AFTER_MS = 300_000;
 
-/** Reasons for a member not to be ready that a broken image can cause. Others point to the node, the namespace or the spec. */
+/**
+ * The reasons for an unready member that a broken image can cause. Other reasons indicate a problem with the node, the
+ * namespace or the spec.
+ */
 const startupFailures: ReadonlySet<string> = new Set([
   'CrashLoopBackOff',
   'CreateContainerError',
@@ -44,14 +47,19 @@ export function rollingElsewhere(
   return rolling === undefined ? null : `${rolling.metadata.namespace}/${rolling.metadata.name}`;
 }
 
-/** @param isPullable whether some cluster has run the image. Then a failed pull is a problem of the namespace or the node. */
+/**
+ * Whether other clusters must wait for this cluster.
+ * @param isPullable whether any cluster has run the image. If so, a failed pull indicates a problem with the namespace
+ * or the node.
+ */
 function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): boolean {
   const { image, lastGoodImage, members = [], plan }: RaftClusterStatus = cluster.status ?? {};
   const isUpToDate = conditionOf(cluster, 'MembersUpToDate')?.status === 'True';
   if (isUpToDate && conditionOf(cluster, 'Ready')?.status === 'True') return false;
   const reasons = members.flatMap(({ reason }) => reason ?? []);
   if (lastGoodImage === image) {
-    // All members have been ready with the image. Only crashes that no later change or memory limit explains are suspect.
+    // All members have been ready with this image. Blame the image only for crashes that neither a later change nor the
+    // memory limit explains.
     return isUpToDate && reasons.includes('CrashLoopBackOff') && conditionOf(cluster, 'MemorySufficient') === undefined;
   }
   if (reasons.some((reason) => startupFailures.has(reason) || (!isPullable && isImagePullFailure(reason)))) return true;
@@ -67,7 +75,10 @@ type SpecPart = {
   readonly updateStrategy?: { readonly type?: string; readonly minReadySeconds?: number };
 };
 
-/** Whether the operator drives the cluster's rollout. One that waits for its owner could block the others indefinitely. */
+/**
+ * Whether the operator drives the cluster's rollout. A cluster that waits for user action could block the others
+ * indefinitely.
+ */
 function followsOperator(cluster: Cluster): boolean {
   const spec = specOf(cluster);
   return (

@@ -140,7 +140,8 @@ export async function clustersOf(
 }
 
 /**
- * Whether an object belongs to the RaftCluster. This includes objects that lost their label, so that it is restored.
+ * Whether an object belongs to the RaftCluster. This includes objects that lost their label, so that the operator
+ * restores the label.
  */
 function isOfCluster({ metadata }: Stored<KubeObject>, cluster: string): boolean {
   if (metadata.labels?.[labels.cluster] === cluster) return true;

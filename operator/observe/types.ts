@@ -244,8 +244,8 @@ export type VolumeView = {
   readonly requestedBytes: number;
   readonly capacityBytes: number | null;
   /**
-   * Since when the claim has had FileSystemResizePending: the disk has expanded, but the file system has not. Where
-   * supported, the kubelet resizes it while the pod runs.
+   * The time since which the claim has had the condition FileSystemResizePending: the disk has expanded, but the file
+   * system has not. Where supported, the kubelet resizes the file system while the pod runs.
    */
   readonly resizePendingSinceMs: number | null;
   /** Whether the storage reports that it cannot provide the requested size. */

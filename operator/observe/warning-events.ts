@@ -1,7 +1,7 @@
 /**
- * Reads the Kubernetes warnings that explain a missing object, such as a missing Secret, a quota or a policy that
- * rejects a pod. Only events carry this information. There are too many to cache, so they are read on demand per
- * object.
+ * Reads the Kubernetes warning events that explain why a pod is not created or started, such as a missing Secret, a
+ * quota or an admission policy. Only events carry this information. There are too many to cache, so they are read on
+ * demand per object.
  */
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
@@ -19,7 +19,10 @@ export type WarningsOf = (object: Warned) => Promise<readonly string[]>;
 
 /** How long a result is cached. Reconciliations are more frequent while an object is missing. */
 const GOOD_FOR_MS = 10_000;
-/** Kubernetes retries, and repeats its warning, at least this often: the StatefulSet controller backs off for up to 1,000 s. */
+/**
+ * Kubernetes repeats the warning about a persistent problem at least this often: the StatefulSet controller backs off
+ * for up to 1,000 s.
+ */
 const GIVEN_WITHIN_MS = 20 * 60_000;
 
 export class Warnings {

@@ -42,9 +42,8 @@ export class BlockedActions {
   }
 
   /**
-   * Forgets the actions that the rules no longer ask for. A decision with a new action proves nothing about the rules after
-   * it, so nothing is forgotten then.
-   *
+   * Forgets the actions that the rules no longer request. Forgets nothing if the decision has a new action, because the
+   * later rules were not evaluated.
    * @returns whether anything was forgotten
    */
   keepOnly({ action, skipped }: Decision): boolean {
@@ -55,7 +54,7 @@ export class BlockedActions {
     return obsolete.length > 0;
   }
 
-  /** The skipped action that is next in line for a retry, and the time until then. Null if the decision skips none. */
+  /** The next skipped action to retry, and the time until the retry. Null if the decision skips no action. */
   nextRetry({ skipped }: Decision, nowMs: number): { readonly action: Action; readonly inMs: number } | null {
     const retries = skipped.map(({ action }) => ({
       action,

@@ -1,4 +1,7 @@
-/** Records this operator as the cluster's owner in the status before acting on it, or else stands by. */
+/**
+ * Records this operator as the cluster's owner in the status before it acts on the cluster. If another operator is the
+ * owner, this one stands by.
+ */
 import type { Fence } from '../actions/fence.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { OperatorCaches } from '../caches.ts';
@@ -21,8 +24,8 @@ export type OwnershipParts = {
 };
 
 /**
- * @returns null if this operator may act; otherwise when to check again
- * @throws KubeError, SpecNotUnderstood: an operator neither claims nor keeps a cluster whose spec it cannot parse
+ * @returns null if this operator may act; otherwise the delay until the next check
+ * @throws KubeError, SpecNotUnderstood. An operator neither claims nor keeps a cluster whose spec it cannot parse.
  */
 export async function claimOwnership(
   name: ObjectName,

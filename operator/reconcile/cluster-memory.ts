@@ -52,7 +52,10 @@ export class ClusterMemories {
     return memory;
   }
 
-  /** Drops the state of a deleted RaftCluster. Work in progress keeps its own reference, which is no longer shared. */
+  /**
+   * Drops the state of a deleted RaftCluster. A reconciliation in progress keeps its reference to the old state, but
+   * later ones do not see it.
+   */
   forget(key: string): void {
     this.#memories.delete(key);
   }

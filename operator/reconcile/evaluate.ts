@@ -41,7 +41,8 @@ export async function evaluate(
   parts: EvaluationParts,
 ): Promise<Evaluation | null> {
   let sets: readonly Stored<StatefulSet>[] = [];
-  // Read these after the RaftCluster, which shows that it is orphaning them as long as any still has it as owner.
+  // Read the StatefulSets after the RaftCluster. During an orphaning deletion, the RaftCluster keeps its orphan
+  // finalizer until it owns no StatefulSet.
   const statefulSets = async (): Promise<typeof sets> => {
     sets = await source.statefulSets(name);
     return sets;

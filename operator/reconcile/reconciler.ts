@@ -64,7 +64,8 @@ export class Reconciler {
   readonly #cached: Source;
   readonly #fresh: Source;
   /**
-   * Serializes upgrades to the operator's image, so that checking other clusters and recording the image are atomic.
+   * Serializes upgrades to the operator's image, so that checking other clusters and recording the image form one
+   * atomic step.
    */
   #imageTurn: Promise<unknown> = Promise.resolve();
 
@@ -76,7 +77,7 @@ export class Reconciler {
     this.#fresh = freshSource(parts.api, parts.caches);
   }
 
-  /** @param key `NAMESPACE/NAME` */
+  /** @param key the RaftCluster, as `NAMESPACE/NAME` */
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock, memories } = this.#parts;
     if (!leadership.isLeader) return {};
@@ -143,14 +144,15 @@ export class Reconciler {
     let decidedView: DecidedView = seen;
     let { cluster } = seen.view;
     try {
-      // A `Record` precedes the children because it determines their content. A blocked `Record` determines nothing,
-      // and must not cause certificates to expire.
+      // A `Record` is written before the children because it determines their content. A blocked `Record` does not
+      // delay them, because certificates could otherwise expire.
       const comesFirst =
         (action?.kind === 'AddFinalizer' || action?.kind === 'Record') && memory.blockedActions.find(action) === null;
       if (!comesFirst) {
         const tell = (note: ActionEvent): void => reporter.tell(cluster, 'Write', note);
         const change = await syncResources(cluster, writes, { ...this.#parts, ...context, tell });
-        // The decision was waiting for this object, so decide again on a view that includes it.
+        // A previously refused write succeeded. The decision assumed that it was refused, so decide again on a new
+        // view.
         if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
         if (change === 'Refused') decidedView = decideAgain(decidedView.view.observed, memory, this.#parts);
       }

@@ -5,7 +5,7 @@ const FIRST_MS = 250;
 const MOST_MS = 10_000;
 /** The requeue delay after a stale view, which gives the cache time to catch up. */
 export const STALE_VIEW_MS = 200;
-/** The maximum number of consecutive stale views. A lagging cache catches up sooner. */
+/** The maximum number of consecutive stale views. A cache that merely lags catches up before this limit. */
 const MAX_STALE_VIEWS = 10;
 
 export class RequeueBackoff {

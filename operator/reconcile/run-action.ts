@@ -21,7 +21,7 @@ import type { DecidedView } from './evaluate.ts';
 import type { Reporter } from './reporter.ts';
 import { STALE_VIEW_MS } from './requeue-backoff.ts';
 
-/** An action that is needed again after this many identical attempts has no effect. */
+/** An action is considered ineffective if it is still needed after this many identical attempts. */
 const MAX_REPETITIONS = 5;
 /** Actions whose effect shows in the next read from the API server, unless a mutating webhook undoes it. */
 const patches: ReadonlySet<Action['kind']> = new Set([
@@ -110,7 +110,8 @@ export async function runAction(
   const againAfterMs = requeueBackoff.afterAction(action) + (outcome.kind === 'Superseded' ? STALE_VIEW_MS : 0);
   const isRepeated =
     requeueBackoff.repetitions >= MAX_REPETITIONS && (patches.has(action.kind) || outcome.kind !== 'Done');
-  // The response does not show whether a retry had an effect. If it had, the rules no longer ask for the action.
+  // Keep the action marked as ineffective, because the response does not show whether the retry had an effect. If it
+  // did, the rules stop requesting the action.
   if (isRepeated || blockedActions.find(action)?.cause === 'Ineffective') {
     const problem =
       outcome.kind === 'Done' ? 'the API server accepts the change, but does not keep it' : stableMessage(outcome.why);

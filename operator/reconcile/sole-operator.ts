@@ -1,8 +1,8 @@
 /**
- * Keeps two operator installations from managing the same RaftCluster. The status names the operator in charge. Another
- * operator only writes a periodic challenge to the status, which the first answers with another write. If no answer
- * arrives, the challenger takes over. A sole operator needs no extra writes, and no clocks are compared: each process
- * measures locally how long the status has been unchanged.
+ * Keeps two operator installations from managing the same RaftCluster. The status names the operator in charge. A
+ * second operator only writes a periodic challenge to the status, and the operator in charge answers with another
+ * write. If no answer arrives, the challenger takes over. A single operator needs no extra writes. No clocks are
+ * compared: each process measures locally how long the status has been unchanged.
  */
 import type { OperatorInCharge } from '../api/types.ts';
 
@@ -46,7 +46,7 @@ export class SoleOperator {
       return { kind: 'Ours', write: unchangedMs < GONE_AFTER_MS ? null : { name } };
     }
     const isOurQuestion = other?.name === self;
-    // Another challenger has priority, so wait twice as long for its challenge.
+    // If the last challenge came from a third operator, that operator has priority, so wait twice the usual interval.
     const waitsMs =
       other === undefined ? 0 : !isOurQuestion ? 2 * ASKS_AGAIN_MS : other.answered ? ASKS_AGAIN_MS : ANSWERS_WITHIN_MS;
     if (unchangedMs < waitsMs)

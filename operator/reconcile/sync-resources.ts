@@ -30,7 +30,7 @@ export type SyncParts = {
 };
 
 /**
- * @returns whether a previously refused write succeeded, or else whether a write was newly refused
+ * @returns `Allowed` if a previously refused write succeeded; otherwise `Refused` if a write was newly refused
  * @throws KubeError if the failure is not specific to one object; earlier writes are still reported
  */
 export async function syncResources(

@@ -1,6 +1,6 @@
 /**
- * Remembers how admission webhooks mutate the objects of one RaftCluster. Rewriting such an object would loop forever,
- * so the mutation is reported once and accepted until the object changes in another way.
+ * Remembers how admission webhooks mutate the objects of one RaftCluster. Reverting a mutation would cause an endless
+ * loop, so the operator reports it once and accepts it until the object changes in another way.
  */
 import { type ChildWrite, contentOf, type KeptChild, mutatedFields } from '../actions/children.ts';
 

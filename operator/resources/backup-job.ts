@@ -48,7 +48,7 @@ export function backupJob(
     spec: {
       backoffLimit: RETRIES,
       activeDeadlineSeconds: DAY_SECONDS,
-      // The RaftBackup has the result by then. Until then, the Job's log is available.
+      // The Job and its log are kept for a day. By then, the RaftBackup has recorded the result.
       ttlSecondsAfterFinished: DAY_SECONDS,
       template: {
         metadata: commandPodMeta(cluster, {
@@ -79,7 +79,8 @@ export function backupJob(
 }
 
 /**
- * Colocates a pod with the log archiver. A destination volume may attach to only one node, and the archiver holds it.
+ * Colocates a pod with the log archiver. The destination volume may be attachable to only one node, and the archiver
+ * already has it mounted.
  */
 export function besideArchiver(cluster: RaftCluster, backup: BackupSpec): Pick<NonNullable<Pod['spec']>, 'affinity'> {
   if (!backup.continuous || backup.destination.volume === undefined) return {};

@@ -18,7 +18,8 @@ type Mount = NonNullable<Container['volumeMounts']>[number];
 export const scratch: Mount = { name: 'quorate-scratch', mountPath: '/data/scratch' };
 
 /**
- * Holds the whole store. The size limit stops a pod that outgrows a member's volume before it fills the node's disk.
+ * A scratch volume for the whole store. It is limited to the size of a member's volume, so that the pod cannot fill the
+ * node's disk.
  */
 export function scratchVolume({ spec, status }: RaftCluster): Volume {
   return { name: scratch.name, emptyDir: { sizeLimit: status.volumeSize ?? spec.storage.size } };
@@ -26,8 +27,8 @@ export function scratchVolume({ spec, status }: RaftCluster): Volume {
 
 /**
  * @param command the `quorate backup` subcommand and its arguments
- * @param leader the pod to contact last, because it is the busiest. Omit it for a long-running pod, which would
- * otherwise be recreated after every election.
+ * @param leader the leader's pod, which is contacted last because it is the busiest. Omit it for a long-running pod,
+ * which would otherwise be recreated after every election.
  */
 export function backupPod(
   cluster: RaftCluster,
@@ -61,7 +62,10 @@ export function backupAccountOf(cluster: RaftCluster, { serviceAccountName }: Ba
   return serviceAccountName ?? names.backupAccount(cluster.metadata.name);
 }
 
-/** Has no RBAC permissions. It identifies the pods to object stores and in audit logs. */
+/**
+ * The ServiceAccount of backup pods. It has no RBAC permissions, and only identifies the pods to object stores and in
+ * audit logs.
+ */
 export function backupAccount(cluster: RaftCluster): ServiceAccount {
   return {
     apiVersion: 'v1',

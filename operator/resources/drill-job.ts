@@ -26,7 +26,7 @@ export type DrillRequest = {
 /** The containers that restore the newest backup to a file and then build a data directory from it. */
 export const restoringContainers = ['fetch-backup', 'restore-backup'] as const;
 
-/** The time allowed for restoring a backup before the writes and comparing all keys afterward. */
+/** The time allowed for restoring a backup before the writers start, and for comparing all keys after they finish. */
 const DAY_SECONDS = 86_400;
 /** How long the Job's output stays available to a user who was disconnected. */
 const KEPT_SECONDS = 600;

@@ -23,8 +23,8 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   const source = sourceToFollow(cluster);
   if (source === null) return null;
   const { endpoints, mode, secretName } = source;
-  // A switchover from a small source takes under a second. Unless the source is recorded first, the result would be
-  // indistinguishable from a cluster that had its own keys.
+  // Do not allow a switchover until the status records the source. A switchover from a small source takes under a
+  // second, and the operator could not distinguish the result from a cluster that was never a standby.
   const isWrittenDown = cluster.status.follow !== undefined;
   const members = memberParts(cluster, undefined);
   const secret =

@@ -42,7 +42,8 @@ function dashboardOf({ metadata: { name, namespace, uid } }: RaftCluster): unkno
     const value = preset[variable.name];
     return value === undefined ? variable : constant(variable.name, value);
   });
-  // The Kubernetes uid, because Grafana limits a uid to 40 characters: namespace and name together can be longer.
+  // Use the RaftCluster's UID, because Grafana limits a dashboard UID to 40 characters, and the namespace and name
+  // together can be longer.
   return { ...members, uid, title: `Quorate / Members of ${namespace}/${name}`, templating: { list } };
 }
 

@@ -1,7 +1,6 @@
 /**
- * The command line of a member. Its settings are in the pod template rather than in a ConfigMap: a member that crashes
- * and restarts must come back with the settings it had, not with new ones that the rollout has not yet tried on one
- * pod.
+ * The command line of a member. The settings are in the pod template rather than in a ConfigMap, so that a member that
+ * crashes restarts with its previous settings. New settings reach a member only through a rollout.
  */
 import * as names from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
@@ -20,8 +19,8 @@ export const paths = {
 } as const;
 
 /**
- * The pod's grace period is the sum of these two plus 20 s for the container runtime, so that no SIGKILL cuts them
- * short.
+ * The pod's grace period is the sum of these two timeouts plus 20 s for the container runtime, so that SIGKILL
+ * interrupts neither step.
  */
 export const prestopTimeoutSeconds = 30;
 export const stopTimeoutSeconds = 10;
@@ -110,7 +109,10 @@ export function logArchiveVariable({ backup, storage }: RaftClusterSpec): typeof
   return [{ name: 'QUORATE_LOG_ARCHIVE_SIZE', value: size(Math.min(bytes(storage.size) / 10, 1024 * MIB)) }];
 }
 
-/** An environment variable instead of a flag, because an older image would reject an unknown flag. */
+/**
+ * `spec.tls.client.adminCertificates` as an environment variable. It is not a flag, because an older image would reject
+ * an unknown flag.
+ */
 export function adminCertificatesVariable({ tls: { client } }: RaftClusterSpec): typeof podVariables {
   const policy = client.adminCertificates;
   return policy === undefined ? [] : [{ name: 'QUORATE_ADMIN_CERTIFICATES', value: policy.toLowerCase() }];

@@ -45,7 +45,7 @@ export function networkPolicies(
   };
   return [
     policy(cluster, metadata.name, ofCluster, [
-      // Members use this port too, because `quorate` under `kubectl exec` may contact any of them.
+      // Members may connect to the client port too, because `quorate` under `kubectl exec` may contact any member.
       {
         from: [members, commands, operator, ...(spec.networkPolicy.clientsFrom as readonly Peer[])],
         ports: [tcp(ports.client)],

@@ -170,7 +170,7 @@ function execVariables(cluster: RaftCluster): Variables {
   return [endpointsVariable(cluster, host), ...clientTlsVariables(cluster)];
 }
 
-/** Needed because one of the CLI's default ports is the health port inside a pod. */
+/** Points the CLI to the client port. Its default endpoints include the port that a pod uses for health checks. */
 function endpointsVariable(cluster: RaftCluster, host: string): Variables[number] {
   return { name: 'QUORATE_ENDPOINTS', value: `${clientScheme(cluster)}://${host}:${names.ports.client}` };
 }

@@ -22,6 +22,7 @@ export const probes = (prestopKey: string): Probes => ({
     timeoutSeconds: 3,
     failureThreshold: 2,
   },
-  // Delays the stop, up to --prestop-timeout, while the quorum depends on this member. SIGTERM hands over leadership.
+  // Delays shutdown, for up to --prestop-timeout, while quorum depends on this member. The member transfers leadership
+  // on SIGTERM.
   lifecycle: { preStop: { httpGet: { path: `/prestop/${prestopKey}`, port: 'health' } } },
 });

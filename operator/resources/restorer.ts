@@ -43,8 +43,8 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     labels: { ...clusterLabels(cluster), [labels.task]: 'restore' },
     annotations: { [annotations.snapshot]: archiveText(archive) },
     spec: serviceAccountName === undefined ? spec : { ...spec, serviceAccountName },
-    // The pod listens once the snapshot is ready. A TCP probe would pass earlier, because Linkerd's proxy accepts on every
-    // port. Older images respond to this path with the snapshot, which passes the probe too.
+    // The pod listens once the snapshot is ready. A TCP probe would pass too early, because Linkerd's proxy accepts
+    // connections on every port. Older images respond to this path with the snapshot, which also passes the probe.
     probes: { readinessProbe: { httpGet: { path: '/readyz', port: ports.peer }, periodSeconds: 1, timeoutSeconds: 5 } },
   });
 }

@@ -53,8 +53,8 @@ export function readService(cluster: RaftCluster): Service {
 }
 
 /**
- * Has no selector: a leader label on pods would lag behind elections, and a pod that lost leadership would keep it. The
- * operator writes the endpoints itself (`leaderEndpoints`).
+ * The leader Service. It has no selector, because a leader label on pods would lag behind elections and remain on a
+ * former leader. The operator writes the endpoints itself (`leaderEndpoints`).
  */
 export function leaderService(cluster: RaftCluster): Service {
   return service(cluster, names.leaderService(cluster.metadata.name), {
@@ -63,10 +63,13 @@ export function leaderService(cluster: RaftCluster): Service {
   });
 }
 
-/** Empty while no leader is known: connections fail at once instead of reaching a member that no longer leads. */
+/**
+ * The endpoints of the leader Service. They are empty while no leader is known, so that connections fail immediately
+ * instead of reaching a former leader.
+ */
 export function leaderEndpoints(cluster: RaftCluster, leader: LeaderAddress | null): EndpointSlice {
   const { name, namespace } = cluster.metadata;
-  // Kubernetes forbids a change of addressType, so each IP family has an EndpointSlice of its own name.
+  // Kubernetes forbids changing `addressType`, so the EndpointSlice has a different name for each IP family.
   const addressType = leader?.ip.includes(':') === true ? 'IPv6' : 'IPv4';
   return {
     apiVersion: 'discovery.k8s.io/v1',

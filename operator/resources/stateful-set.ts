@@ -28,12 +28,13 @@ export function statefulSet(
       // Members start in any order. With `OrderedReady`, one pod that cannot start would keep all later ones from
       // starting.
       podManagementPolicy: 'Parallel',
-      // The operator decides which pod restarts and when: the StatefulSet controller knows nothing of leader and
-      // quorum.
+      // The operator decides which pod restarts and when, because the StatefulSet controller is not aware of the leader
+      // or quorum.
       updateStrategy: { type: 'OnDelete' },
       // The operator deletes volumes itself, and only once it is certain that no member needs their data.
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
-      // Saves ControllerRevisions: a rollback is a change of the RaftCluster, never `kubectl rollout undo`.
+      // Old ControllerRevisions are not needed: users roll back by changing the RaftCluster, not with `kubectl rollout
+      // undo`.
       revisionHistoryLimit: 1,
       selector: { matchLabels: { [names.labels.cluster]: name, [names.labels.set]: names.setLabel(set) } },
       template: podTemplate(cluster, desired, set),

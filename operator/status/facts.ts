@@ -15,7 +15,10 @@ export type Facts = {
   /** The time of the observation, in RFC 3339. */
   readonly now: string;
   readonly members: readonly MemberStatus[];
-  /** The slots (StatefulSet and ordinal) that the spec wants a pod for; none while the cluster hibernates. */
+  /**
+   * The slots (StatefulSet and ordinal) that should have a pod according to the spec; none while the cluster
+   * hibernates.
+   */
   readonly wantedSlots: readonly Slot[];
   readonly voters: Voters;
   /** Names of the pods with an outdated template; pods that are being deleted do not count. */

@@ -113,8 +113,9 @@ function smallestVolume(facts: Facts): number | null {
 }
 
 /**
- * The size in bytes that `spec.storage.size` can be set back to; null without volumes. A volume that has finished growing
- * simply stays larger than the spec. One that has not cannot request its former size again, because Kubernetes rejects that.
+ * The size in bytes to which `spec.storage.size` can be lowered; null if there are no volumes. A volume that has
+ * finished expanding may stay larger than the spec. A volume that is still expanding cannot return to its former size,
+ * because Kubernetes rejects that request.
  */
 function revertibleSize(facts: Facts): number | null {
   const volumes = volumesOf(facts);

@@ -28,7 +28,7 @@ export function limitProblem(id: string, wanted: readonly PrefixLimit[], stored:
   return `The prefix ${foreign.prefix} has a quota that this RaftUser did not set. Remove it with quorate limit remove, or remove the limits from spec.permissions.`;
 }
 
-/** The changes that give the RaftUser exactly these quotas, except where they overlap a foreign one. */
+/** The changes that give the RaftUser exactly these quotas, except those that overlap a quota that it does not own. */
 export function limitChanges(id: string, wanted: readonly PrefixLimit[], stored: StoredUsers): readonly UserChange[] {
   const { limits, roles } = stored;
   const foreign = foreignLimits(id, stored);

@@ -31,7 +31,7 @@ export function validLogins(
   const issued = issuedLogins(user, secret, storedLogins(id, stored), wasStandby);
   // A missing Secret starts a rotation: the newest login becomes the previous one.
   if (current === undefined) return issued.slice(0, 1);
-  // A previous login would keep a replaced password valid.
+  // Keep no previous login for a user-supplied password, because the replaced password would stay valid.
   if (spec.passwordSecretRef !== undefined) return [current];
   return [current, ...issued.filter((login) => login !== current).slice(0, 1)];
 }
@@ -42,7 +42,8 @@ function issuedLogins(
   present: readonly string[],
   wasStandby: boolean,
 ): readonly string[] {
-  // Applications still use the source cluster's login after a switchover. Its revocations were replicated.
+  // After a switchover, applications still use the logins from the source cluster. All existing logins are valid,
+  // because revocations were replicated too.
   if (status.awaitsSwitchover === true && wasStandby) return present.filter((login) => isLoginOf(id, login));
   if (status.logins !== undefined) return status.logins.filter((login) => isLoginOf(id, login));
   // Earlier operator releases recorded no logins. They kept the Secret's login and the highest one below it.

@@ -27,14 +27,17 @@ export const roleOf = (id: string): string => `${userPrefix}${id}`;
 export const loginOf = (id: string, number: number): string => `${roleOf(id)}/${number}`;
 
 /**
- * The number comes from the UID, so that a recreated RaftUser never reuses a name. Certificates, open streams and restored backups
- * all identify a user by name alone.
+ * The name of a RaftUser's first login. Its number is derived from the UID, so that a recreated RaftUser never reuses a
+ * name. This matters because certificates, open streams and restored backups identify a user by name alone.
  */
 export function firstLogin(id: string, uid: string): string {
   return loginOf(id, 1 + Number.parseInt(hash('sha256', uid).slice(0, 7), 16));
 }
 
-/** Wraps around, because the operator could never revoke a name that `ownerOf` does not recognize. */
+/**
+ * The name of the next login. The number wraps around at the maximum, because `ownerOf` would not recognize a larger
+ * number, and the operator could never revoke that login.
+ */
 export function nextLogin(id: string, login: string): string {
   return loginOf(id, (loginNumber(login) % MAX_LOGIN_NUMBER) + 1);
 }

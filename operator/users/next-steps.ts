@@ -51,7 +51,8 @@ export function revocationSteps({ user, permissions, secret, stored, wasStandby 
   const present = stored.roles.get(role) ?? [];
   return [
     ...loginRemoval(user.id, stored, logins).map(changeUsers),
-    // The grants run too: replacing a prefix with a wider one must not lock the application out.
+    // Apply the grants along with the revocations, so that replacing a prefix with a wider one does not lock the
+    // application out.
     ...(withdrawsAccess(wanted, present) ? roleChanges(role, wanted, present).map(changeUsers) : []),
     ...recordLogins(user, logins),
   ];
@@ -64,8 +65,9 @@ export function loginToVerify(state: UserState): Login | null {
 }
 
 /**
- * Creates the role, the Secret and the login. The Secret precedes its login because it holds the only copy of the password. The status
- * precedes it too, so that the login is still known if the Secret is deleted.
+ * Creates the role, the Secret and the login. The Secret is written before the login is created, because it holds the
+ * only copy of the password. The login is also recorded in the status first, so that it is still known if the Secret is
+ * deleted.
  */
 export function provisioningSteps(
   state: UserState,

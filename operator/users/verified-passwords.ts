@@ -2,7 +2,10 @@
 import { hash } from 'node:crypto';
 import type { Login } from './secret-data.ts';
 
-/** Shorter than the resync interval, so that every resync detects a password that was changed directly in the cluster. */
+/**
+ * How long a verified password is remembered. This is shorter than the resync interval, so that every resync detects a
+ * password that was changed directly in the cluster.
+ */
 const MAX_AGE_MS = 300_000;
 
 export class VerifiedPasswords {
@@ -11,7 +14,10 @@ export class VerifiedPasswords {
     { readonly digest: string; readonly atMs: number; readonly wasEnforced: boolean }
   >();
 
-  /** While authentication is disabled, a password can only be set and not checked, so entries last until it is enabled. */
+  /**
+   * Whether this password is known to be valid. While authentication is disabled, passwords cannot be checked, so
+   * entries do not expire.
+   */
   has({ user, password }: Login, isAuthEnabled: boolean, nowMs: number): boolean {
     const entry = this.#byUser.get(user);
     if (entry?.digest !== hash('sha256', password)) return false;

@@ -8,7 +8,7 @@ export const text = z.record(z.string(), z.string()).meta({ maxProperties: 64 })
 
 const ownKey =
   "k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'";
-/** Labels or annotations. */
+/** The schema for user-supplied labels or annotations. It rejects the keys that are reserved for the operator. */
 export function foreignKeys(what: string): typeof text {
   return text.meta(
     rules({

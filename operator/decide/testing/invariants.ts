@@ -119,7 +119,7 @@ function forgotten(world: World, status: Partial<World['status']>): string[] {
   return problems;
 }
 
-/** Checks that a standby is not recorded as taken over too early, which would remove the pod that does the takeover. */
+/** Checks that a switchover is not recorded too early, which would remove the pod that performs it. */
 function notTakenOver({ rafts, status }: World, { follow }: Partial<World['status']>): string[] {
   const isFollowing = rafts[status.clusterID ?? '']?.following !== undefined;
   return follow?.state === 'TakenOver' && isFollowing ? ['a cluster that follows is said to have taken over'] : [];
@@ -135,7 +135,7 @@ function secondCluster(world: World, { record, slots }: Extract<Action, { kind: 
     const isFounder = record.founders.some(({ incarnation }) => incarnation === directory?.incarnation);
     return isFounder && directory?.grant === null && runs(world, slot);
   });
-  // A cluster that has left no trace, even in the status, no longer exists.
+  // Only clusters that still have data on a volume count as existing.
   const held = Object.values(world.volumes).map(({ directory }) =>
     directory === null ? null : clusterIdOf(directory),
   );

@@ -116,7 +116,7 @@ export class Exchange {
     this.#response.end(typeof content === 'string' ? content : JSON.stringify(content));
   }
 
-  /** Sends one piece of a response that stays open. */
+  /** Sends one chunk and leaves the response open. */
   write(piece: string | Buffer): void {
     if (!this.#response.headersSent) this.#response.writeHead(200, { 'content-type': 'application/json' });
     this.#response.write(piece);

@@ -14,7 +14,7 @@ export class ModelUsers implements Users {
   limitRefusal: string | null = null;
   readonly #write: (write: () => void) => Promise<void>;
 
-  /** @param write applies a change or injects a failure */
+  /** @param write a function that applies a change or injects a failure */
   constructor(write: (write: () => void) => Promise<void> = async (change) => change()) {
     this.#write = write;
   }

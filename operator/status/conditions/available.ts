@@ -1,4 +1,4 @@
-/** Available: whether a quorum serves. */
+/** Available: whether a quorum of voters is serving. */
 
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { problemsOf } from '../../decide/pod-diagnosis.ts';

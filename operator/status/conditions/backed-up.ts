@@ -37,7 +37,7 @@ export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
   );
 };
 
-/** Since when backups have been failing, for a cluster that never had a successful one. */
+/** The time since which backups have been failing, for a cluster that never had a successful one. */
 function failingSince({ conditions = [] }: RaftClusterStatus): string | undefined {
   return conditions.find(({ type, status }) => type === 'BackedUp' && status === 'False')?.lastTransitionTime;
 }

@@ -1,4 +1,4 @@
-/** Finds the work that the spec asks for and that cannot proceed, each with the reason that Kubernetes or the members gave. */
+/** Finds changes that the spec requires but that are blocked, each with the reason from Kubernetes or the members. */
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { authenticationDelay } from '../../decide/authentication.ts';
@@ -7,7 +7,10 @@ import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, yes } from './finding.ts';
 
-/** One or two errors are common, for example during a leader election. */
+/**
+ * The number of failed attempts after which an error counts as persistent. One or two failures are common, for example
+ * during a leader election.
+ */
 const PERSISTENT_ATTEMPTS = 3;
 
 /** The findings are reasons for Degraded, the most important one first. */

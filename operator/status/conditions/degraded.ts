@@ -83,7 +83,7 @@ function isBroken({ lostSince, reason = '' }: MemberStatus, nowMs: number): bool
   return lostSince !== undefined && nowMs - Date.parse(lostSince) >= BROKEN_AFTER_MS;
 }
 
-/** Reasons that waiting does not cure: such a member counts as broken at once. */
+/** Reasons that do not resolve on their own. A member with one of them counts as broken immediately. */
 const hopeless: ReadonlySet<string> = new Set([
   'Damaged',
   'NotAMember',
@@ -98,7 +98,9 @@ const hopeless: ReadonlySet<string> = new Set([
   'CreateContainerError',
 ]);
 
-/** `Enabled` requires the CRD, so its absence is reported. With `Auto` the object is omitted. */
+/**
+ * Reports missing CRDs for monitoring objects that are set to `Enabled`. With `Auto`, the object is silently omitted.
+ */
 function missingKinds({ cluster, observed }: Facts): Finding | null {
   const { podMonitor, prometheusRule, dashboards } = cluster.spec.monitoring;
   const missing = [

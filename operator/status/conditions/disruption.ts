@@ -1,4 +1,7 @@
-/** DisruptionBudget and DrainBlocked: how many voters a node drain must leave, and which pods it cannot evict now. */
+/**
+ * DisruptionBudget and DrainBlocked: how many voters must stay available during a node drain, and which pods cannot be
+ * evicted now.
+ */
 
 import { isOfBudget } from '../../api/refused-write.ts';
 import { listed, verb } from '../../api/sentence.ts';

@@ -4,14 +4,20 @@ import { listed, verb } from '../../api/sentence.ts';
 import type { Facts } from '../facts.ts';
 import { type Finder, type Finding, no, yes } from './finding.ts';
 
-/** An empty member needs about 195 MiB under load. The CRD accepts 128Mi, because released manifests may have it. */
+/**
+ * The recommended minimum memory limit. An empty member needs about 195 MiB under load. The CRD still accepts 128Mi,
+ * because existing manifests may use it.
+ */
 const RECOMMENDED_MIB = 256;
 const DAY_MS = 86_400_000;
 
 export const memorySufficient: Finder = (facts) =>
   oomKills(facts, DAY_MS) ?? lowLimit(facts) ?? yes('Sufficient', 'No member was OOMKilled in the last day.');
 
-/** Reports the members that were OOMKilled in the last `withinMs`. Replacing a pod, as a new limit does, clears its record. */
+/**
+ * Reports the members that were OOMKilled in the last `withinMs`. The record is cleared when the pod is replaced, for
+ * example after a change of the limit.
+ */
 export function oomKills({ observed: { slots, nowMs } }: Facts, withinMs: number): Finding | null {
   const names = slots
     .filter(({ pod }) => pod?.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < withinMs)

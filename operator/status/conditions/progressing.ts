@@ -1,6 +1,6 @@
 /**
- * Progressing, as in the status of a Deployment: True while the operator advances and when it is done, False when the
- * same plan has had no effect for `progressDeadlineSeconds`.
+ * Progressing, as in the status of a Deployment. True while the operator makes progress and after it has finished.
+ * False when the plan has been unchanged for `progressDeadlineSeconds`.
  */
 import { isLeaving } from '../../api/deletion.ts';
 import { refusalText } from '../../api/refused-write.ts';
@@ -47,8 +47,8 @@ function waitsForOthers(facts: Facts): boolean {
 }
 
 /**
- * Since when the plan has been the same, in RFC 3339. A change of the spec restarts the time, so that the change gets
- * the whole progress deadline.
+ * The time since which the plan has been unchanged, in RFC 3339. A spec change resets it, so that the change gets the
+ * whole progress deadline.
  */
 export function planSince(
   previous: RaftClusterStatus,

@@ -110,7 +110,7 @@ function notReady(facts: Facts): Finding | null {
   );
 }
 
-/** What the operator is waiting for, as a leading sentence that explains the rest. Empty if it is not waiting. */
+/** What the operator is waiting for, as the first sentence of the condition's message. Empty if it is not waiting. */
 function causeOf({ decision: { plan } }: Facts): string {
   return plan.action === 'Wait' ? `${wholeSentence(plan.reason)} ` : '';
 }

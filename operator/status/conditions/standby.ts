@@ -7,7 +7,10 @@ import { type Finding, no, yes } from './finding.ts';
 
 /** A follower that reports an error counts as failing once the standby is this far behind. Shorter outages must not raise an alert. */
 const FAILING_AFTER_MS = 60_000;
-/** A running follower reports every five seconds. This leaves time to schedule its pod and pull the image. */
+/**
+ * The follower counts as down after this long without a report. It reports every five seconds while running, so this
+ * allows time to schedule its pod and pull the image.
+ */
 const SILENT_AFTER_MS = 120_000;
 
 const NOT_READY_REASONS: readonly string[] = ['AwaitingSource', 'CopyingSource', 'StandbyDiverged'];
@@ -60,7 +63,10 @@ export function standbyDegraded(facts: Facts): Finding | null {
   );
 }
 
-/** Whether the spec asks for a standby that members without data format 6 cannot announce. */
+/**
+ * Whether the spec requests a standby, but replication has not started. This covers members older than data format 6,
+ * which cannot report that they are waiting for a source.
+ */
 function hasNotStarted({ cluster, previous }: Facts, { following, replication }: ApiStatus): boolean {
   return (
     sourceToFollow(cluster) !== null &&
@@ -74,7 +80,7 @@ function divergence({ reason }: ApiReplication): string {
   return `The standby has diverged from its source: ${reason}. Save the keys that you need, and create a new standby.`;
 }
 
-/** The leader's view. During an election, any member's view keeps the conditions from flapping. */
+/** The leader's status. During an election, another member's status is used, so that the conditions do not flap. */
 function memberStatusOf({ view }: Facts): ApiStatus | null {
   const answers = [view.leader, ...view.instances].map((instance) => instance?.answer ?? null);
   return answers.find((answer) => answer?.revision !== undefined) ?? null;

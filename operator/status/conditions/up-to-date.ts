@@ -14,7 +14,7 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
     return no('VersionRefused', `${capitalized(refusal)}. The members keep running ${previous.image}.`);
   }
   const mismatch = view.instances.map((instance) => otherVersion(view, instance)).find((found) => found !== null);
-  // No member runs an image that this reconciliation has just recorded.
+  // Skip the check if this reconciliation has just recorded a new image, because no member runs that image yet.
   if (mismatch !== undefined && previous.image === view.status.image) {
     return no('OtherVersion', `${capitalized(mismatch)}: set spec.image to an image of that version.`);
   }

@@ -191,9 +191,7 @@ export const votersSet: SetView = {
   isTerminating: false,
 };
 
-/**
- * A cluster for which `decide` has nothing left to prepare: target and finalizer are set, and the StatefulSet exists.
- */
+/** A fully initialized cluster: the target size and finalizer are set, and the StatefulSet exists. */
 export function settledOf(
   spec: RaftClusterSpecInput,
   status: RaftClusterStatus,
