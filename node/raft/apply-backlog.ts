@@ -5,8 +5,9 @@ import { isWithholding } from './commit-notice.ts';
 import type { Core } from './core.ts';
 
 /**
- * Whether the committed but unapplied entries exceed this member's memory limit. Withheld entries do not count: they
- * wait until other members learn of the commit, which may require this member's acknowledgement.
+ * Whether the committed but unapplied entries exceed this member's memory limit. Always false while a configuration is
+ * withheld (commit-notice.ts): the entries then wait for other members to learn of the commit, which may require this
+ * member's acknowledgement.
  */
 export function isBacklogged(core: Core): boolean {
   return core.log.unappliedBytes > core.options.maxUnappliedBytes && !isWithholding(core);

@@ -13,10 +13,10 @@ import { hasQuorum } from './quorum.ts';
 import type { MemberId } from './types.ts';
 
 /**
- * Whether too few members may know that a configuration is committed. This member then behaves as if it did not know
- * either: it applies nothing, does not persist the commit index, and may campaign under the previous configuration. A
- * crash would have the same effect. It is safe because any later Configuration entry arrives together with a commit
- * index that covers this one.
+ * Whether this member withholds a committed configuration, because too few members may know of the commit. It then
+ * behaves as if it did not know of the commit either: it applies nothing, does not persist the commit index, and may
+ * campaign under the previous configuration. A crash would have the same effect. This is safe because any later
+ * Configuration entry arrives with a commit index that covers the withheld entry.
  */
 export function isWithholding(core: Core): boolean {
   const { state, log } = core;

@@ -24,9 +24,9 @@ export type FollowerState = {
   leader: MemberId;
   readonly reads: ForwardedReads;
   /**
-   * Index of an acknowledgement that is deferred until the next acknowledgement or tick; 0 if none. It is deferred when
-   * it gives the leader no new information, or when the leader would respond with more entries while this follower
-   * still has an apply backlog.
+   * The index to acknowledge with the next acknowledgement or tick; 0 if none. An acknowledgement is deferred if it
+   * gives the leader no new information, or if the leader would respond with more entries while this follower still has
+   * an apply backlog.
    */
   deferredAcknowledgement: number;
 };
@@ -47,9 +47,12 @@ export type LeaderState = {
    * entries (paper section 5.4.2).
    */
   readonly firstIndex: number;
-  /** Index of the last Configuration entry in the log. The change is pending while it is above `configuredThrough`. */
+  /**
+   * Index of the last Configuration entry in the log. Its change is pending while this index is above
+   * `configuredThrough`.
+   */
   lastConfigurationIndex: number;
-  /** The commit index that this leader had learned from other members when it won its election. */
+  /** The commit index that other members had reported to this member by the time it won its election. */
   readonly reportedCommit: number;
   uncommittedBytes: number;
   heartbeatElapsed: number;
@@ -58,7 +61,7 @@ export type LeaderState = {
   transfer: { readonly to: MemberId; ticksLeft: number } | null;
 };
 
-/** A configuration that this member committed as leader, and that too few other members may know to be committed. */
+/** A configuration that this member committed as leader, but whose commit too few other members may have learned of. */
 export type Withheld = {
   readonly index: number;
   /** The members known to have learned of the commit, including this one. */

@@ -100,8 +100,8 @@ function countResponse(core: Core, response: VoteResponse): void {
  * Whether this member grants its vote (figure 2, RequestVote 1 and 2).
  *
  * Learners respond too. The candidate considers this member a voter, and this member may not have applied its own
- * promotion yet. If it stayed silent, the voters that promoted it could not elect a new leader. A candidate that knows
- * it as a learner neither requests nor counts its vote.
+ * promotion yet. If it did not respond, the voters that promoted it could not elect a new leader. A candidate that
+ * considers this member a learner neither requests nor counts its vote.
  */
 function mayVoteFor(core: Core, request: VoteRequest): boolean {
   if (!core.hasReapplied || request.term < core.term) return false;
@@ -114,9 +114,9 @@ function mayVoteFor(core: Core, request: VoteRequest): boolean {
 
 /**
  * Whether this pre-candidate withdraws in favor of the requester. When the leader's connections break, or all members
- * start together, they campaign almost simultaneously. Two members that grant each other's pre-votes would both become
- * candidates, split the vote and wait an election timeout, so one withdraws. This does not apply after a timeout: a
- * candidate that never receives responses could otherwise block the other forever.
+ * start together, the members campaign almost simultaneously. Two members that grant each other's pre-votes would both
+ * become candidates, split the vote and wait for an election timeout, so one withdraws. No member withdraws from a
+ * campaign that a timeout started: a candidate that never receives responses could otherwise block the other forever.
  */
 function yieldsTo(core: Core, request: VoteRequest): boolean {
   const { state, log } = core;
@@ -166,12 +166,13 @@ function knownCommit(core: Core): CommitHint {
 }
 
 /**
- * Vote messages carry the commit index, because a configuration takes effect only when it is known to be committed
- * (tikv/raft-rs#411). A member that knows it was removed does not campaign. If it has the longest log, it also rejects
- * the other candidates, which need its vote until they learn of the removal.
+ * Learns the commit index from a vote message. Vote messages carry it because a configuration takes effect only when it
+ * is known to be committed (tikv/raft-rs#411). A member that knows it was removed does not campaign. If that member has
+ * the longest log, it also rejects the other candidates, which need its vote until they learn of the removal.
  *
- * This is safe in any term and configuration: a committed entry stays committed, and a log that has the entry with this
- * index and term also has all earlier entries. A leader ignores the report, because it commits by counting replicas.
+ * Learning the index is safe in any term and configuration: a committed entry stays committed, and a log that has the
+ * entry with this index and term also has all earlier entries. A leader ignores the index, because it commits by
+ * counting replicas.
  */
 function learnCommit(core: Core, from: MemberId, hint: CommitHint): void {
   if (hint === null || core.state.role === 'Leader' || !core.log.matches(hint.index, hint.term)) return;

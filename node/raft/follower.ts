@@ -21,9 +21,9 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   }
   log.overwrite(entries);
   const lastNew = previousIndex + entries.length;
-  // An empty append that only advances the commit index needs no immediate response, which would wake the leader for
-  // nothing. Defer the response until the next one or the next tick. It cannot be dropped, because an earlier
-  // acknowledgement may have been lost.
+  // An empty append that only advances the commit index needs no immediate response, which would wake the leader
+  // needlessly. Defer the acknowledgement until the next acknowledgement or tick. It cannot be dropped, because an
+  // earlier acknowledgement may have been lost.
   const isDeferred = entries.length === 0 && request.commit > log.committed;
   // Commit no further than the new entries: later local entries may conflict with the leader's log (figure 2,
   // AppendEntries 5).
@@ -43,8 +43,8 @@ export function handleHeartbeat(core: Core, heartbeat: Heartbeat): void {
   const { log, outbox } = core;
   log.commitTo(heartbeat.commit);
   recordLeaderCommit(core, heartbeat.commit);
-  // The leader treats the response as proof that we durably know of a committed configuration, so the response must
-  // wait until we do (commit-notice.ts).
+  // The leader treats the response as proof that this member has persisted the commit of a configuration, so the
+  // response must wait for that write (commit-notice.ts).
   const isKnown = log.lastCommittedConfiguration <= core.durableHardState.commit;
   (isKnown ? outbox.messages : outbox.replies).push({
     kind: 'HeartbeatResponse',
@@ -59,7 +59,8 @@ export function handleHeartbeat(core: Core, heartbeat: Heartbeat): void {
 export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSnapshot): void {
   const { log } = core;
   if (snapshot.index <= log.committed || !isMember(snapshot.configuration, core.id)) {
-    // A snapshot without this member predates its addition. Installing it would look like a removal.
+    // A snapshot that does not list this member was taken before the member was added. Installing it would look like a
+    // removal.
     acknowledge(core, from, log.committed);
     return;
   }

@@ -32,7 +32,10 @@ export class Inflights {
     this.#totalBytes += sizeBytes;
   }
 
-  /** Frees the slots of all messages through `index`. Acknowledgements are cumulative, so this covers lost ones too. */
+  /**
+   * Frees the slots of all messages through `index`. Acknowledgements are cumulative, so this also makes up for lost
+   * acknowledgements.
+   */
   freeThrough(index: number): void {
     while (this.#head < this.#lastIndexes.length && (this.#lastIndexes[this.#head] as number) <= index) {
       this.#totalBytes -= this.#bytes[this.#head] as number;

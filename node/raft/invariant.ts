@@ -10,7 +10,7 @@ export class InvariantBroken extends Error {
   }
 }
 
-/** @param describe called only on failure, so that a check on a hot path builds no string */
+/** @param describe the error message, or a function that builds it only on failure, for checks on a hot path */
 export function assert(condition: boolean, describe: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantBroken(typeof describe === 'string' ? describe : describe());
 }

@@ -98,8 +98,9 @@ function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, 
 }
 
 /**
- * Backs up to where the logs may match. The follower reports the highest position that might match. Our entries with a
- * term above the follower's term at that position cannot match, so each probe skips a whole term.
+ * Moves the follower's next index back to where the logs may match. The follower reports the highest position that
+ * might match. The leader's entries with a term above the follower's term at that position cannot match, so each probe
+ * skips a whole term.
  */
 function handleRefusal(core: Core, peer: Progress, response: AppendResponse): void {
   const { hintIndex, hintTerm } = response;

@@ -117,14 +117,15 @@ export class LogEntries {
 
 const BLOCK_BYTES = 64 * 1024;
 /**
- * Enough slots that the accounted size of the smallest entries fills a block, because the log is limited by that size.
+ * The maximum number of entries in a block. It is chosen so that the accounted size (entry-size.ts) of even the
+ * smallest entries adds up to a full block, because the log's size limit uses the accounted size.
  */
 const ENTRIES_PER_BLOCK = BLOCK_BYTES / ENTRY_OVERHEAD_BYTES;
-/** 16 MiB, the size that the log reaches before it is truncated. */
+/** These blocks total 16 MiB, the size that the log reaches before it is truncated. */
 const MAX_FREE_BLOCKS = 256;
 /**
- * The log is limited by the accounted size of its entries, so buffers with a lower utilization than this are not
- * retained. A higher threshold would trim blocks that hold common 13 KiB entries, and trimmed blocks are not reused.
+ * The minimum fraction of a retained buffer that must be in use, because the log's size limit counts only the entries.
+ * A higher threshold would trim blocks that hold the common 13 KiB entries, and trimmed blocks are not reused.
  */
 const MIN_UTILIZATION = 2 / 3;
 
@@ -189,7 +190,7 @@ class Block {
     this.#ends = this.#ends.slice(0, this.#count);
   }
 
-  /** Copies the data if the block's memory can be reused. */
+  /** Returns the entry at `index`. Its data is copied if the block's memory can be reused. */
   at(index: number): Entry {
     const n = index - this.firstIndex;
     const [start, end] = [this.#startOf(n), this.#ends[n]];

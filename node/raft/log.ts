@@ -23,8 +23,8 @@ type Write = {
   readonly token: AppendToken;
   readonly hardState: HardState | null;
   /**
-   * The last index that this write makes durable. It is lowered if the log's tail is truncated in the meantime, because
-   * the bytes on disk are then no longer the entries at those indexes (the ABA problem of append acknowledgements in
+   * The last index that this write makes durable. It is lowered if the log's tail is truncated during the write,
+   * because the write then holds entries that have been replaced (the ABA problem of append acknowledgements in
    * etcd-io/raft).
    */
   through: number;
@@ -158,7 +158,7 @@ export class Log {
 
   /**
    * Merges a leader's entries into the log (figure 3.1, AppendEntries 3 and 4). Matching entries are kept, so a delayed
-   * message cannot remove entries from a later one. Only a conflict truncates the tail.
+   * message cannot remove entries that a later message added. Only a conflict truncates the tail.
    */
   overwrite(entries: readonly Entry[]): void {
     let known = 0;

@@ -11,7 +11,8 @@ import { Inflights } from './inflights.ts';
 import type { MemberId, PeerProgress, RaftOptions } from './types.ts';
 
 /**
- * A heartbeat that notifies a follower of a committed configuration. A response to it or a later one confirms receipt.
+ * A heartbeat that notifies a follower of a committed configuration. A response to this heartbeat or a later one
+ * confirms receipt.
  */
 export type CommitNotice = { readonly counter: number; readonly commit: number };
 
@@ -28,8 +29,8 @@ export class Progress {
   /** Whether the follower was active in the previous CheckQuorum period. */
   #wasActive = false;
   /**
-   * In Probe: whether a message is outstanding, which pauses sending. Its response ends the pause. If that is lost, the
-   * response to the next periodic heartbeat does.
+   * In Probe: whether a message is outstanding, which pauses sending. Its response ends the pause. If that response is
+   * lost, the response to the next periodic heartbeat ends it.
    */
   isPaused = false;
   /**
@@ -41,9 +42,9 @@ export class Progress {
   isNudgeDue = false;
   /** The highest commit index sent to the follower. */
   sentCommit = 0;
-  /** Requests on the follower are waiting for this index to commit, so the commit index is sent without delay. */
+  /** The index that requests on the follower are waiting for. Its commit is announced to the follower without delay. */
   awaitedCommit = 0;
-  /** The commit index that the follower durably knows. Tracked only for Configuration entries. */
+  /** The commit index that the follower is known to have persisted. Tracked only for Configuration entries. */
   knownCommit = 0;
   notice: CommitNotice | null = null;
   /** The highest read counter that the follower has acknowledged in this term. */
@@ -98,7 +99,7 @@ export class Progress {
     this.isPaused = false;
   }
 
-  /** Makes the next output retry, because the last message or its response may have been lost. */
+  /** Makes the leader resend in its next output, because the last message or its response may have been lost. */
   suspectLoss(lastIndex: number): void {
     this.isPaused = false;
     this.isNudgeDue = this.match < lastIndex;

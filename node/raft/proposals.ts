@@ -30,8 +30,8 @@ export function propose(core: Core, data: readonly Uint8Array[]): Proposed {
 
 /**
  * Appends a configuration change. Only one may be pending, and the leader must know that its configuration is the
- * latest. A second change validated against the configuration before the first would be wrong by the time it is
- * applied.
+ * latest. Otherwise a second change would be validated against a configuration that the first change is about to
+ * replace.
  */
 export function proposeConfiguration(core: Core, data: Uint8Array): Proposed {
   const { state: leader } = core;
@@ -45,8 +45,9 @@ export function proposeConfiguration(core: Core, data: Uint8Array): Proposed {
 }
 
 /**
- * Proposes leaving a joint configuration as soon as it is applied, on whichever member leads then (section 4.3). Called
- * in every iteration, because an aborted transfer or the term's first commit can unblock it later.
+ * Proposes leaving a joint configuration as soon as it is applied, on whichever member is the leader at that time
+ * (section 4.3). Called in every iteration, because the proposal may have to wait for a transfer to be aborted or for
+ * the term's first commit.
  */
 export function leaveJointIfDue(core: Core, leader: LeaderState): void {
   if (core.configuration.leaving === null || leader.transfer !== null) return;

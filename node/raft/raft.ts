@@ -138,7 +138,8 @@ export class Raft implements RaftCore {
     if (state.role !== 'Leader') return;
     const progress = state.peers.get(peer);
     if (progress?.state !== 'Replicate') return;
-    // Pipelined messages to the peer are probably lost. Its next heartbeat response shows that it is back.
+    // Pipelined messages to the peer are probably lost. Pause until a heartbeat response shows that the peer is
+    // reachable again.
     progress.becomeProbe();
     progress.isPaused = true;
   }
@@ -328,9 +329,9 @@ function isInLeaderLease(core: Core): boolean {
 }
 
 /**
- * Builds the next batch for storage. A new commit index alone does not justify a write, because it can be learned
- * again, unless it commits a configuration (commit-notice.ts). Replies with no write to wait for are sent with the
- * other messages.
+ * Builds the next batch for storage. A new commit index alone causes a write only if it commits a configuration
+ * (commit-notice.ts). Any other commit index can be learned again after a crash. Replies that have no write to wait for
+ * are sent with the other messages.
  */
 function takeAppend(core: Core): AppendToLog | null {
   const { log, outbox } = core;

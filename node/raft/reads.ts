@@ -19,9 +19,9 @@ export function addRead(core: Core, requestId: number): void {
  * Starts a confirmation round for the waiting reads. If a round is in progress, they wait for the next one.
  *
  * The read index is the commit index at the start of the round. That index may be too low until this leader has
- * committed in its term, so reads wait until then (etcd-io/etcd#7331). They also wait while too few members know of a
- * committed configuration: a follower that knows would expose it, and a client that sees a member's removal may destroy
- * that member.
+ * committed in its term, so reads wait until then (etcd-io/etcd#7331). Reads also wait while too few members know that
+ * a configuration is committed. Otherwise a follower could show the new configuration to a client, and a client that
+ * sees a member's removal may destroy that member.
  */
 export function startReadRound(core: Core, leader: LeaderState): void {
   if (!leader.reads.isRoundDue || !hasCommittedInTerm(core, leader) || isWithholding(core)) return;

@@ -10,8 +10,8 @@ import type { Entry, MemberId } from './types.ts';
 
 /**
  * Sends every follower the entries and the commit index that it lacks.
- * @param mayHoldCommit whether a commit index that no request is known to await may be deferred until there are entries
- * to send
+ * @param mayHoldCommit whether a new commit index may be deferred until there are entries to send, if no request is
+ * known to be waiting for it
  */
 export function replicate(core: Core, leader: LeaderState, mayHoldCommit: boolean): void {
   leader.isCommitHeld = false;
@@ -69,8 +69,8 @@ export function resendAfterReconnect(core: Core, leader: LeaderState, to: Member
 }
 
 /**
- * A probe is resent on every heartbeat, and heartbeats overtake large messages, so large probes would saturate a slow
- * link.
+ * The size limit of a probe. A probe is resent on every heartbeat, and heartbeats overtake large messages, so large
+ * probes would saturate a slow link.
  */
 const MAX_PROBE_BYTES = 64 * 1024;
 

@@ -39,7 +39,7 @@ export function followLeader(core: Core, leader: MemberId): void {
   core.electionElapsed = 0;
 }
 
-/** Forgets the leader. The term is unchanged, and a later message from the leader restores it. */
+/** Forgets the leader. The term is unchanged, so the member follows that leader again on its next message. */
 export function loseLeader(core: Core): void {
   const { state } = core;
   if (state.role !== 'Follower' || state.leader === NO_MEMBER) return;
@@ -100,7 +100,7 @@ const EMPTY = new Uint8Array(0);
 /**
  * Updates the tracked peers to match the configuration. Remaining peers keep their progress.
  *
- * @param isRecentlyActive the initial value for new peers, until the next CheckQuorum
+ * @param isRecentlyActive whether new peers count as active until the next CheckQuorum
  */
 export function trackPeers(core: Core, leader: LeaderState, isRecentlyActive: boolean): void {
   const members = new Set(membersOf(core.configuration));

@@ -22,8 +22,8 @@ export type Entry = {
 };
 
 /**
- * Identifies an entry, and with it all earlier entries: logs that match here are identical up to here (paper section
- * 5.3).
+ * Identifies an entry, and with it all earlier entries: two logs that match at a position are identical up to that
+ * position (paper section 5.3).
  */
 export type Position = { readonly index: number; readonly term: number };
 
@@ -144,8 +144,9 @@ export type AppendToLog = {
 };
 
 /**
- * Identifies a persisted batch. The core uses `sequence`, its batch counter, to track which entries the batch still
- * covers if the log's tail was replaced in the meantime (ABA). The other fields are for assertions and logging.
+ * Identifies a persisted batch. `sequence` is the batch's number. The core uses it to determine which entries the batch
+ * still covers if the log's tail was replaced during the write (the ABA problem). The other fields are for assertions
+ * and logging.
  */
 export type AppendToken = {
   readonly lastIndex: number;
@@ -163,8 +164,8 @@ export type Output = {
   readonly append: AppendToLog | null;
   /**
    * Entries that are committed and locally durable. Apply them in order, then call `Raft.appliedTo`. On a leader, a
-   * Configuration entry appears only after enough members know of its commit for the remaining members to continue
-   * without the leader (commit-notice.ts).
+   * Configuration entry appears only after enough members know of its commit, so that the remaining members can
+   * continue without the leader (commit-notice.ts).
    */
   readonly committed: readonly Entry[];
   /** Reads that can be served once `index` is applied locally. */
@@ -256,8 +257,9 @@ export type RaftOptions = {
    */
   readonly diskStallTicks: number;
   /**
-   * Limit on the size of committed but unapplied entries, which bounds memory use. Above it, a leader rejects proposals
-   * and a follower stops acknowledging, which closes the leader's window. Elections and heartbeats continue.
+   * Limit on the size of committed but unapplied entries, which bounds memory use. Above it, a leader rejects
+   * proposals. A follower stops acknowledging, which fills the leader's in-flight window. Elections and heartbeats
+   * continue.
    */
   readonly maxUnappliedBytes: number;
   /** Maximum size of the committed entries in one output. More follow after `appliedTo`. */
@@ -304,13 +306,13 @@ export interface RaftCore {
   step(message: Message): void;
   /**
    * Advances the clock by one tick. Returns true if there is output to process, which is rare.
-   * @param isStateStalled whether this member has long been unable to apply committed entries. A leader then steps down
-   * if another voter is reachable, and the member does not campaign until it recovers.
+   * @param isStateStalled whether this member has been unable to apply committed entries for a long time. A leader then
+   * steps down if another voter is reachable, and the member does not campaign until it recovers.
    */
   tick(isStateStalled?: boolean): boolean;
   /**
-   * Reports that part of a message from this member has arrived, so that the sender counts as active during the
-   * transfer.
+   * Reports that part of a message from a peer has arrived, so that the peer counts as active while the rest is in
+   * transit.
    */
   heard(from: MemberId): void;
   /** Proposes Normal entries: all are appended, or none. */
@@ -365,8 +367,8 @@ export interface RaftCore {
   awaitCommit(member: MemberId): void;
   /**
    * Takes the pending work; null if there is none.
-   * @param mayHoldCommit defers messages that would only advance a follower's commit index until the next entries are
-   * sent. If `isCommitHeld` is then true, the caller must soon call again without this flag.
+   * @param mayHoldCommit whether messages that would only advance a follower's commit index may be deferred until the
+   * next entries are sent. If `isCommitHeld` is then true, the caller must soon call again without this flag.
    */
   takeOutput(mayHoldCommit?: boolean): Output | null;
   readonly isCommitHeld: boolean;

@@ -6,8 +6,9 @@ import { RequestError } from './request-error.ts';
 import type { Member } from './types.ts';
 
 /**
- * A restored snapshot is a writable primary, so it must not come from a standby's incomplete copy. The check reads the
- * snapshot's own rows, because a new copy can start at any time.
+ * Opens a snapshot, unless this cluster is a standby with an incomplete copy of its source: a cluster restored from the
+ * snapshot would accept writes. The check reads the snapshot's own rows, because the standby can start a new copy at
+ * any time.
  *
  * @throws RequestError
  */

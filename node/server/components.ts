@@ -84,7 +84,7 @@ type RequestParts = {
 
 export type Components = DiskParts & AgreementParts & RequestParts;
 
-/** @param store null until a joining member has installed its first snapshot */
+/** @param store the member's store, or null until a joining member has installed its first snapshot */
 export function assemble(given: ComponentDependencies, store: Store | null, loop: ComponentEvents): Components {
   const atStart = stateAtStart(given.directory.restored, store);
   const disk = diskParts(given, store, atStart, loop);

@@ -5,14 +5,14 @@ import type { MemberOptions } from './options.ts';
 
 const MAX_COMMITTED_BYTES_PER_OUTPUT = 4 << 20;
 /**
- * How long a log write may stall. This tolerates a slow disk's worst second, but keeps a hung disk from blocking the
- * cluster (hashicorp/raft#503).
+ * How long a log write may stall. The limit tolerates the latency spikes of a slow disk, but keeps a hung disk from
+ * blocking the cluster (hashicorp/raft#503).
  */
 const DISK_STALL_ELECTION_TIMEOUTS = 2;
 
 /**
- * How long engine writes may stall. The limit is higher, because RocksDB compaction can stall writes for seconds, and
- * does so on all members because they write the same data.
+ * How long engine writes may stall. The limit is higher than for the log, because RocksDB compaction can stall writes
+ * for seconds. It does so on all members, which write the same data.
  */
 const STATE_STALL_ELECTION_TIMEOUTS = 5;
 

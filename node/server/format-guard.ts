@@ -1,6 +1,6 @@
 /**
  * Protects members from data that they would misread: a newer cluster format, and entries that older members do not
- * know.
+ * support.
  */
 import { firstFormatOf } from '../store/commands.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
@@ -26,7 +26,8 @@ export function assertFormatEnabled(format: number): void {
 }
 
 /**
- * Rejects a command that members of an earlier release may not know, because they would stop at its entry.
+ * Rejects a command that members of an earlier release may not support, because they would exit when they reach its
+ * entry.
  *
  * @param format the cluster format
  * @throws RequestError `invalid_request`, which says that all members must be upgraded first

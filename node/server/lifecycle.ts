@@ -31,7 +31,10 @@ export type LifecycleDependencies = {
    * the snapshot is not verified.
    */
   readonly initialSnapshot?: FetchSnapshot;
-  /** Opens the data directory in its current state. Called again after each grant. */
+  /**
+   * Opens the data directory in its current state. Called again after each grant (an accepted bootstrap, join or
+   * recovery record).
+   */
   readonly openDirectory: () => Promise<DataDirectory>;
   readonly createNetwork: () => Network;
   readonly clock: Clock;

@@ -1,4 +1,4 @@
-/** The types of a member's status, which uses only local information, and of the membership as callers see it. */
+/** The types of a member's status, which uses only local information, and of the membership that callers see. */
 import type { ParkedReason } from '../../client/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
 import type { BootstrapRecord } from '../storage/types.ts';

@@ -205,14 +205,18 @@ export class LocalMember implements Member {
     }
   }
 
-  /** By raising `--max-txn-operations`, the administrator has allowed any user's transaction to raise the format. */
+  /**
+   * Raises the cluster format for a large transaction, then proposes it. Any user may trigger this, because the
+   * administrator opted in by raising `--max-txn-operations`.
+   */
   async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
     await this.raiseFormat(firstFormatOf(command), options);
     return this.propose(command, options);
   }
 
   /**
-   * Proposes a command subject to quotas. It is a separate function, so that other writes do not pay for its closures.
+   * Proposes a command subject to quotas. This is a separate function, so that other writes do not allocate its
+   * closures.
    */
   #proposeWithin(store: Store, replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
     const newestVersions = (keys: readonly Buffer[]) =>
@@ -374,7 +378,8 @@ export class LocalMember implements Member {
     } else if (change.kind === 'AddUnclaimed' || change.kind === 'UpdateAddress') {
       assertValidPeerAddress(change.peerAddress);
     }
-    // Check here, because an older leader would propose even a change that it does not know.
+    // Check the format on this member, because a leader of an older version would propose even a change that it does
+    // not support.
     const command = { kind: 'ChangeMembership', change, expectedConfigIndex: expectedConfigIndex ?? 0 } as const;
     assertKnownToAll(command, this.#serving().state.clusterFormat);
     const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs };

@@ -46,7 +46,7 @@ export class RaftLoop implements ComponentEvents {
   #isStopped = false;
   #lastHousekeepingMs = 0;
 
-  /** @param store null until a joining member has installed its first snapshot */
+  /** @param store the member's store, or null until a joining member has installed its first snapshot */
   constructor(dependencies: ComponentDependencies, store: Store | null, events: RaftLoopEvents) {
     const { clock, options } = dependencies;
     this.#with = dependencies;
@@ -210,7 +210,7 @@ export class RaftLoop implements ComponentEvents {
   #runHousekeeping(nowMs: number): void {
     const { state, writes, reads, calls, leadership, space, truncator, peers, leader } = this.components;
     this.#lastHousekeepingMs = nowMs;
-    // A missing leader becomes lost through time alone, and callers may be waiting for that.
+    // `leader.isLost` becomes true as time passes, without any event, and callers may be waiting for that.
     if (!leader.isKnown) this.#events.changed();
     writes.expire(nowMs);
     reads.expire(nowMs);

@@ -88,9 +88,9 @@ export class Replica {
   }
 
   /**
-   * Whether this member has applied everything that was committed when it started. Its disk may be behind what clients
-   * read from it before the restart, and only the leader knows how far. If the leader is lost, there is nothing to wait
-   * for.
+   * Whether this member has applied everything that was committed when it started. Its stored state may be older than
+   * what clients read from it before the restart, and only the leader knows by how much. Also true if the leader is
+   * lost, because there is then nothing to wait for.
    */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp || this.leader.isLost;

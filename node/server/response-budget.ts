@@ -44,7 +44,8 @@ export class ResponseBudget {
   }
 
   /**
-   * @param abort closes the response's connection or stream if it is overdue and the budget is exhausted
+   * @param abort a function that closes the response's connection or stream, called if the response is overdue and the
+   * budget is exhausted
    * @param isWhole whether the response is already complete, so that only its end will be reported
    */
   hold(bytes: number, abort: () => void, { isWhole }: { readonly isWhole: boolean }): BufferedResponse {

@@ -32,8 +32,8 @@ export type RequestOptions = {
   /** The time limit for the whole request from now, including the wait for a leader, the quorum and the apply. */
   readonly timeoutMs: number;
   /**
-   * The caller's own time limit. A request that is merely queued while others make progress is not rejected before it.
-   * Default: `timeoutMs`.
+   * The caller's own time limit. While other requests make progress, a queued request may wait this long. Default:
+   * `timeoutMs`.
    */
   readonly maxWaitMs?: number;
   /** Checked when the request leaves the queue. Returns false if the caller is gone. Default: always true. */
@@ -95,8 +95,8 @@ export interface Member {
   /** @throws RequestError while this member is parked or joining */
   position(): MemberPosition;
   /**
-   * Throws if no leader has been known for three election timeouts. A client would otherwise mistake this member's
-   * silence for an idle cluster.
+   * Throws if no leader has been known for three election timeouts. A client would otherwise mistake the lack of
+   * updates from this member for an idle cluster.
    * @throws RequestError
    */
   assertLed(): void;

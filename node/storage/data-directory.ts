@@ -100,8 +100,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     return openRecorded(options, await createRecord(options), found);
   }
   try {
-    // A process that died before its fsync may have left this record only in the page cache. If it were lost later, the
-    // previous record would return and order the restart of a log that has acknowledged entries by then.
+    // A process that died before its fsync may have left this record only in the page cache. If the record were lost
+    // later, the previous record would reappear. Startup would then restart a log that holds acknowledged entries.
     await disk.syncDirectory(directory);
     return await openRecorded(options, record, found);
   } catch (error) {
@@ -147,7 +147,8 @@ const BOOTSTRAP_POSITION: LogPosition = { index: 1, term: 1 };
 async function syncParents(disk: Disk, directory: string): Promise<void> {
   for (let parent = dirname(directory); ; parent = dirname(parent)) {
     await disk.syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
-      // We did not create a parent that we cannot open or write to, so its entry is already durable.
+      // If this process cannot open or write to a parent, it did not create that parent, so the entry is already
+      // durable.
       if (!['EACCES', 'EPERM', 'EROFS'].includes(error.code ?? '')) throw error;
     });
     if (parent === dirname(parent)) return;
@@ -400,7 +401,8 @@ class OpenDataDirectory implements DataDirectory {
       current: {
         folder: staged.stateDirectory,
         position: { index, term },
-        // The hard state may lag behind the new state, which proves that its index is committed and its term has begun.
+        // The hard state may lag behind the new state. The state itself proves that its index is committed and its term
+        // has begun.
         hardState: { ...hardState, term: Math.max(hardState.term, term), commit: Math.max(hardState.commit, index) },
         isLogRestarted: false,
       },

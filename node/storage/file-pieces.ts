@@ -1,6 +1,6 @@
 /**
  * Encodes files as rows, so that they use the regular snapshot chunks with their hashes and resumption. A row's value
- * is a piece of a file. Its key is the piece's number across all files (u32, big endian), followed by the file name.
+ * is one block of a file. Its key is the block's number across all files (u32, big endian), followed by the file name.
  */
 import { join } from 'node:path';
 import type { Row } from '../store/engine.ts';
@@ -13,7 +13,7 @@ const NUMBER_BYTES = 4;
 /** Prevents path traversal. */
 const NAME = /^\w[\w.-]*$/;
 
-/** Yields the pieces of these files, one per page, starting at the first key >= `first`. */
+/** Yields the blocks of these files as rows, one per page, starting at the first key >= `first`. */
 export async function* piecesOf(
   disk: Disk,
   directory: string,
@@ -36,7 +36,7 @@ export async function* piecesOf(
   }
 }
 
-/** Reassembles files from pieces that arrive in order. */
+/** Reassembles files from blocks that arrive in order. */
 export class PieceWriter {
   readonly #disk: Disk;
   readonly #directory: string;

@@ -26,7 +26,7 @@ type Boundary = string;
 const BEGIN: Boundary = '\0';
 const END: Boundary = '\x7f';
 
-/** @returns see `Engine.reclaim` */
+/** @returns the additional bytes that the skipped steps would have needed, as in `Engine.reclaim` */
 export async function reclaimSpace(
   db: RocksDB,
   reader: EngineReader,
@@ -83,7 +83,7 @@ async function neededBytes(
   if (inputBytes <= spareBytes) return inputBytes;
   const pieceBytes = await db.approximateSize(from, to);
   const leftBytes = await bytesOfRows(reader, from, to);
-  // Files extend beyond the range. Assume that the share of live rows is the same there.
+  // The files extend beyond the range. Assume that they have the same fraction of live rows outside it.
   return Math.ceil(inputBytes * Math.min(1, leftBytes / Math.max(1, pieceBytes)));
 }
 
@@ -97,7 +97,8 @@ async function bytesOfRows(reader: EngineReader, from: Boundary, to: Boundary): 
 }
 
 /**
- * Finds a boundary such that the files from `from` to it total between half and all of `PIECE_BYTES`, if one exists.
+ * Finds the end of the next range to compact: the files of the range total between half and all of `PIECE_BYTES`, if
+ * possible.
  */
 async function endOfPiece(db: RocksDB, from: Boundary): Promise<Boundary> {
   if ((await db.approximateSize(from, END)) <= PIECE_BYTES) return END;

@@ -38,10 +38,11 @@ export const rocksDbFiles: EngineFiles = {
   },
 
   /**
-   * Deletes all rows of a linked copy and compacts it. RocksDB then reads the data and index blocks of every table,
-   * verifies their checksums, and writes nothing. It does not read filter blocks, so damage there goes unnoticed. This
-   * takes a twentieth of the time needed to read the rows through the binding. Compactions that were pending on the
-   * sender do write: they start when the copy is opened, and the binding cannot turn them off.
+   * Verifies a state by deleting all rows of a hard-linked copy and compacting that copy. RocksDB then reads the data
+   * and index blocks of every table, verifies their checksums, and writes nothing. It does not read filter blocks, so
+   * damage to them goes unnoticed. This is twenty times faster than reading the rows through the binding. Compactions
+   * that were pending on the sender do write data: they start when the copy is opened, and the binding cannot turn them
+   * off.
    */
   async check(directory, scratch) {
     try {

@@ -46,7 +46,7 @@ declare module 'rocksdb-native' {
       on(event: 'error', listener: (error: Error) => void): this;
       /** The next buffered row; null if there is none, in which case `readable` or `end` follows. */
       read(): IteratorRow | null;
-      /** @param reason passed to the `error` listener */
+      /** @param reason the error to pass to the `error` listener */
       destroy(reason?: Error): void;
     }
     type Options = {

@@ -19,8 +19,8 @@ export type FilesPlace = { readonly disk: Disk; readonly states: StateDirectorie
 const RESERVED_BYTES = 512 * 1024 * 1024;
 
 /**
- * Whether the disk has enough free space next to hard-linked files of this size, including deleted rows. The links keep
- * the files alive after compaction has rewritten them, which may happen to all of them: on the sender during the
+ * Whether the disk has enough free space to pin files of this total size, which includes deleted rows. Hard links keep
+ * the files on disk after compaction has rewritten them. Compaction may rewrite all of them: on the sender during the
  * transfer, and on the receiver during verification.
  */
 export function hasSpaceToPinFiles(freeBytes: number, filesBytes: number): boolean {
@@ -30,7 +30,7 @@ export function hasSpaceToPinFiles(freeBytes: number, filesBytes: number): boole
 /**
  * Pins the flushed files of the engine in the state directory `current` until the snapshot is closed.
  *
- * @param headerOf see `DataDirectory.openSnapshotOfFiles`
+ * @param headerOf the function that builds the header, as in `DataDirectory.openSnapshotOfFiles`
  */
 export async function keepFiles(
   { disk, states, engineFiles }: FilesPlace,

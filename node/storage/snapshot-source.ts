@@ -47,7 +47,9 @@ export class RowChunks {
   /** The starts of chunks 1, 2, …, as far as they have been generated. */
   readonly #starts: Start[] = [];
 
-  /** @param rowsFrom returns the rows with keys >= `first`, the same on every call */
+  /**
+   * @param rowsFrom a function that returns the rows with keys >= `first`; it must return the same rows on every call
+   */
   constructor(header: SnapshotHeader, rowsFrom: (first: Buffer) => RowPages, chunkBytes: number = CHUNK_BYTES) {
     this.#header = header;
     this.#rowsFrom = rowsFrom;

@@ -13,7 +13,7 @@ export async function* rowsOfSnapshotFile(disk: Disk, path: string): AsyncIterab
   for await (const content of readSnapshotFile(disk, path)) {
     if (content.kind === 'Rows') yield content.rows;
     else if ((content.header.dataFormat ?? 0) > NEWEST_FORMAT) {
-      // Members would otherwise bootstrap from the backup and then stop at data that they do not understand.
+      // Otherwise members would bootstrap from the backup and then exit when they read data that they do not support.
       throw new NewerFormat(`the data in ${path}`, content.header.dataFormat!, NEWEST_FORMAT);
     }
   }

@@ -1,8 +1,8 @@
 /**
  * Decides whether small writes and their fsyncs run on the main thread. On a fast disk, the round trip to a worker
- * thread costs more than the write, especially when the CPU is busy. But a slow disk must not delay heartbeats. So
- * excess blocking time accumulates as a debt. Above a threshold, writes move to worker threads until the debt is
- * repaid.
+ * thread costs more than the write, especially when the CPU is busy. But a slow disk must not delay heartbeats.
+ * Blocking time above an allowance therefore accumulates as a debt. When the debt exceeds a threshold, writes move to
+ * worker threads until it is repaid.
  */
 
 /** The average time for which a write may block the main thread. */

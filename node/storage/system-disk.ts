@@ -32,7 +32,7 @@ const OPEN_FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const;
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
-/** @param blocking overridden only by tests of stalled disks */
+/** @param blocking the blocking system calls, which only tests of stalled disks override */
 export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
   // All files share one policy, because a member's log and records are on the same disk.
   const policy = new SyncPolicy();
@@ -60,7 +60,9 @@ export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
 
 export const systemDisk: Disk = createSystemDisk();
 
-/** A fast disk syncs this much before a worker thread would even start. */
+/**
+ * The size limit for writes on the main thread. A fast disk syncs this much before a worker thread would even start.
+ */
 const SMALL_BYTES = 128 * 1024;
 
 class SystemFile implements DiskFile {

@@ -143,10 +143,10 @@ export type StateFile = { readonly name: string; readonly sizeBytes: number };
 /** Operations of an engine whose files can seed another member. Directories are given as paths. */
 export interface EngineFiles {
   /**
-   * Creates a checkpoint in the empty directory `to` of what the engine running in `from` has flushed, without copying
-   * rows. Later writes to the engine do not affect it.
+   * Creates a checkpoint, without copying rows, of the flushed state of the engine that is running in `from`. The
+   * checkpoint goes to the empty directory `to`. Later writes to the engine do not affect it.
    *
-   * @param read called with the checkpoint's state
+   * @param read a function that is called with the checkpoint's state
    * @returns the checkpoint's files, and the result of `read`
    */
   keep<T>(
@@ -164,7 +164,10 @@ export interface EngineFiles {
 }
 
 export type SnapshotHeader = {
-  /** Set only between members, when the chunks hold the engine's files instead of rows: the files' total size. */
+  /**
+   * The total size of the files, if the chunks hold the engine's files instead of rows. Only snapshots between members
+   * do.
+   */
   readonly filesBytes?: number;
   /** The format required to read and verify the snapshot. */
   readonly format: number;
@@ -216,7 +219,8 @@ export interface DataDirectory {
    * Flushes the engine and opens a snapshot of its files, without blocking writes. Returns null if the engine does not
    * support this, the disk lacks the space to pin the files, or `headerOf` returns null.
    *
-   * @param headerOf builds the header from the files' state, which includes all writes from before this call
+   * @param headerOf a function that builds the header from the files' state, which includes all writes from before this
+   * call
    */
   openSnapshotOfFiles(
     headerOf: (state: EngineReader) => Promise<SnapshotHeader | null>,

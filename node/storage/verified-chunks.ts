@@ -8,7 +8,7 @@ import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './snapshot-for
 
 export type VerifiedChunk = { readonly bytes: Buffer; readonly content: ChunkContent };
 
-/** @throws SnapshotDamaged, NewerFormat; errors of `received` */
+/** @throws SnapshotDamaged, NewerFormat, or any error that `received` throws */
 export async function* verifiedChunks(
   received: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<VerifiedChunk, SnapshotSummary, undefined> {

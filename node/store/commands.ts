@@ -11,8 +11,8 @@ type Kind = Command['kind'];
 
 type Traits<C extends Command> = {
   /**
-   * The first cluster format in which all members know the command. Older members would stop at its entry. They would
-   * also stop at a new option of an old command, in which case this is a function of the command.
+   * The first cluster format in which all members support the command. Older members would exit when they read its
+   * entry. The same applies to a new option of an old command, in which case this is a function of the command.
    */
   readonly since: number | ((command: C) => number);
   /**

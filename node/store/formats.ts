@@ -1,12 +1,13 @@
 /**
- * The data formats that this build supports for entries, snapshots, the handshake and the data directory. A cluster uses one
- * format, and its leader raises it with a log entry once all members support the new one. What each format added is noted
- * at the feature: commands in commands.ts, the history index in rows/indexed-events.ts.
+ * The data formats that this build supports for entries, snapshots, the handshake and the data directory. A cluster
+ * uses one format, and its leader raises it with a log entry once all members support the new one. The additions of
+ * each format are documented with the feature: commands in commands.ts, the history index in rows/indexed-events.ts.
  */
 
 /**
- * The format of new clusters. An existing cluster adopts it automatically once all members are upgraded. A format is never
- * lowered, so the cluster then cannot roll back to a release that lacks this one, even if it uses no new feature.
+ * The format of new clusters. An existing cluster adopts it automatically once all members are upgraded. The format is
+ * never lowered, so the cluster can then no longer roll back to a release without support for it, even if the cluster
+ * uses no new feature.
  */
 export const FORMAT = 4;
 export const OLDEST_FORMAT = 1;
@@ -37,7 +38,10 @@ export const BACKUP_FORMAT = 3;
  */
 export const FROM_ETCD_FORMAT = 5;
 
-/** The first format that applies transactions of more than 128 operations. A cluster adopts it with the first such write. */
+/**
+ * The first format that allows transactions of more than 128 operations. A cluster adopts it on the first write of that
+ * size.
+ */
 export const LARGE_TXN_FORMAT = 6;
 
 /** The first format whose auth state has `enabledAt`. A cluster adopts it when a member that only verifies JWTs enables authentication. */

@@ -17,8 +17,8 @@ import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
 
 /**
- * More writes than a cluster can have acknowledged after the surviving state: 100,000 per second for four months.
- * Thousands of such gaps fit below 2^53, the limit of exact integers.
+ * The revision gap. It exceeds the number of acknowledged writes that a restore or recovery can lose: 100,000 per
+ * second for four months. Thousands of gaps fit below 2^53, the limit of exact integers.
  */
 export const REVISION_GAP = 1_000_000_000_000;
 
@@ -29,8 +29,8 @@ export const REVISION_GAP = 1_000_000_000_000;
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
 
 /**
- * Marks a snapshot taken from another store that has been shut down, whose clients keep using their revisions. The
- * marker is part of the snapshot, so that all initial members behave the same.
+ * Marks a snapshot whose revisions must be kept: it comes from another store that has been shut down, and that store's
+ * clients keep using its revisions. The marker is part of the snapshot, so that all initial members behave the same.
  */
 const KEEP_REVISIONS_ROW = metaKey('goes-on');
 
@@ -85,7 +85,7 @@ export async function restoredRows(
     putApplied({ ...(goesOn ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
     putCluster({ clusterId, format: cluster.format, membership }),
-    // A restored cluster has a new ID and no follower, so it is no standby.
+    // A restored cluster has a new ID and no follower, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
     // Clear the corruption marks: all initial members start with the same data, and the IDs now refer to other members.

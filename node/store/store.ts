@@ -99,16 +99,16 @@ export type StoreOptions = {
 };
 
 /**
- * The approximate limit on the total result size of one `apply`. A transaction's result can have 16 MiB. Every member
- * holds it until the batch completes, and again when it reapplies the entries after a restart. Hundreds of such results
- * in one batch would put all members in a crash loop.
+ * The approximate limit on the total result size of one `apply`. A transaction's result can be 16 MiB. Every member
+ * holds the result until the batch completes, and again when it reapplies the entries after a restart. Hundreds of
+ * these results in one batch would put all members in a crash loop.
  */
 const MAX_RESULT_BYTES = 16 << 20;
-/** Each held event takes a few kilobytes until its batch completes. */
+/** The default of `maxHeldEvents`. Each event takes a few kilobytes of memory until its batch completes. */
 const MAX_HELD_EVENTS = 5000;
 /**
- * The number of tombstoned keys that are converted to events before one of them is put again. Each takes tens of
- * microseconds.
+ * The number of tombstoned keys that are converted to delete events before one of them is put again. Each key takes
+ * tens of microseconds.
  */
 const KEYS_PER_SPLIT = 200;
 const WATCH_BATCH: BatchLimits = { events: 1000, bytes: 1 << 20 };
@@ -293,7 +293,7 @@ export class Store {
       draft.leases.commitTo(this.#leases);
       if (isLarge) this.#hub.publishTombstoned(draft.events, applied, draft.tombstonedRanges);
       else this.#hub.publish(draft.events, applied);
-      // Later entries look up the deleted keys in the engine and must not find them there.
+      // Write the deletes now, because later entries look up these keys in the engine and must not find them.
       if (draft.prewrittenDeletes !== null) await this.#writeBuffer.write();
       return results;
     } finally {
@@ -492,7 +492,7 @@ export class Store {
     if (await this.#memory.absent.fillStep(this.#meta.applied, maxRows)) return true;
     if (!this.isSettled) return false;
     if (await this.#blockSplitter.step(maxRows)) return true;
-    // Split blocks are normally saved with the next write, but an idle store has none.
+    // Split blocks are normally saved with the next write, but an idle store makes no writes.
     if (this.#storedBlocks.blocks.hasChanged && this.#writeBuffer.isEmpty) {
       await this.#writeBuffer.writeBeside((written) =>
         this.#writeBuffer.isEmpty ? this.#storedBlocks.operations(written) : [],

@@ -152,8 +152,8 @@ export type Replay = {
   readonly previous: number;
   readonly revision: number;
   /**
-   * The source's history before this revision is incomplete, so the entry that reaches it also compacts up to it. 0
-   * means none.
+   * The revision before which the source's history is incomplete, or 0 if it is complete. The standby compacts up to
+   * this revision when it reaches it.
    */
   readonly compactedRevision: number;
   /** In the source's order. The `modRevision` of each is `revision`. */
@@ -162,7 +162,10 @@ export type Replay = {
   readonly leases: readonly { readonly id: LeaseId; readonly ttlSeconds: number }[];
   /** Leases that have ended on the source. They are removed here once no key is attached to them. */
   readonly endedLeases: readonly LeaseId[];
-  /** The follower session that sends it (data format 6). `hasStagedDeletes`: the revision also deletes the keys staged for it. */
+  /**
+   * The follower session that sends this command (data format 6). If `hasStagedDeletes` is true, the revision also
+   * deletes the keys that were staged for it.
+   */
   readonly session?: { readonly epoch: number; readonly hasStagedDeletes: boolean };
 };
 
@@ -182,13 +185,13 @@ export type Follow = {
   readonly auth: AuthState | null;
 };
 
-/** Changes the cluster's replication state. `wallMs` is the time of day that the change refers to. */
+/** Changes the cluster's replication state. `wallMs` is the wall-clock time that the change refers to. */
 export type Replicate = { readonly kind: 'Replicate'; readonly change: ReplicationChange; readonly wallMs: number };
 
 /**
  * The quota for all keys with a prefix. Each limit is at least 1, or null for no limit. Many files list the limits
- * individually where the compiler cannot check them. To add a limit, search for `writesPerSecond` and
- * `writes_per_second`.
+ * individually, and the compiler cannot check that those lists are complete. To add a limit, search for
+ * `writesPerSecond` and `writes_per_second`.
  */
 export type PrefixLimit = {
   readonly prefix: Buffer;

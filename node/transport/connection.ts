@@ -35,7 +35,7 @@ export interface ConnectionHandler {
 /** Byte counters. A peer's counters accumulate across all of its connections. */
 export type Traffic = { bytesSent: number; bytesReceived: number };
 
-/** Ticks of silence after which the peer is considered dead. */
+/** The number of ticks without incoming data after which the peer is considered dead. */
 const SILENT_TICKS = 5;
 /** How long the peer may take to close after a goodbye frame. */
 const LINGER_MS = 500;
@@ -120,7 +120,7 @@ export class Connection {
 
   /**
    * Completes the handshake.
-   * @param handler handles all later frames
+   * @param handler the handler for all later frames
    * @param traffic the counters to use from now on
    * @param pings whether this side sends keepalive pings
    */
@@ -163,8 +163,8 @@ export class Connection {
   }
 
   /**
-   * Checks liveness; call it at a fixed interval. A frozen or partitioned peer sends no FIN, so only silence reveals
-   * it.
+   * Checks liveness; call it at a fixed interval. A frozen or partitioned peer sends no FIN, so only a timeout can
+   * detect it.
    */
   tick(): void {
     if (!this.#isOpen) return;
@@ -172,8 +172,8 @@ export class Connection {
     this.#hasHeard = false;
     if (this.#silentTicks >= SILENT_TICKS) this.#fail('timed out waiting for data from the peer');
     else if (this.#isPinging) this.#ping();
-    // The peer's ping is stuck behind the large frame that it is sending. If it received nothing meanwhile, it would
-    // time out, reconnect and restart the frame, forever.
+    // The peer's ping is queued behind the large frame that it is sending, so it gets no pong. Send a ping instead.
+    // Otherwise the peer would time out, reconnect and resend the frame indefinitely.
     else if (this.#reader.isWithinFrame) this.#writePing(this.#clock.nowMs());
   }
 

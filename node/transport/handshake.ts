@@ -20,7 +20,8 @@ export type Expected = { readonly id: MemberId; readonly incarnation: string };
 
 /**
  * Returns why the caller `theirs`, which wants to reach `expected`, is refused; null if it is accepted. A caller that
- * dialed another member's old address must be refused, or its stream would replace the one that it already has to us.
+ * reached this member at another member's old address must be refused. Otherwise the new stream would replace the
+ * caller's existing stream to this member.
  */
 export function refuseCaller(own: Hello, roster: Roster, theirs: Hello, expected: Expected): RefusedHandshake | null {
   return refuseCluster(own, theirs) ?? refuseIdentity(expected, own) ?? refuseMember(own, roster, theirs);
@@ -55,7 +56,7 @@ function refuseIdentity(expected: Expected, answering: Hello): RefusedHandshake 
       `expected member ${expected.id} at this address, but member ${answering.memberId} responded`,
     );
   }
-  // Not `IncarnationMismatch`, which would make the caller park: here the responder is the wrong member.
+  // The responder is the wrong member. Do not use `IncarnationMismatch`, which would make the caller park itself.
   const refused = refuseIncarnation(answering, expected.incarnation);
   return refused === null ? null : refusal('MemberIdMismatch', refused.message);
 }

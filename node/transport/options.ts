@@ -23,7 +23,7 @@ export type TcpNetworkOptions = {
   readonly reconnect: { readonly minMs: number; readonly maxMs: number };
   /** Maximum time from the start of the TCP connection to the end of the handshake. */
   readonly handshakeTimeoutMs: number;
-  /** Interval between pings. A connection that is silent for five intervals is closed. */
+  /** Interval between pings. A connection that receives no data for five intervals is closed. */
   readonly keepAliveMs: number;
   readonly clock: TransportClock;
   /** Returns uniform random numbers in [0, 1). */

@@ -49,11 +49,11 @@ export class OutgoingStream {
   }
 
   /**
-   * Reconnects immediately, because the peer has just called us. A restarted pod calls before its DNS name resolves to
-   * its new address everywhere, so first try the call's source address. If the peer is behind NAT, that attempt fails
-   * and the next one uses its name.
+   * Reconnects immediately, because the peer has just connected to this member. A restarted pod connects before its DNS
+   * name resolves to its new address everywhere, so the first attempt uses the source address of that connection. If
+   * the peer is behind NAT, that attempt fails and the next one uses the peer's name.
    *
-   * @param advertised the address that the peer advertises, which is where to find a member that has moved
+   * @param advertised the address that the peer advertises, which differs from the listed address if the peer has moved
    */
   reconnectNow(calledFrom: string | null, advertised: string): void {
     const state = this.#state;

@@ -8,7 +8,7 @@ import { PayloadSlab } from './payload-slab.ts';
 import type { Hello, NetworkEvents, Peer, PeerFrame, PeerState, RefusedHandshake } from './types.ts';
 
 export class PeerLink {
-  /** Whether the peer is in the member list. An unknown peer is linked only because it called us. */
+  /** Whether the peer is in the member list. An unknown peer has a link only because it connected to this member. */
   isListed: boolean;
   readonly traffic: Traffic = { bytesSent: 0, bytesReceived: 0 };
   readonly #options: TcpNetworkOptions;
@@ -60,7 +60,7 @@ export class PeerLink {
     connection.flushSoon();
   }
 
-  /** Accepts an incoming stream. It replaces any earlier one whose end either side has not noticed. */
+  /** Accepts an incoming stream. It replaces any earlier stream, which may have ended without this member noticing. */
   accept(connection: Connection, hello: Hello, incomingEnded: () => void): void {
     this.#hello = hello;
     this.#incoming?.close({ reason: 'replaced by a newer stream', refusal: null });

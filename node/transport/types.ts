@@ -35,8 +35,8 @@ export type Peer = { readonly id: MemberId; readonly address: string; readonly i
 export type ForwardedProposals = {
   readonly kind: 'ForwardedProposals';
   /**
-   * The term of the intended leader. Any other receiver rejects the proposals; the sender relies on this to determine
-   * which ones were lost.
+   * The term of the intended leader. Any other receiver rejects the proposals. The sender relies on this to determine
+   * which proposals were lost.
    */
   readonly term: number;
   readonly proposals: readonly { readonly sequence: number; readonly data: Uint8Array }[];
@@ -101,9 +101,9 @@ export type NetworkEvents = {
   /** The outgoing stream to the peer is connected, and frames can now be sent. */
   connected(peer: MemberId, hello: Hello): void;
   /**
-   * A handshake was refused by either side. Fires on every attempt. `address` is the dialed address, or the source of
-   * the refused call. `call` says which side dialed: a refusal of the dialing member implies nothing about the
-   * member that it dialed.
+   * A handshake was refused by either side. Fires on every attempt. `address` is the dialed address, or the source
+   * address of the refused connection. `call` says which side dialed. If this member refuses a peer that dialed it,
+   * that implies nothing about this member's own standing.
    */
   refused(address: string, reason: RefusedHandshake, call: 'Ours' | 'Theirs'): void;
   /**
@@ -161,9 +161,10 @@ export interface Network {
    * Sets the members to connect to and accept. Call it on every membership change. Until the first call, callers are
    * refused with `NotReady`. The list may include this member.
    *
-   * @param lastMemberId unlisted IDs up to this one were removed, and are refused as such. Higher IDs are newer than
-   * this member's view, and are accepted while their stream stays open, because a lagging member may not know its
-   * leader yet (Raft thesis, section 4.1). Pass 0 if the list may be incomplete, as on a joining member.
+   * @param lastMemberId the highest member ID that is known to be assigned. Unlisted IDs up to this one are refused as
+   * removed. Higher IDs are newer than this member's view, and are accepted while their stream stays open, because a
+   * lagging member may not know its leader yet (Raft thesis, section 4.1). Pass 0 if the list may be incomplete, as on
+   * a joining member.
    */
   setPeers(peers: readonly Peer[], lastMemberId: MemberId): void;
   /**

@@ -1,10 +1,11 @@
 /**
  * Wraps a member with the permissions of one caller. All client requests go through it, on every protocol. While
- * authentication is disabled, everything is allowed. Otherwise, each call requires a user or the root role unless it is
- * marked as open here.
+ * authentication is disabled, everything is allowed. Otherwise, calls require an authenticated user or the root role,
+ * with a few exceptions such as `status`.
  *
- * A member may not have applied a revocation yet. A write therefore carries the auth revision that authorized it, which
- * is checked at apply time. A read is authorized again when it completes, against the permissions applied by then.
+ * A member may not have applied a revoked permission yet. A write therefore carries the auth revision that authorized
+ * it, which is checked at apply time. A read is authorized again when it completes, against the permissions applied by
+ * then.
  */
 import type { ApiReadiness } from '../../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
@@ -59,8 +60,8 @@ export class AuthorizedMember implements Member {
   readonly #inner: Member;
   readonly #credentials: Credentials;
   /**
-   * The authenticated user of this call or stream. It is kept, so that a token that expires later does not end the
-   * stream.
+   * The authenticated user of this call or stream. The name is cached, so that a stream continues after its token
+   * expires.
    */
   #userName: string | null = null;
 
@@ -321,10 +322,10 @@ export class AuthorizedMember implements Member {
   }
 
   /**
-   * Checks a permission on the keys of leases. The caller did not name these keys and may not be allowed to know them, so
-   * the error names only the lease.
+   * Checks a permission on the keys of leases. The caller did not name these keys and may not be allowed to know them,
+   * so the error names only the lease.
    *
-   * @param lease null for the keys of all leases
+   * @param lease the lease that the keys are attached to, or null for the keys of all leases
    */
   #checkAttached(keys: readonly Buffer[], right: Need['right'], lease: LeaseId | null): void {
     this.#check(toAll(keys.map(alone), right), () => describeAttachedKey(lease));

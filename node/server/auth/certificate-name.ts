@@ -3,7 +3,7 @@
  */
 import type { TLSSocket } from 'node:tls';
 
-/** Cached per connection, because OpenSSL takes longer to return the name than a member takes to write a key. */
+/** The names are cached per connection, because getting a name from OpenSSL takes longer than writing a key. */
 const names = new WeakMap<object, string | null>();
 
 /**

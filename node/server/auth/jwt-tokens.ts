@@ -47,10 +47,11 @@ export class JwtTokens implements Tokens {
     const { username, revision, exp, nbf } = this.#verified(token);
     const seconds = nowMs / 1000;
     if ((exp !== undefined && seconds >= exp) || (nbf !== undefined && seconds < nbf)) throw invalidToken();
-    // As in etcd, a change to its own user invalidates a token, but changes to other users do not. A future revision is
-    // rejected, because such a token could never be revoked.
+    // As in etcd, a change to the token's user invalidates the token. For calls that access keys, any change to users
+    // or roles does. A token with a future revision is rejected, because it could never be revoked.
     const user = state.users.find(({ name }) => name === username);
-    // In etcd, enabling authentication does not raise the revision, so a token for the revision before it is current.
+    // In etcd, enabling authentication does not raise the auth revision, so a token with the preceding revision is
+    // still current.
     const current = state.enabledAt === state.revision ? state.revision - 1 : state.revision;
     const oldest = concernsKeys ? current : (user?.changedAt ?? 0);
     if (revision < oldest || revision > state.revision) throw outdated();

@@ -1,7 +1,7 @@
 /**
  * User tokens. The `simple` type is a JWT (RFC 7519, HS256) signed with a replicated key, so every member accepts the
- * tokens of every other. A password change invalidates a token, but it does not expire: programs log in once and run
- * for years, and a member cannot know whether a token is still in use on another member.
+ * tokens of every other. A password change invalidates the user's tokens. Tokens do not expire, because programs log in
+ * once and run for years, and a member cannot know whether a token is still in use on another member.
  */
 import { createHash, createSecretKey, type KeyObject } from 'node:crypto';
 import type { AuthState, User } from '../../store/auth/state.ts';
@@ -61,7 +61,8 @@ export class SimpleTokens implements Tokens {
   }
 
   /**
-   * A fingerprint that changes with the password. It does not help to guess the password, whose hash has a random salt.
+   * A fingerprint that changes with the password. It does not help an attacker to guess the password, because the
+   * password hash has a random salt.
    */
   #passwordMark(user: User): string {
     const known = this.#passwordMarks.get(user);

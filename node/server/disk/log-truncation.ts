@@ -2,9 +2,9 @@
  * Truncates the log. When the log exceeds its limit, the applied state is flushed and the log is truncated up to the
  * flushed index, except for a tail from which slow followers can catch up without a snapshot.
  *
- * A snapshot of a large store takes minutes to transfer, so the log may grow further in two cases. A follower that is
- * receiving a snapshot would otherwise need another one right after it. A follower that restarts or stalls would
- * otherwise be sent gigabytes for missing a few seconds of writes.
+ * A snapshot of a large store takes minutes to transfer, so the log may exceed its limit in two cases:
+ * - A follower is receiving a snapshot, and would otherwise need another one right after it.
+ * - A follower restarts or stalls, and would otherwise be sent gigabytes because it missed a few seconds of writes.
  */
 import type { Entry, RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
@@ -62,7 +62,10 @@ export class LogTruncator {
     if (this.#isTruncationDue && this.#pointThrough(lastIndex) !== undefined) this.#beginTruncation();
   }
 
-  /** Retries a postponed truncation. The next entry would also trigger it, but an idle cluster has none. */
+  /**
+   * Retries a postponed truncation. The next applied entry would also trigger it, but an idle cluster applies no
+   * entries.
+   */
   tick(): void {
     if (this.#isTruncationDue) this.#beginTruncation();
   }
@@ -88,7 +91,8 @@ export class LogTruncator {
   async #truncatePrefix(): Promise<void> {
     const { raft, appliedIndex, storeBytes, flush, truncatePrefix } = this.#with;
     if (this.#positionsOfLaggards().length > 0) this.#storeBytes = await storeBytes();
-    // Skip the expensive flush. After an entry larger than the limit, there may be nothing to truncate for a long time.
+    // Skip the expensive flush if nothing can be truncated. After an entry larger than the limit, that can last a long
+    // time.
     if (this.#pointThrough(appliedIndex()) === undefined) return;
     // Read the index before the flush, which may not cover entries that are applied while it runs.
     const coveredIndex = appliedIndex();
@@ -104,13 +108,14 @@ export class LogTruncator {
   }
 
   /**
-   * The last truncation point up to `lastIndex` that leaves the required tail, or undefined while the log may be kept
-   * for a follower. The limit and the tail count from the slowest such follower, so that a follower that always lags
-   * causes no extra flushes.
+   * The last truncation point up to `lastIndex` that leaves the required tail, or undefined while the log is retained
+   * for a lagging follower. The size limit and the tail are measured back from the slowest of these followers, so that
+   * a follower that always lags causes no extra flushes.
    */
   #pointThrough(lastIndex: number): TruncationPoint | undefined {
     const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
-    // With low disk space, writes are rejected, so the log would never reach the size at which a follower is abandoned.
+    // With low disk space, retain nothing for followers. Writes are rejected then, so the log would never reach the
+    // size at which it is truncated anyway.
     const mostKeptBytes = isSpaceLow() ? 0 : maxAwaitedLogBytes;
     const mostLackedBytes = Math.min(mostKeptBytes, MAX_LAG_SHARE * this.#storeBytes);
     const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
@@ -127,8 +132,9 @@ export class LogTruncator {
     return (
       peers
         .filter((peer) => peer.id !== id)
-        // A new leader has no match index for a member that has not responded yet, such as the restarting old leader.
-        // It therefore also keeps its log, once, for a member that has long been down.
+        // A new leader has no match index for a member that has not responded yet, such as the restarting old leader,
+        // so use the probe position. As a result, a new leader also retains its log once for a member that has long
+        // been down.
         .map(({ state, match, next }) => (state === 'Probe' ? next - 1 : match))
         .filter((index) => index >= firstIndex - 1)
         .map((index) => this.#points.findLast((point) => point.index <= index)?.bytes ?? this.#truncatedBytes)

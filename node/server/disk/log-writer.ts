@@ -18,7 +18,10 @@ export type LogWriterEvents = {
 };
 
 type Job =
-  /** `hardState` is the newest one that the core had submitted by then. A snapshot is recorded with it. */
+  /**
+   * `hardState` is the newest hard state that the core had submitted when the job was queued. A snapshot is recorded
+   * with it.
+   */
   | { readonly kind: 'Append'; readonly append: AppendToLog; readonly hardState: HardState }
   | { readonly kind: 'Configuration'; readonly configuration: DurableConfiguration; readonly done: () => void }
   | { readonly kind: 'TruncatePrefix'; readonly base: LogPosition; readonly done: () => void };

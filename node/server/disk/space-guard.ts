@@ -7,7 +7,7 @@ import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 const MEASURE_EVERY_MS = 500;
-/** A report expires unless it is repeated within this time: the member is gone or has free space again. */
+/** A report expires unless it is repeated within this time, because the member is then down or has free space again. */
 const REPORT_VALID_MS = 2000;
 
 export type SpaceGuardDependencies = {
@@ -18,7 +18,7 @@ export type SpaceGuardDependencies = {
   /** Frees space that only the log archive uses. Resolves to the number of bytes freed. */
   readonly giveUpArchive: (bytes: number) => Promise<number>;
   readonly lowBytes: number;
-  /** Growth resumes at this much free space. It exceeds `lowBytes` to avoid flapping. */
+  /** The free space at which writes that grow the store are accepted again. It exceeds `lowBytes` to avoid flapping. */
   readonly resumeBytes: number;
 };
 
@@ -42,7 +42,10 @@ export class SpaceGuard {
     return this.#isLow || this.#hasReports();
   }
 
-  /** The members known to be low on space. The leader knows about all members, and any one of them stops growth. */
+  /**
+   * The members known to be low on space. The leader gets reports from all members, and rejects writes that grow the
+   * store if any member is low.
+   */
   membersWithoutSpace(): MemberId[] {
     const nowMs = this.#with.clock.nowMs();
     const others = [...this.#reports].filter(([, reportedMs]) => nowMs - reportedMs < REPORT_VALID_MS);

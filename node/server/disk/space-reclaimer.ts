@@ -29,7 +29,10 @@ const WAIT_STEP_MS = 100;
 export class SpaceReclaimer {
   readonly #with: SpaceReclaimerDependencies;
   #running: Promise<number> | null = null;
-  /** Whether deleted rows exist. Those from before a restart are unknown, and are looked for only when space is low. */
+  /**
+   * Whether the engine has deleted rows to reclaim. This is unknown after a restart, and is then checked only when
+   * space is low.
+   */
   #deletedRows: 'Unknown' | 'Some' | 'None' = 'Unknown';
   #isUrgent = false;
   #isHeld = false;
@@ -52,8 +55,8 @@ export class SpaceReclaimer {
     const wasDeleted = this.#deletedRows === 'Some';
     if (!wasDeleted && !(isLow && this.#deletedRows === 'Unknown')) return;
     this.#start(isLow).catch((error: unknown) => {
-      // A restart helps only if something was deleted since the disk filled up. Otherwise it would fail the same way
-      // again.
+      // A fatal error restarts the member, which helps only if something was deleted since the disk filled up.
+      // Otherwise reclaiming would fail the same way again.
       if (!(error instanceof CompactionsStopped) || (isLow && wasDeleted)) return this.#with.fatal(error);
       this.#with.observer.log('warn', 'space_not_reclaimed', { reason: error.message });
     });
@@ -63,7 +66,7 @@ export class SpaceReclaimer {
    * Reclaims as much space as possible, immediately.
    *
    * @returns the additional free space that would have been needed, or 0 if everything was reclaimed
-   * @throws RequestError while the reclaimer is held
+   * @throws RequestError while the reclaimer is paused
    */
   async reclaim(): Promise<number> {
     while (this.#running !== null) {

@@ -10,14 +10,14 @@ export class AutoCompactor {
   readonly #retentionMs: number;
   #samples: { readonly atMs: number; readonly revision: number }[] = [];
 
-  /** @param retentionMs 0 disables auto-compaction */
+  /** @param retentionMs how long history is kept; 0 disables auto-compaction */
   constructor(retentionMs: number) {
     this.#retentionMs = retentionMs;
   }
 
   /**
-   * Returns the revision to compact at, or null. A new leader starts sampling again, which can only keep history
-   * longer.
+   * Returns the revision to compact at, or null. A new leader starts without samples, so a leader change can only delay
+   * compaction.
    */
   tick(nowMs: number, revision: number, compactedRevision: number): number | null {
     if (this.#retentionMs === 0) return null;

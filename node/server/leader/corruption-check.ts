@@ -58,7 +58,8 @@ export class CorruptionCheck {
       const nowMs = clock.nowMs();
       this.#notBeforeMs = nowMs + Math.max(REST_PER_WORK * (nowMs - startedMs), isComplete ? 0 : RETRY_AFTER_MS);
     };
-    // A rejection means that the mark failed or its outcome is unknown. The next check proposes it again.
+    // A rejection means that marking the members failed or has an unknown outcome. The next check proposes the mark
+    // again.
     this.#compare(revision).then(done, () => done(false));
   }
 

@@ -11,7 +11,8 @@ import { RequestError } from '../request-error.ts';
 import type { RequestOptions } from '../types.ts';
 
 /**
- * The leader counts as lost after this many election timeouts, so that a single election does not turn clients away.
+ * The leader counts as lost after this many election timeouts, so that requests are not rejected during a single
+ * election.
  */
 const LOST_AFTER_ELECTION_TIMEOUTS = 3;
 

@@ -130,7 +130,8 @@ export class LeaderCalls {
     if (rejection !== null) throw new RequestError(rejection.code, rejection.message);
     const to = leavesOut(change, membership, replica.id) ? successorFor(change, replica) : NO_MEMBER;
     // Transfer leadership first. If the leader simply removed itself, the others would have to wait for an election
-    // timeout. Without a successor (all voters are replaced), this leader stays until the new voters have the change.
+    // timeout. If all voters are replaced, there is no successor, and this member leads until the new voters have the
+    // change.
     if (to !== NO_MEMBER) {
       const successor = await this.#transferLeader({ to, timeoutMs: leftMs() });
       this.#with.observer.log('info', 'leader_transferred_before_removal', { to: successor });
@@ -155,7 +156,8 @@ export class LeaderCalls {
 
 /** Renews a lease and returns its TTL in seconds, or null if it is gone or expiring. */
 async function renew({ store, duties }: Confirmed, id: LeaseId): Promise<number | null> {
-  // Only the cluster that accepts writes may renew: otherwise two clients could hold the same lock after a switchover.
+  // Only the cluster that accepts writes may renew leases. Otherwise two clients could hold the same lock after a
+  // switchover.
   if (!acceptsWrites(store.replication)) throw new RequestError('follower', whyReadOnly(store.replication));
   const lease = store.lease(id);
   return lease !== null && (await duties.leases.renew(lease)) ? lease.ttlSeconds : null;
@@ -171,8 +173,8 @@ function leavesOut(change: MembershipChange, membership: Membership, id: number)
 }
 
 /**
- * The best successor among the remaining voters, or `NO_MEMBER`. A departing voter would have to transfer leadership
- * again.
+ * The best successor among the voters that remain after the change, or `NO_MEMBER`. A voter that the change removes
+ * would have to transfer leadership again.
  */
 function successorFor(change: MembershipChange, replica: Replica): number {
   const status = replica.raftStatus();

@@ -56,7 +56,7 @@ export class LeaderDuties {
     return this.#leases;
   }
 
-  /** How long a standby may have been behind its source. 0 for a cluster that is not a standby. */
+  /** How far a standby may lag behind its source, in time. 0 for a cluster that is not a standby. */
   get behindSourceMs(): number {
     return this.#lag.behindMs(this.#with.store.replication);
   }
@@ -148,7 +148,7 @@ export class LeaderDuties {
     return new LeaseManager(store.leases(), clock, propose);
   }
 
-  /** Proposes a command and ignores the outcome. If the command is lost, its duty proposes it again. */
+  /** Proposes a command and ignores the outcome. If the command is lost, the duty that needs it proposes it again. */
   #proposeOne(command: Command): void {
     this.#isProposing = true;
     const done = (): void => {

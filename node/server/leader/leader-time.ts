@@ -1,7 +1,7 @@
 /**
- * Leader time, the timestamp that entries carry. It continues from the store's time while this member leads. It is not
- * wall-clock time: one leader with a clock far ahead would freeze the store's time until the other clocks caught up,
- * and no idempotency key would expire meanwhile.
+ * Leader time, the timestamp that entries carry. It starts at the store's latest leader time and advances while this
+ * member leads. Wall-clock time would not work: one leader with a clock far ahead would freeze the store's time until
+ * the other clocks caught up, and no idempotency key would expire meanwhile.
  */
 import type { Clock } from '../clock.ts';
 
@@ -27,8 +27,8 @@ export class LeaderTime {
   }
 
   /**
-   * Whether the Raft loop has seen this member become leader. Otherwise `nowMs` would continue from an earlier
-   * leadership.
+   * Whether the Raft loop has processed this member's election. Until then, `nowMs` would continue from an earlier term
+   * as leader.
    */
   get isRunning(): boolean {
     return this.#isRunning;

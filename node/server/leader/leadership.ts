@@ -63,8 +63,8 @@ export class Leadership {
   #startDuties(): LeaderDuties {
     const { raft, state, writes, peers, hashes, clock, observer, options } = this.#with;
     const { term } = raft;
-    // These proposals are valid only for this term. If this member is reelected, a queued one could expire leases that
-    // were renewed since, or record a shorter TTL than their holders were promised.
+    // These proposals are valid only in this term. After a reelection, a queued proposal could expire leases that were
+    // renewed since, or record a shorter TTL than their holders were promised.
     const isWanted = (): boolean => raft.role !== 'Leader' || raft.term === term;
     const timeoutMs = options.timing.electionTimeoutMs;
     return new LeaderDuties({

@@ -21,10 +21,12 @@ export class LeaseManager {
    * between.
    */
   #ending: readonly Expiry[] = [];
-  /** The entry that will restore full TTLs, until it is proposed. */
+  /** The next checkpoint entry that restores full TTLs, while it collects leases. Null once it is proposed. */
   #restores: { readonly leases: LeaseCheckpoint[]; readonly applied: Promise<Result> } | null = null;
 
-  /** @param propose rejects if the entry was refused or its outcome is unknown */
+  /**
+   * @param propose a function that proposes a command, and rejects if the entry was refused or its outcome is unknown
+   */
   constructor(leases: Iterable<Lease>, clock: Clock, propose: (command: Command) => Promise<Result>) {
     this.#leases.start(leases, clock.nowMs());
     this.#clock = clock;
@@ -62,7 +64,10 @@ export class LeaseManager {
     return !this.#leases.isExpiring(id);
   }
 
-  /** Batches the restores of one event loop iteration. After a leadership transfer, nearly every lease needs one. */
+  /**
+   * Batches the full-TTL checkpoints of one event loop iteration. After a leadership transfer, nearly every lease needs
+   * one.
+   */
   #restore(checkpoint: LeaseCheckpoint): Promise<unknown> {
     if (this.#restores === null || this.#restores.leases.length >= MAX_CHECKPOINTS_PER_ENTRY) {
       const leases: LeaseCheckpoint[] = [];
@@ -81,8 +86,8 @@ export class LeaseManager {
   }
 
   /**
-   * Checkpoints the remaining TTL of every lease for the next leader. Resolves even if that fails, which only extends
-   * the leases.
+   * Checkpoints the remaining TTL of every lease for the next leader. Resolves even on failure, because a missing
+   * checkpoint only extends the leases.
    */
   async checkpointAll(): Promise<void> {
     const portions = [...this.#leases.lastCheckpoints(this.#clock.nowMs())];

@@ -1,4 +1,4 @@
-/** Computes how long ago a standby last equaled its source, for the metric `quorate_follow_behind_seconds`. */
+/** Computes how long ago a standby was last in sync with its source, for the metric `quorate_follow_behind_seconds`. */
 import { acceptsWrites, type Replication } from '../../store/replication/state.ts';
 import type { Replay } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
@@ -6,7 +6,10 @@ import type { Clock } from '../clock.ts';
 export class StandbyLag {
   readonly #clock: Pick<Clock, 'nowMs' | 'wallMs'>;
   #sinceMs: number;
-  /** When a follower without a session last reported that the standby is in sync. Such reports are not replicated. */
+  /**
+   * When a `quorate follow` process without a session last reported that the standby is in sync. This time is not
+   * replicated.
+   */
   #reportedMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Pick<Clock, 'nowMs' | 'wallMs'>) {
@@ -14,7 +17,7 @@ export class StandbyLag {
     this.#sinceMs = clock.nowMs();
   }
 
-  /** The cluster has stopped accepting writes. */
+  /** Resets the lag. Call when the cluster stops accepting writes. */
   restart(): void {
     this.#sinceMs = this.#clock.nowMs();
   }
@@ -23,7 +26,10 @@ export class StandbyLag {
     if (session === undefined && previous === revision && leases.length === 0) this.#reportedMs = this.#clock.nowMs();
   }
 
-  /** 0 for a cluster that accepts writes. The replicated sync time keeps a leader change from resetting the lag. */
+  /**
+   * The standby's lag, or 0 for a cluster that accepts writes. The time of the last sync is replicated, so a leader
+   * change does not reset the lag.
+   */
   behindMs(replication: Replication): number {
     if (acceptsWrites(replication)) return 0;
     const { role } = replication;

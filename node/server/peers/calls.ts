@@ -48,7 +48,10 @@ type Waiting = {
   readonly reject: (error: RequestError) => void;
 };
 
-/** Large enough that two process lifetimes do not share IDs, and small enough that IDs stay below 2^53. */
+/**
+ * The range of the first call ID. It is large enough that two runs of the process do not share IDs, and small enough
+ * that IDs stay below 2^53.
+ */
 const FIRST_ID_RANGE = 2 ** 48;
 
 export class Calls {
@@ -57,7 +60,7 @@ export class Calls {
   readonly #waiting = new Map<number, Waiting>();
   /**
    * Starts at a random value, so that a response to a call from before a restart is not matched to a new call.
-   * Otherwise, for example, a hash could be taken for a lease's TTL.
+   * Otherwise a hash could be mistaken for a lease's TTL, for example.
    */
   #lastId: number;
   #closed: ClosedReason | null = null;

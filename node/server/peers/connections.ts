@@ -81,7 +81,7 @@ export class Connections {
     this.#compareAddress(membership);
   }
 
-  /** Closes all connections with a goodbye, which tells peers that this member has not crashed. */
+  /** Closes all connections with a goodbye frame, which shows peers that this member has not crashed. */
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#with.network.close();
@@ -115,8 +115,9 @@ export class Connections {
     observer.log('info', 'peer_disconnected', { peer: from, deliberate: isDeliberate });
     calls.disconnected(from);
     raft.reportUnreachable(from);
-    // A stream that ends without a goodbye means that the process or the network failed. Campaigning immediately saves
-    // an election timeout. It is safe, because peers that still hear from the leader withhold their pre-votes.
+    // A stream that ends without a goodbye frame means that the process or the network failed. Campaigning immediately
+    // saves an election timeout. It is safe, because peers that still receive the leader's messages do not grant
+    // pre-votes.
     if (!isDeliberate && from === raft.leader) this.#leaderLost(from);
     schedule();
   }
@@ -131,9 +132,9 @@ export class Connections {
   }
 
   /**
-   * Campaigns early after startup. A leader contacts a member as soon as they connect. If none does, all members may
-   * have restarted, and waiting for the election timeout would be wasted. The member tries repeatedly, because it or
-   * its peers may still be replaying their logs.
+   * Campaigns early after startup. A leader contacts a member as soon as they connect. If no leader does, all members
+   * may have restarted, and there is no reason to wait for the election timeout. The member tries repeatedly, because
+   * it or its peers may still be replaying their logs.
    */
   #campaignAfterStart(term: number, leftMs: number): void {
     const { clock, random, options } = this.#with;
@@ -146,7 +147,10 @@ export class Connections {
     });
   }
 
-  /** A later term means that another member campaigned and got votes: campaigning now could depose the new leader. */
+  /**
+   * Whether there is still no leader in this term. A later term means that another member campaigned and got votes, so
+   * campaigning now could depose the new leader.
+   */
   #lacksLeader(term: number): boolean {
     const { raft } = this.#with;
     return !this.#isClosed && raft.leader === NO_MEMBER && raft.term === term;

@@ -26,7 +26,7 @@ export function assertValidPeerAddress(peerAddress: string): void {
 
 /**
  * Checks that the names and addresses of the initial members are valid and unique. Members that are added later are
- * checked against the membership, but this is the only check between initial members.
+ * checked against the membership, but nothing else compares the initial members with each other.
  *
  * @throws RequestError `invalid_request`
  */

@@ -1,7 +1,7 @@
 /**
- * Decides when a member acts on a refusal by its peers. One refusal is not enough, even if it reports this member's
+ * Decides when a member acts on a refused handshake. One refusal is not enough, even if it reports this member's
  * removal. Other members may still need this member's vote to commit the removal or to learn that it is committed, and
- * leaving would block them forever. A refusal therefore counts only when no peer is connected.
+ * would be blocked forever if it left. A refusal therefore counts only when no peer is connected.
  */
 import type { ParkedReason } from '../../../client/types.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';

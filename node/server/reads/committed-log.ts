@@ -8,11 +8,11 @@ import type { RaftLog } from '../../storage/types.ts';
 import type { Clock } from '../clock.ts';
 import { RequestError } from '../request-error.ts';
 
-/** A single large entry can exceed this size. */
+/** The target size of a batch. A single large entry can exceed it. */
 const PIECE_BYTES = 256 * 1024;
 /**
- * How long entries accumulate at the end of the log. One batch per write would be much more expensive for a busy
- * member.
+ * How long to collect new entries once the reader has reached the end of the log. One batch per write would be much
+ * more expensive for a busy member.
  */
 const GATHER_MS = 100;
 /** After this long without entries, an empty batch shows that the stream is alive. */

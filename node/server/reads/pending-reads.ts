@@ -77,7 +77,9 @@ export class PendingReads {
     this.#unapplied = later;
   }
 
-  /** @param notApplied creates the error for reads whose read index is known but was not applied in time */
+  /**
+   * @param notApplied a function that creates the error for reads whose read index is known but was not applied in time
+   */
   expire(nowMs: number, error: () => RequestError, notApplied: () => RequestError): void {
     for (const [id, round] of this.#asked) if (nowMs - round.askedMs > this.#retryAfterMs) this.dropped(id);
     this.#arrived = this.#arrived.filter((waiter) => isInTime(waiter, nowMs, error));

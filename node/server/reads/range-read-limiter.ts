@@ -8,11 +8,13 @@ import { RequestError } from '../request-error.ts';
 /** Enough concurrent reads to keep the engine's threads busy. */
 const MAX_RUNNING = 16;
 /**
- * The limit on the total result size of the running reads. Each is assumed to be as large as the largest recent one.
+ * The limit on the total result size of the running reads. Each result is assumed to be as large as the largest recent
+ * result.
  */
 const MAX_RUNNING_BYTES = 8 << 20;
 /**
- * After a smaller result, the next read starts immediately. After a larger one, it waits for an event loop iteration.
+ * After a result of this size or larger, the next read waits for an event loop iteration. Otherwise it starts
+ * immediately.
  */
 const LARGE_BYTES = 256 * 1024;
 /** The assumed result size until an actual size is known. */
@@ -41,9 +43,10 @@ export class RangeReadLimiter {
   }
 
   /**
-   * @param sizeOf returns the size of a result in bytes
+   * @param sizeOf a function that returns the size of a result in bytes
    * @param deadlineMs the caller's deadline; a read that has not started by then is rejected as `overloaded`
-   * @param isWanted checked just before the read starts; the read is skipped if its caller is gone
+   * @param isWanted whether the caller is still waiting, checked just before the read starts; otherwise the read is
+   * skipped
    */
   run<T>(
     read: () => Promise<T>,

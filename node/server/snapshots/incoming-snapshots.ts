@@ -37,8 +37,8 @@ export class IncomingSnapshots {
   }
 
   /**
-   * Accepts a leader's offer. Returns null to decline it while another snapshot is being received, and the leader
-   * retries.
+   * Accepts a leader's offer. Returns null to decline it while another snapshot is being received, in which case the
+   * leader retries.
    */
   async offered(from: MemberId, offer: SnapshotOffer): Promise<SnapshotReceiver | null> {
     if (this.#isReceiving) return null;

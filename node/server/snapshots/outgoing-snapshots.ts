@@ -24,7 +24,10 @@ export class OutgoingSnapshots {
   readonly #observer: Observer;
   readonly #events: OutgoingSnapshotsEvents;
   readonly #sending = new Set<MemberId>();
-  /** The peers to which a transfer of files failed. They get rows next, which may avoid the cause. */
+  /**
+   * The peers to which a transfer of files failed. They are sent rows next time, which may avoid the cause of the
+   * failure.
+   */
   readonly #needingRows = new Set<MemberId>();
   #isStopped = false;
 
@@ -76,8 +79,8 @@ export class OutgoingSnapshots {
   async #deliver(to: MemberId, source: SnapshotToSend): Promise<void> {
     const { id, header } = source;
     try {
-      // Check leadership after the slow open. An offer in a term that another member won would present this member as
-      // its leader.
+      // Check leadership only now, because opening is slow. An offer in a term that another member won would claim that
+      // this member is the leader of that term.
       const term = this.#events.leadingTerm();
       if (term === null) throw new Error('this member is no longer the leader');
       const content = header.filesBytes === undefined ? 'rows' : 'files';

@@ -71,7 +71,8 @@ export class SnapshotExchange {
     for (const follower of this.#catchingUp) {
       const isBehind = raft.status().peers.some(({ id, match }) => id === follower && match < index);
       if (!isBehind) this.#catchingUp.delete(follower);
-      // Ignore a follower that has gone down since its snapshot, or the log would repeatedly grow to its limit.
+      // Ignore a follower that has disconnected since its snapshot. Otherwise the log would repeatedly grow to its
+      // limit.
       else if (network.peers().some(({ id, isConnected }) => id === follower && isConnected)) return true;
     }
     return false;

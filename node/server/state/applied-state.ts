@@ -95,7 +95,10 @@ export class AppliedState {
     return this.#applier.store;
   }
 
-  /** @throws RequestError also while this member is stopping, because its engine is about to be closed */
+  /**
+   * @throws RequestError while there is no store, or while this member is stopping, because its engine is about to be
+   * closed
+   */
   watch(options: WatchOptions): Watch {
     if (this.#isStopped) throw closed('Stopping');
     return this.servingStore().watch(options);
@@ -140,7 +143,7 @@ export class AppliedState {
   /**
    * Opens a snapshot of the state between two applied batches.
    *
-   * @param highestFormat the highest format that the snapshot's header may declare as its own
+   * @param highestFormat the upper limit for the header's `format`; a higher cluster format is recorded as `dataFormat`
    */
   openSnapshot(highestFormat: number): Promise<SnapshotSource> {
     return this.#readWhole(() => this.#openSnapshot(highestFormat));
@@ -151,7 +154,8 @@ export class AppliedState {
     await this.servingStore().settle();
     const snapshot = await this.#applier.between(async () => {
       const store = this.servingStore();
-      // A large delete was applied in the meantime. Its keys would reappear in a store restored from this snapshot.
+      // A large delete was applied in the meantime. The deleted keys would reappear in a store restored from this
+      // snapshot.
       if (!store.isSettled) return null;
       const { directory, clusterId } = this.#with;
       await store.writeBack();

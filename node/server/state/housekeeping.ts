@@ -1,6 +1,6 @@
 /**
- * Background work on the store: erasing compacted history, converting range tombstones, building key counts and
- * filters, and reclaiming disk space. All but the last run in small steps on the event loop.
+ * Background work on the store: erasing compacted history, converting range tombstones to delete events, building key
+ * counts and filters, and reclaiming disk space. Everything except reclaiming runs in small steps on the event loop.
  */
 import type { Store } from '../../store/store.ts';
 import { SpaceReclaimer, type SpaceReclaimerDependencies } from '../disk/space-reclaimer.ts';

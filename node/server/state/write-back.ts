@@ -10,8 +10,8 @@ export type WriteBackDependencies = {
 };
 
 /**
- * The stall limit applies per this many bytes. A write that deletes a million keys is slow on every member and is not a
- * stall.
+ * A write may take the stall limit once for each portion of this size. A write that deletes a million keys is slow on
+ * every member and is not a stall.
  */
 const PORTION_BYTES = 4 << 20;
 

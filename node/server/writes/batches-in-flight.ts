@@ -12,8 +12,8 @@ const FEWEST_BATCHES = 2;
 const MS_BETWEEN_BATCHES = 5;
 const MOST_BATCHES = 16;
 /**
- * Enough bytes in flight to keep disks and networks busy. Further writes wait outside the log, where they can still be
- * dropped. In the log, they would cause work for every member even if their client was long gone.
+ * The maximum bytes in flight, enough to keep disks and networks busy. Further writes wait outside the log, where they
+ * can still be dropped. In the log, they would cause work for every member even after their clients had disconnected.
  */
 const MAX_BYTES = 4 << 20;
 

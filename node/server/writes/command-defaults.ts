@@ -3,7 +3,7 @@
  */
 import type { Command, LeaseId } from '../../store/types.ts';
 
-/** @param random returns uniform random numbers in [0, 1) */
+/** @param random a source of uniform random numbers in [0, 1) */
 export function withDefaults(command: Command, electionTimeoutMs: number, random: () => number): Command {
   if (command.kind !== 'LeaseGrant') return command;
   // As in etcd, a lease must outlast one election, during which it cannot be renewed.

@@ -7,8 +7,8 @@ import type { Clock, Timer } from '../clock.ts';
 /** The maximum delay of a commit notification. It also delays events for watchers on followers. */
 const MAX_WAIT_MS = 1;
 /**
- * After a wait that saw no new entries, notifications are sent immediately for this long, because writes are too rare
- * to wait for.
+ * If no entries followed a delayed notification, notifications are sent immediately for this long, because writes are
+ * too infrequent to piggyback on.
  */
 const AT_ONCE_MS = 100;
 
@@ -19,7 +19,7 @@ export class CommitNotifier {
   #timer: Timer | null = null;
   #mayWaitFromMs = 0;
 
-  /** @param send called when a delayed notification is due */
+  /** @param send the function to call when a delayed notification is due */
   constructor(clock: Clock, send: () => void) {
     this.#clock = clock;
     this.#send = send;

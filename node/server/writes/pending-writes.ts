@@ -2,10 +2,10 @@
  * Tracks the writes that wait for their outcome on the member that accepted them.
  *
  * A proposal is handed to the leader of exactly one term. All entries of a term precede those of later terms, so the
- * first applied entry of a later term proves that a pending proposal was never committed. It can then be handed to the
- * new leader without the risk of being applied twice.
+ * first applied entry of a later term proves that a pending proposal was never committed. The proposal can then be
+ * handed to the new leader without the risk of being applied twice.
  *
- * A queued write can be dropped at no cost. It therefore waits for as long as its caller does, provided that other
+ * A queued write can be dropped at no cost. It therefore stays queued until its caller's deadline, provided that other
  * writes make progress.
  */
 import type { Proposal, Result } from '../../store/types.ts';
@@ -17,7 +17,10 @@ export type Pending = {
   data: Buffer;
   /** The caller's deadline. */
   readonly deadlineMs: number;
-  /** How long the write waits without progress: no write is applied, or its leader does not commit it. */
+  /**
+   * How long the write may wait without progress. For a queued write, progress means that any write is applied. A write
+   * that was handed to a leader can have its timeout extended only once.
+   */
   readonly timeoutMs: number;
   /** When the write arrived, or when it was handed to a leader. */
   sinceMs: number;
@@ -48,7 +51,10 @@ export class PendingWrites {
   /** Writes that may never have reached the leader. Their outcome is unknown until a later term or their timeout. */
   readonly #maybeLost = new Set<number>();
   #maybeLostBytes = 0;
-  /** The lowest term of any pending write that was handed to a leader. Above every term if there is none. */
+  /**
+   * The lowest term of any pending write that was handed to a leader. `Number.MAX_SAFE_INTEGER` if there is no such
+   * write.
+   */
   #lowestTerm = Number.MAX_SAFE_INTEGER;
   /** When a write from any member was last applied, which counts as progress for the queued writes. */
   lastAppliedMs: number = Number.NEGATIVE_INFINITY;
@@ -92,9 +98,9 @@ export class PendingWrites {
   }
 
   /**
-   * Takes queued writes, oldest first, until they reach this size. The last one may exceed it. The caller must hand
-   * them to the leader or put them back.
-   * @param gone creates the error for a write whose caller has left; such a write is dropped
+   * Takes queued writes, oldest first, until they reach `availableBytes`. The last write may exceed the limit. The
+   * caller must hand them to the leader or put them back.
+   * @param gone a function that creates the error for a write whose client is no longer waiting; that write is dropped
    */
   takeWaiting(availableBytes: number, gone: () => RequestError): Pending[] {
     const taken: Pending[] = [];
@@ -123,8 +129,8 @@ export class PendingWrites {
   putBack(pendings: readonly Pending[]): void {
     const again = pendings.filter((pending) => !pending.isConfiguration);
     for (const pending of pendings) {
-      // Copy the data, because the next leader writes its time into it while a slow disk or peer may still be using the
-      // last attempt.
+      // Copy the data, because the next leader writes its timestamp into the buffer while a slow disk or peer may still
+      // be reading it for the previous attempt.
       if (pending.term !== 0) pending.data = Buffer.from(pending.data);
       this.#settle(pending);
       pending.term = 0;
@@ -216,12 +222,15 @@ export class PendingWrites {
     if (pending?.term === term) this.reject(pending, error);
   }
 
-  /** @param noLeader creates the error for a write that was never handed to a leader and certainly had no effect */
+  /**
+   * @param noLeader a function that creates the error for a write that was never handed to a leader and certainly had
+   * no effect
+   */
   expire(nowMs: number, noLeader: () => RequestError): void {
     for (const pending of this.#pending.values()) {
       const { term, sinceMs, timeoutMs, deadlineMs } = pending;
-      // Progress extends the timeout, because the leader may have many earlier writes to commit. The extension is
-      // bounded, because a write that was lost in transit would wait in vain.
+      // Progress extends the timeout, because the leader may have many earlier writes to commit. For a write that was
+      // handed to a leader, the extension is bounded, because the write may have been lost in transit.
       const latestMs = term === 0 ? Number.POSITIVE_INFINITY : sinceMs + timeoutMs;
       const lastNewsMs = Math.max(sinceMs, Math.min(this.lastAppliedMs, latestMs));
       if (nowMs < Math.min(deadlineMs, lastNewsMs + timeoutMs)) continue;

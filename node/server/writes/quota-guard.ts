@@ -1,8 +1,8 @@
 /**
- * Enforces prefix quotas on the member that receives a write, so that a rejected write costs the leader and other
- * clients nothing. The check uses this member's applied state and its own writes in flight. A quota can therefore be
- * exceeded by writes in flight on other members, and by writes accepted by a member that has not finished counting
- * after its start.
+ * Enforces prefix quotas on the member that receives a write, so that a rejected write puts no load on the leader or
+ * other clients. The check uses this member's applied state and its own writes in flight. A quota can therefore be
+ * exceeded by writes in flight on other members, and by writes that a member accepts while it is still counting the
+ * usage after startup.
  */
 import { namesKeys } from '../../store/commands.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
@@ -63,7 +63,8 @@ export class QuotaGuard {
   }
 
   /**
-   * Looks up the versions that the puts would replace, because a full prefix still accepts writes that do not grow it.
+   * Checks the exact growth by looking up the versions that the puts would replace. A prefix at its quota still accepts
+   * writes that do not increase its usage.
    */
   async #submitExactly(shares: readonly Share[], store: GuardedStore, submit: () => Promise<Result>): Promise<Result> {
     const exact: Growth[] = [];
@@ -155,7 +156,7 @@ function putsOf(command: Command): readonly Put[] {
   }
 }
 
-/** @param replaced the current versions of these keys, or null if they are unknown, which counts all keys as new */
+/** @param replaced the current versions of these keys, or null to count all keys as new */
 function growthOf(prefix: CountedPrefix, puts: readonly Put[], replaced: readonly (Version | null)[] | null): Growth {
   let [keys, bytes] = [0, 0];
   for (const [n, put] of puts.entries()) {

@@ -234,9 +234,10 @@ export class WritePath {
   }
 
   /**
-   * Encodes a command as a proposal. Every command passes through here on the member that received it, including the
-   * leader's own commands and forwarded ones, so nothing bypasses the format check. The format known here can be older
-   * than the cluster's but never newer: formats only increase, and the entry that raised it precedes the new entry.
+   * Encodes a command as a proposal. Every command passes through here on the member that received it, whether that
+   * member is the leader or forwards the command, so nothing bypasses the format check. This member's view of the
+   * format can be older than the cluster's but never newer: the format only increases, and the entry that raised it
+   * precedes the new entry.
    */
   #pending(command: Command, options: WriteOptions, resolve: Pending['resolve'], reject: Pending['reject']): Pending {
     const format = this.#with.clusterFormat();

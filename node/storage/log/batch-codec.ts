@@ -57,7 +57,7 @@ export type MeasuredBatch = {
   readonly copyBelowBytes: number;
 };
 
-/** @param copyBelowBytes entry data of this size or larger is not copied */
+/** @param copyBelowBytes the size at or above which entry data is written in place instead of being copied */
 export function measureBatch(batch: Batch, copyBelowBytes: number = Number.POSITIVE_INFINITY): MeasuredBatch {
   const configuration = batch.configuration === null ? null : Buffer.from(JSON.stringify(batch.configuration));
   let bytes = FRAME_BYTES;

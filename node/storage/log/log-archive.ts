@@ -107,7 +107,7 @@ export class LogArchive {
     }
   }
 
-  /** The size of a file, or a size above any limit if the file is unreadable. */
+  /** The size of a file. An unreadable file counts as larger than any limit. */
   async #sizeOf(path: string): Promise<number> {
     const file = await this.#options.disk.open(path, 'read').catch(() => null);
     const sizeBytes = await file?.size().catch(() => null);

@@ -135,8 +135,9 @@ function replayAll({ path, scan: { batches } }: ScannedSegment, replay: Replay, 
 }
 
 /**
- * A crash can leave two empty segments: the next one, and the reserve that was being preallocated after it. Keep only
- * the first. Preallocating it again may fail and delete it, which must not leave a gap.
+ * Removes surplus empty segments. A crash can leave two: the next segment, and the reserve that was being preallocated
+ * after it. Only the first is kept. Preallocating it again may fail and delete it, which would leave a gap if the
+ * second still existed.
  */
 async function removeSpares({ disk, directory }: LogOptions, numbers: readonly number[], from: number): Promise<void> {
   for (const number of numbers.filter((found) => found >= from).reverse()) {

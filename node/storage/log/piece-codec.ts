@@ -1,6 +1,6 @@
 /**
- * The wire format for log archiving. Each piece is a batch (batch-codec.ts) that holds only consecutive entries. Pieces
- * are numbered from 1 in each stream. An empty piece is a keepalive.
+ * The wire format for log archiving. The stream consists of batches (batch-codec.ts), called pieces, that hold only
+ * consecutive entries. Pieces are numbered from 1 in each stream. An empty piece is a keepalive.
  */
 import type { Entry } from '../../raft/types.ts';
 import { measureBatch, writeBatch } from './batch-codec.ts';
@@ -33,7 +33,7 @@ export async function* readPieces(chunks: AsyncIterable<Uint8Array>): AsyncGener
       yield next.value.batch.entries;
     }
   } finally {
-    // The chunks may come from a connection, which would keep the process alive.
+    // Close the input, which may be a connection that would keep the process alive.
     await pieces.return(false);
   }
 }

@@ -14,7 +14,7 @@ const GATHERED_BYTES = 256 * 1024;
 /**
  * Starts at the first available entry in the range, and stops early at a gap.
  *
- * @param open opens a segment for reading; null if it does not exist
+ * @param open a function that opens a segment for reading, or returns null if the segment does not exist
  * @param first the number of the first segment to read
  * @param through the last index to read, which must have been applied
  */
@@ -76,7 +76,7 @@ async function* readSegments(
     if (file === null) return;
     try {
       const header = await file.read(0, SEGMENT_HEADER_BYTES);
-      // The segment after the last one is empty, and may still be being preallocated.
+      // The segment after the last written one is empty, and its preallocation may still be in progress.
       if (decodeSegmentHeader(header) === null) return;
       yield* readBatches(`segment ${number} of the log`, blocksOf(file), batchSeed(header));
     } finally {

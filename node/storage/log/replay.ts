@@ -49,8 +49,8 @@ export function nextState(state: LogState, batch: Batch): LogState {
 export class Replay {
   #state: LogState | null = null;
   /**
-   * Consecutive entries. Any between the base and the first one were in segments that log truncation deleted; a later
-   * batch records that truncation.
+   * Consecutive entries. If entries are missing between the base and the first of these, log truncation has deleted
+   * their segments, and a later batch records that truncation.
    */
   #entries: Entry[] = [];
 

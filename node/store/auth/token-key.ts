@@ -1,9 +1,10 @@
 /**
  * The format of the replicated key that signs tokens.
  *
- * The key also records whether client certificates are subject to roles. Clusters that enabled authentication under an earlier
- * release treat every client certificate as an administrator's, and must keep doing so. Every release stores and replicates the
- * key as opaque base64, so a prefix needs no new data format and members of different versions stay identical.
+ * A prefix of the key also records whether client certificates are subject to roles. Clusters that enabled
+ * authentication under an earlier release treat every client certificate as an administrator's, and must keep doing so.
+ * Every release stores and replicates the key as opaque base64, so the prefix needs no new data format, and members of
+ * different versions keep identical state.
  */
 import type { AuthState } from './state.ts';
 

@@ -16,7 +16,7 @@ const TIME_OFFSET = 2;
 const TIME_BYTES = 6;
 const HAS_IDEMPOTENCY = 1;
 const HAS_AUTH_REVISION = 2;
-/** Requires `AUTHORS_FORMAT`. Members of earlier releases stop at an entry with this flag. */
+/** Requires `AUTHORS_FORMAT`. Members of earlier releases exit when they read an entry with this flag. */
 const HAS_USER = 4;
 const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER;
 const FINGERPRINT_BYTES = 32;

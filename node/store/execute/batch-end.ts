@@ -9,7 +9,7 @@ export function keysPutBy(entry: CommittedEntry): Buffer[] {
   return [...writesOfEntry(entry)].flatMap(({ kind, key }) => (kind === 'Put' ? [key] : []));
 }
 
-/** Whether an entry may create a range tombstone. Such an entry is the only one in its batch. */
+/** Whether an entry may create a range tombstone. If so, it must be the first entry of its batch. */
 export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean {
   const command = entry.proposal?.command;
   if (command?.kind === 'Put') return false;

@@ -8,8 +8,8 @@ import type { Draft } from './draft.ts';
 export const KEYS_PER_PIECE = 1000;
 
 /**
- * The keys are usually contiguous, so a range tombstone deletes them without blocking. Otherwise they are split into
- * halves until each part is contiguous or small enough for `deleteAhead`.
+ * Deletes the keys. They are usually contiguous, so a range tombstone deletes them without blocking. Otherwise the list
+ * is split in half until each part is contiguous or small enough for `deleteAhead`.
  */
 export async function deleteMany(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const [first, last] = buffersOf([keyTexts[0]!, keyTexts.at(-1)!]) as [Buffer, Buffer];

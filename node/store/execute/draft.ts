@@ -59,7 +59,10 @@ type DraftKey = {
 };
 
 const PAGE_ROWS = 1000;
-/** More than the combined size of the two blocks at the ends of a range. */
+/**
+ * The maximum number of keys that `clearBetween` reads. It exceeds the combined size of the two blocks at the ends of a
+ * range.
+ */
 const MAX_KEYS_LOOKED_AT = 5000;
 
 /** The stored state that a draft reads. */
@@ -357,8 +360,8 @@ export class Draft {
   }
 
   /**
-   * Deletes existing keys that need not be contiguous, in nearly constant memory. The command must be an entry of its
-   * own, and must pass all keys that it deletes to this method, in key order and in chunks.
+   * Deletes existing keys that need not be contiguous, in nearly constant memory. The command must not be part of a
+   * transaction. It must pass all keys that it deletes to this method, in chunks and in key order.
    */
   async deleteAhead(keys: readonly Buffer[]): Promise<void> {
     const { reader, prewrite } = this.#stored;
@@ -382,7 +385,7 @@ export class Draft {
   /**
    * The row source for a range read at a revision. Revision 0 is the newest and includes the current command's writes.
    *
-   * @param keys the source is valid only for this range, so that its cost does not grow with the size of the batch
+   * @param keys the only range for which the source is valid, so that its cost does not grow with the size of the batch
    */
   source(revision: number, keys: Keys): RowSource {
     if (revision !== 0) {

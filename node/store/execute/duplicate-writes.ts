@@ -6,7 +6,7 @@ import { includes } from '../key-range.ts';
 import type { Keys, Txn, TxnOperation } from '../types.ts';
 import { firstAtOrAfter } from './key-index.ts';
 
-/** A write, with the position in its branch of the operation that contains it. Writes of one position do not conflict. */
+/** A write, and the position of its operation in the branch. Writes with the same position do not conflict. */
 type Write = Keys & { readonly position: number };
 type Writes = { readonly puts: Write[]; readonly deletes: Write[] };
 

@@ -1,4 +1,7 @@
-/** Replays the source's revisions under their original numbers, so that keys keep their versions and watches can resume here. */
+/**
+ * Replays the source's revisions under their original numbers, so that keys keep their versions and watches can resume
+ * on the standby.
+ */
 import { failed } from '../errors.ts';
 import { sourceOf } from '../replication/state.ts';
 import { diverged, refuseSession, wrongState } from '../replication/transitions.ts';
@@ -11,8 +14,8 @@ import type { Draft } from './draft.ts';
 const STAGED_KEYS_PER_GROUP = 50_000;
 
 /**
- * Whether the command deletes so many keys that their events are not held in memory. It depends on the command alone, because all
- * members must agree.
+ * Whether the command deletes so many keys that their events are not held in memory. The result depends only on the
+ * command, because all members must agree on it.
  */
 export function isLargeDelete({ events, session }: Replay): boolean {
   return !session?.hasStagedDeletes && events.length > KEYS_PER_PIECE && events.every(({ kind }) => kind === 'Delete');
@@ -38,7 +41,7 @@ export async function executeReplay(draft: Draft, replay: Replay, index: number)
     if (isLargeDelete(replay)) await deleteLarge(draft, replay);
     else for (const event of replay.events) repeat(draft, event);
     if (session?.hasStagedDeletes) await deleteStaged(draft, replay);
-    // The store reaches the revision even if compaction has left none of its events.
+    // Advance the store to this revision even if the source has compacted all of its events.
     if (!draft.hasWritten) draft.revision = revision;
   }
   if (compactedRevision <= draft.readRevision) {
@@ -69,7 +72,10 @@ function refuseForeign(draft: Draft, { revision, session }: Replay, key: Buffer)
   return failed('revision_mismatch', reason);
 }
 
-/** A revision from the source's compacted history leaves the keys inconsistent until the copy is complete. */
+/**
+ * Records the standby's progress. A revision from the source's compacted history leaves the keys inconsistent until the
+ * copy is complete.
+ */
 function noteProgress(draft: Draft, { compactedRevision }: Replay): void {
   const { role, follower } = draft.replication;
   if (compactedRevision > draft.revision && (role.state === 'Following' || role.state === 'Unverified')) {
@@ -109,7 +115,7 @@ async function deleteLarge(draft: Draft, { events }: Replay): Promise<void> {
   await deleteIfPresent(draft, [...new Set(events.map(({ item }) => textOf(item.key)))].sort());
 }
 
-/** The keys of the command's events that also have a staged delete. That delete comes first. */
+/** The keys of the command's events that also have a staged delete. The staged delete is applied before the event. */
 async function stagedAmong(draft: Draft, { revision, events }: Replay): Promise<Buffer[]> {
   if (events.length === 0) return [];
   const rows = await draft.reader.getMany(events.map(({ item }) => stagedKey(revision, item.key)));
@@ -136,7 +142,7 @@ async function deleteStaged(draft: Draft, { revision, events }: Replay): Promise
   draft.stagedRows.push({ kind: 'DeleteRange', ...range });
 }
 
-/** @param keyTexts sorted latin1 strings */
+/** @param keyTexts the keys to delete, as sorted latin1 strings */
 async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const present: string[] = [];
   for (let start = 0; start < keyTexts.length; start += KEYS_PER_PIECE) {
@@ -147,7 +153,7 @@ async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promi
   if (present.length > 0) await deleteMany(draft, present);
 }
 
-/** Keeps a lease that still has keys, which happens if the source has granted the same lease ID again. */
+/** Removes a lease unless it still has keys, which happens if the source has granted the same lease ID again. */
 async function endIfUnused(draft: Draft, id: LeaseId): Promise<void> {
   if (draft.leases.get(id) === null) return;
   const attached = draft.notTombstoned(await draft.leases.keyTextsOf([id]));

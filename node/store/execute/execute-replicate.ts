@@ -40,16 +40,19 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
   return { kind: 'Follow', revision: draft.revision };
 }
 
-/** The command of data format 5. It records only the source, so it leaves the cluster `Unverified` or `Primary`. */
+/**
+ * Executes `Follow`, the replication command of data format 5. It records only the source, so it leaves the cluster
+ * `Unverified` or `Primary`.
+ */
 export function executeFollow(draft: Draft, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
   const before = draft.replication;
-  // A retry must succeed: a refusal would suggest that the source can be unfenced.
+  // A retried promotion must succeed. The caller would take a refusal to mean that it can safely unfence the source.
   if (source === null && acceptsWrites(before)) return { kind: 'Follow', revision: draft.revision };
   if (revision !== null && revision !== draft.revision) {
     return failed('revision_mismatch', `the store is at revision ${draft.revision}, not at ${revision}`);
   }
   const isSameSource = source !== null && sourceOf(before) === source;
-  // A delayed copy of the users must not turn a promoted cluster into a standby again.
+  // A delayed request to copy the source's users must not turn a promoted cluster into a standby again.
   if (source !== null && auth !== null && revision === null && !isSameSource) {
     return failed('follower', `this cluster does not follow cluster ${source}, and takes no users of it`);
   }
@@ -63,7 +66,10 @@ export function executeFollow(draft: Draft, { source, revision, mayLack, auth }:
   return { kind: 'Follow', revision: draft.revision };
 }
 
-/** A standby that enabled authentication under an earlier release keeps accepting the certificate of its follower. */
+/**
+ * The source's auth state with this standby's certificate policy. A standby that enabled authentication under an
+ * earlier release must keep accepting the certificate of its `quorate follow` process.
+ */
 function keepingCertificatePolicy(current: AuthState, copied: AuthState): AuthState {
   if (!current.isEnabled || certificatesNeedRoot(current)) return copied;
   return { ...copied, tokenKey: withoutRootRequirement(copied.tokenKey) };
@@ -71,7 +77,7 @@ function keepingCertificatePolicy(current: AuthState, copied: AuthState): AuthSt
 
 /** @param mayLackRevisions whether the source may have assigned revisions that this store does not have */
 function resumeWrites(draft: Draft, mayLackRevisions: boolean): void {
-  // Leases did not count down here, and their holders need time to reconnect.
+  // Leases did not count down while this cluster was read-only, and their holders need time to reconnect.
   draft.leases.renewAll();
   if (!mayLackRevisions) return;
   draft.revision += REVISION_GAP;

@@ -23,7 +23,7 @@ type Running = {
   isExpiring: boolean;
   /** Whether the log records, or may record, a remaining TTL below the granted TTL. */
   isShortened: boolean;
-  /** The number of full-TTL checkpoints in flight. A shorter checkpoint must not follow them unnoticed. */
+  /** The number of full-TTL checkpoints in flight. While there are any, no checkpoint with a shorter TTL is created. */
   restoring: number;
 };
 
@@ -74,7 +74,7 @@ export class LeaseClock {
 
   /**
    * Resets a lease to its full TTL. Returns false if the lease is unknown or expiring, in which case the renewal must
-   * fail. If `startRestore` then returns true, the response must wait.
+   * fail. Call `startRestore` next, to learn whether the response must wait for a checkpoint.
    */
   renew(id: LeaseId, nowMs: number): boolean {
     const lease = this.#leases.get(id);
@@ -96,8 +96,8 @@ export class LeaseClock {
   }
 
   /**
-   * @param isApplied false if the checkpoint failed or its outcome is unknown; the renewal must then not be
-   * acknowledged
+   * @param isApplied whether the checkpoint was applied. If it failed or its outcome is unknown, the renewal must not
+   * be acknowledged.
    */
   endRestore(id: LeaseId, isApplied: boolean): void {
     const lease = this.#leases.get(id);

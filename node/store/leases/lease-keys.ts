@@ -18,7 +18,7 @@ export class LeaseKeys {
   readonly #remembered = new Map<LeaseId, Remembered>();
   #bytes = 0;
 
-  /** @param read reads the keys that are attached at the time of the call or slightly later */
+  /** @param read a function that reads the keys attached to a lease, as of the call or slightly later */
   constructor(read: (id: LeaseId) => Promise<readonly Buffer[]>) {
     this.#read = read;
   }

@@ -12,7 +12,7 @@ import type { WriteBuffer } from '../rows/write-buffer.ts';
 import type { PrefixLimit } from '../types.ts';
 import { CountedPrefix } from './counted-prefix.ts';
 
-/** A row includes up to 1 KiB of its value. */
+/** The byte limit of one step. Each row includes up to 1 KiB of its value. */
 const STEP_BYTES = 1 << 20;
 
 export class PrefixUsage {
@@ -64,7 +64,7 @@ export class PrefixUsage {
     const prefix = this.#prefixes.find(({ usage }) => usage === null);
     const page = prefix?.beginPage() ?? null;
     if (prefix === undefined || page === null) return false;
-    // Earlier changes are read from the engine, and the page records later ones.
+    // Write earlier changes, so that the engine read includes them. The page records later changes.
     await writeBuffer.write();
     const snapshot = engine.snapshot();
     try {

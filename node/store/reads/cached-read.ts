@@ -35,7 +35,10 @@ export function cachedRange(recent: Recent, range: Range): RangeResult | null {
   return isStreamable(range) && !range.sort?.descending ? recentPage(recent, range) : null;
 }
 
-/** @returns null also if the result is too large, because only the engine read path computes its exact size */
+/**
+ * @returns the result, or null if the engine must be read. That includes a result that is too large, because only the
+ * engine read path computes its exact size.
+ */
 export function cachedTxn(recent: Recent, txn: Txn): TxnResult | null {
   return runTxn(recent, txn, { leftBytes: MAX_WRITE_RESULT_BYTES });
 }

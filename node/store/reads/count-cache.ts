@@ -38,7 +38,7 @@ export class CountCache {
     this.#forgottenRevision = revision;
   }
 
-  /** @param revision the current revision or a recent one */
+  /** @param revision the revision of the count: the current revision or a recent one */
   get(keys: Keys, revision: number): number | null {
     const count = this.#counts.get(nameAt(keys, revision));
     if (count !== undefined) return count;
@@ -54,7 +54,7 @@ export class CountCache {
   }
 
   /**
-   * @param keys a range, not a single key
+   * @param keys the counted range, which must not be a single key
    * @param revision the newest revision at the time of the count
    */
   setNewest(keys: Keys, revision: number, count: number): void {

@@ -70,7 +70,7 @@ export async function readHistory(
   return { revision, changes, next: at };
 }
 
-/** The memory that a result holds. */
+/** The size of the keys and values in a result. */
 export function historyBytes({ changes }: KeyHistory): number {
   return changes.reduce((bytes, { item }) => bytes + item.key.length + item.value.length, 0);
 }
@@ -95,7 +95,8 @@ export async function changeOf(
  */
 async function timeOf(reader: EngineReader, revision: number, reached: Reached): Promise<ChangeTime | null> {
   const next = await firstRecordedSince(reader, revision);
-  // Only the last recorded time survives compaction.
+  // Compaction keeps only the last of the times recorded before it, so the time of a compacted revision is an upper
+  // bound.
   if (next !== null) return { wallMs: next.wallMs, isLatest: revision <= reached.compactedRevision };
   const last = await newestRecordedTime(reader);
   return last && { wallMs: last.wallMs + reached.timeMs - last.timeMs, isLatest: false };

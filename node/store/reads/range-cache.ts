@@ -43,8 +43,8 @@ export class RangeCache {
   /**
    * Returns the first `limit` keys of a range, or all of them if it has fewer. Returns null unless they are all cached.
    *
-   * @param to null for an unbounded range
-   * @param limit may be infinite
+   * @param to the exclusive end of the range, or null if it is unbounded
+   * @param limit the maximum number of keys, which may be Infinity
    */
   find(from: string, to: string | null, limit: number): Found | null {
     if (to !== null && to <= from) return null;
@@ -83,7 +83,7 @@ export class RangeCache {
    * Caches the engine's contents from `from` to `to`. They must have been read after `filling` began, and every change
    * applied by then must have been passed to `set`.
    *
-   * @param versions sorted by key
+   * @param versions the versions in the range, sorted by key
    */
   fill(filling: Filling, from: string, to: string | null, versions: readonly Version[]): void {
     if ((to !== null && to <= from) || !this.#fillings.has(filling)) return;
@@ -94,7 +94,8 @@ export class RangeCache {
     for (const [keyText, version] of filling.changes) {
       if (isInSpan(segment, keyText)) change(segment, keyText, version);
     }
-    // The segments that touch the new one are adjacent, ending with the last one that starts at or before `to`.
+    // The segments that overlap or adjoin the new one are consecutive, ending with the last one that starts at or
+    // before `to`.
     for (let n = this.#firstAfter(to) - 1; n >= 0; n -= 1) {
       const other = this.#segments[n]!;
       if (!meets(other, segment)) break;

@@ -10,7 +10,7 @@ export type PlainRange = Range & {
   readonly maxCreateRevision: null;
 };
 
-/** @param revision 0 means the newest */
+/** @param revision the revision to read at; 0 means the newest */
 export function rangeOf({ key, rangeEnd }: Keys, revision = 0): PlainRange {
   return {
     kind: 'Range',

@@ -20,7 +20,7 @@ export type ReadMemory = {
 
 /**
  * @param revision the store's revision, reported in the result
- * @param memory omitted for a write transaction, whose reads see changes that have no revision yet
+ * @param memory the caches to use, or null for a write transaction, whose reads see changes that have no revision yet
  */
 export async function readRange(
   source: RowSource,
@@ -132,7 +132,7 @@ function isNewest(range: Range, revision: number): boolean {
 /**
  * Caches the versions from the start of the range, with their small values.
  *
- * @param to null for an unbounded range
+ * @param to the exclusive end of the cached range, or null if it is unbounded
  * @returns the cached versions, whose values the result also needs
  */
 async function remember(

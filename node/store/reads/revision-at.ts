@@ -18,7 +18,10 @@ export type RevisionAt =
       readonly oldestWallMs: number | null;
     };
 
-/** A wall clock that is being slewed falls slightly behind leader time, which does not count as a step back. */
+/**
+ * The smallest difference that counts as the wall clock being set back. A clock that is being slewed also falls
+ * slightly behind leader time.
+ */
 const SMALLEST_STEP_MS = 1000;
 
 /** @param times the recorded times, in log order */
@@ -53,7 +56,9 @@ async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ ti
   if (previous !== null) yield { time: previous, untilMs: Number.POSITIVE_INFINITY };
 }
 
-/** The result is later than the next recorded time if the clock was set back. */
+/**
+ * The wall-clock time until which `time` applies. It is later than the next recorded time if the clock was set back.
+ */
 function shownUntilMs(time: RecordedTime, next: RecordedTime): number {
   const reachedMs = time.wallMs + next.timeMs - time.timeMs;
   return reachedMs - next.wallMs > SMALLEST_STEP_MS ? reachedMs : next.wallMs;

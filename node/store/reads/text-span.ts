@@ -8,7 +8,7 @@ export type TextSpan = {
   readonly to: string | null;
 };
 
-/** @param keys a range, not a single key */
+/** @param keys the range to convert, which must not be a single key */
 export function textSpan(keys: Keys): TextSpan {
   const to = isOpenEnded(keys) ? null : keys.rangeEnd!.toString('latin1');
   return { from: keys.key.toString('latin1'), to };

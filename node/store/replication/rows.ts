@@ -1,4 +1,7 @@
-/** Stores the replication state. A state that data format 5 can express keeps that format's row, so that earlier releases read it. */
+/**
+ * Stores the replication state. A state that data format 5 can express is stored in that format's row, so that earlier
+ * releases can read it.
+ */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { metaKey } from '../rows/row-keys.ts';
 import { NO_FOLLOWER, PRIMARY, type Replication } from './state.ts';

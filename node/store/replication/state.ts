@@ -1,6 +1,7 @@
 /**
- * A cluster's role in replication between clusters (`quorate follow`). The state is replicated, so it survives crashes of the
- * follower process and leader changes. transitions.ts defines how it changes.
+ * A cluster's role in replication between clusters. In this directory, "follower" means the `quorate follow` process,
+ * not a Raft follower. The state is replicated, so it survives follower crashes and leader changes. transitions.ts
+ * defines how it changes.
  */
 import type { AuthState } from '../auth/state.ts';
 
@@ -37,8 +38,8 @@ export type Role =
   | ({ readonly state: 'Diverged'; readonly reason: string; readonly isComplete: boolean } & Standby)
   | { readonly state: 'Promoted'; readonly promotion: Promotion }
   /**
-   * A former primary that refuses writes in favor of `source`. `attempt` is the epoch of the session that requested the
-   * fence.
+   * A former primary that refuses writes, because the cluster `source` is replacing it. `attempt` is the epoch of the
+   * session that requested the fence.
    */
   | {
       readonly state: 'Fenced';
@@ -59,7 +60,10 @@ export type FollowerStatus = {
 export type Replication = {
   readonly role: Role;
   readonly follower: FollowerStatus;
-  /** The latest attempt to fence this cluster. Once its fence is gone, a delayed request of that attempt must not raise it again. */
+  /**
+   * The latest attempt to fence this cluster. Once its fence is lifted, a delayed request from that attempt must not
+   * fence the cluster again.
+   */
   readonly lastFence?: { readonly successor: string; readonly attempt: number };
 };
 
@@ -83,9 +87,9 @@ export type ReplicationChange =
   /** Starts a follower session and ends the previous one. */
   | { readonly kind: 'Attach'; readonly source: string; readonly epoch: number }
   | { readonly kind: 'Report'; readonly problem: string }
-  /** Promotes the standby without its source. `source` is null for a cluster that awaits one. */
+  /** Promotes the standby without contacting its source. `source` is null for a cluster in state `AwaitingSource`. */
   | { readonly kind: 'FailOver'; readonly source: string | null; readonly incomplete: boolean }
-  /** Sent to the source, whose ID must be `cluster`. */
+  /** Fences the cluster that receives it, which is the standby's source and must have the ID `cluster`. */
   | { readonly kind: 'Fence'; readonly cluster: string; readonly successor: string; readonly attempt: number }
   /** Lifts the fence unless a later attempt has renewed it. */
   | { readonly kind: 'Unfence'; readonly successor: string; readonly attempt: number };

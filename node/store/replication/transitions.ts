@@ -80,7 +80,7 @@ function attach(current: Replication, { source, epoch }: Change<'Attach'>, store
 
 function inSession(current: Replication, change: SessionChange, store: StoreFacts): Replication | Failed {
   const { role } = current;
-  // A retry must succeed: a refusal would suggest that the source can be unfenced.
+  // A retried promotion must succeed. The caller would take a refusal to mean that it can safely unfence the source.
   if (change.kind === 'Promote' && role.state === 'Promoted' && role.promotion.epoch === change.epoch) return current;
   const refusal = refuseSession(current, change.epoch);
   if (refusal !== null || !('source' in role)) return refusal ?? notAStandby();
@@ -93,7 +93,7 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
     case 'Diverge':
       return diverged(current, change.reason);
     case 'Resume':
-      // A delayed duplicate must not end a copy that the same session has started since.
+      // A delayed duplicate must not mark as complete a copy that the same session has started since.
       if (role.state === 'Copying') return current;
       return {
         ...current,
@@ -148,7 +148,7 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
       return failed('follower', `the fence of attempt ${attempt} has already been lifted`);
     }
     const promotion = role.state === 'Promoted' ? role.promotion : null;
-    // A new epoch keeps delayed requests from the time when this cluster was a standby from taking effect again.
+    // Start a new epoch, so that delayed requests from this cluster's earlier time as a standby have no effect.
     const ended = { ...follower, epoch: follower.epoch + 1 };
     return { ...current, role: { state: 'Fenced', source, attempt, promotion }, follower: ended };
   }
@@ -157,8 +157,8 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
   }
   if (role.state === 'Fenced')
     return { ...current, role: { ...role, attempt: Math.max(role.attempt, attempt) }, follower };
-  // This cluster is already a standby of the successor. Ending its session keeps a switchover in the opposite direction
-  // from completing.
+  // This cluster is already a standby of the successor. End its follower session, so that a switchover in the opposite
+  // direction cannot complete.
   return { ...current, role, follower: { ...follower, epoch: follower.epoch + 1 } };
 }
 

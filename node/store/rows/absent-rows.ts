@@ -70,7 +70,7 @@ export class AbsentRows {
       if (this.#filter !== null && this.#filter.count <= Math.max(this.#minCapacity, 2 * rows)) return false;
       const capacity = Math.max(this.#minCapacity, 2 ** Math.ceil(Math.log2(rows)));
       this.#filling = { filter: new BloomFilter(capacity), left: ALL };
-      // Earlier changes are read from the engine, so write them first.
+      // Write earlier changes first, so that the engine scan includes them.
       await this.#writeBuffer.write();
     }
     const { filter, left } = this.#filling;

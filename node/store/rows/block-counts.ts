@@ -19,13 +19,13 @@ export type KeyBlock = {
 export class BlockCounts {
   readonly blocks: readonly KeyBlock[];
 
-  /** @param blocks sorted and not empty */
+  /** @param blocks the blocks in key order, at least one */
   constructor(blocks: readonly KeyBlock[]) {
     this.blocks = blocks;
   }
 
   /**
-   * @param keys a range, not a single key
+   * @param keys the range to count, which must not be a single key
    * @returns the number of keys in the range's whole blocks, and the parts of the range that remain to be counted
    */
   within(keys: Keys): { readonly count: number; readonly parts: readonly Keys[] } {

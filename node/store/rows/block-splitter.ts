@@ -5,7 +5,7 @@ import { appliedRowKey, decodeApplied } from './meta.ts';
 import { currentKeyOf, currentTable, keyOfCurrent } from './row-keys.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
-/** A key can be as large as a request. */
+/** The byte limit of one step, because a key can be as large as a request. */
 const STEP_BYTES = 1 << 20;
 
 const EMPTY = Buffer.alloc(0);
@@ -27,7 +27,7 @@ export class BlockSplitter {
   async step(maxRows: number): Promise<boolean> {
     const split = this.#blocks.beginSplit();
     if (split === null) return false;
-    // Earlier changes are read from the engine, and the split records later ones.
+    // Write earlier changes, so that the engine read includes them. The split records later changes.
     await this.#writeBuffer.write();
     const snapshot = this.#engine.snapshot();
     try {
@@ -36,7 +36,7 @@ export class BlockSplitter {
         from: currentKeyOf(split.from),
         to: split.to === null ? currentTable().to : currentKeyOf(split.to),
       };
-      // One extra key shows where the last piece ends.
+      // One extra key shows where the last new block ends.
       const pieces = Math.floor((maxRows - 1) / split.size);
       const limit = pieces === 0 ? maxRows : pieces * split.size + 1;
       const rows = await snapshot.scan(range, { limit, maxBytes: STEP_BYTES, keysOnly: true });

@@ -36,7 +36,7 @@ export class Compaction {
    */
   #pageRows = Number.POSITIVE_INFINITY;
 
-  /** @param reader sees all applied changes, including those not yet written to the engine */
+  /** @param reader a reader that sees all applied changes, including those not yet written to the engine */
   constructor(engine: Engine, reader: EngineReader, writes: Mutex, progress: CompactionProgress) {
     this.#engine = engine;
     this.#reader = reader;
@@ -52,7 +52,7 @@ export class Compaction {
   /**
    * Processes up to `maxRows` events, and returns true if more remain. Calls must not overlap.
    *
-   * @param largeValueRevision no event after this revision has a value larger than a few KiB
+   * @param largeValueRevision the last revision that may have a value larger than a few KiB
    */
   async step(compactedRevision: number, maxRows: number, largeValueRevision: number): Promise<boolean> {
     let progress = this.#progress;

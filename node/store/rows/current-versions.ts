@@ -9,7 +9,7 @@ export class CurrentVersions {
   readonly #keys: VersionCache;
   readonly #absent: AbsentRows;
 
-  /** @param maxRangeBytes the memory for ranges, in addition to the memory for single keys */
+  /** @param maxRangeBytes the memory limit for cached ranges, in addition to the limit for single keys */
   constructor(limits: CacheLimits, maxRangeBytes: number, absent: AbsentRows) {
     this.#absent = absent;
     this.#keys = new VersionCache(limits);
@@ -29,8 +29,8 @@ export class CurrentVersions {
   set(keyText: string, version: Version | null): void {
     this.#keys.set(keyText, version);
     this.ranges.set(keyText, version);
-    // Add the key whatever its version, because a key that is created and overwritten in one batch is reported only
-    // once.
+    // Add the key even if this is not its first version, because a key that is created and overwritten in one batch is
+    // reported only once.
     if (version !== null) this.#absent.added(keyText);
   }
 }

@@ -4,7 +4,7 @@
  *
  * - all deletes, because a recreated key does not point to its earlier versions;
  * - every few puts, to keep the walk short;
- * - puts of large values, so that a walk does not load them in passing.
+ * - puts of large values, so that a walk does not load large values that it only skips.
  */
 import { MAX_KEPT_VALUE_BYTES, type StoredEvent } from './row-values.ts';
 

@@ -33,7 +33,7 @@ export type Split = {
   readonly from: string;
   /** The start of the next block, or null if there is none. */
   readonly to: string | null;
-  /** The number of keys per piece. */
+  /** The number of keys in each new block. */
   readonly size: number;
   readonly changes: { readonly keyText: string; readonly revision: number; readonly difference: 1 | -1 }[];
 };
@@ -50,7 +50,7 @@ export class KeyBlocks {
   readonly #tooLarge = new Set<string>();
   #split: Split | null = null;
 
-  /** @param blocks sorted and not empty */
+  /** @param blocks the initial blocks in key order, at least one */
   constructor(blocks: readonly KeyBlock[], sizes: BlockSizes = SIZES) {
     this.#sizes = sizes;
     this.#blocks = [...blocks];
@@ -76,8 +76,9 @@ export class KeyBlocks {
    * Subtracts all keys of a range. Call when the delete becomes visible to readers, after passing earlier events to
    * `change`.
    *
-   * All ranges and removals of a batch must be counted with the same `counts`. One of them may merge the pieces of a
-   * block that was split since, and another that treated a piece as a whole block would then leave its keys counted.
+   * All ranges and removals of a batch must be counted with the same `counts`. Subtracting one of them may merge the
+   * parts of a block that was split since. If another had treated one of those parts as a whole block, the keys of that
+   * part would stay counted.
    *
    * @param ends the keys of the range that `counts.within` did not count
    */
@@ -103,7 +104,7 @@ export class KeyBlocks {
     for (const { from, to, count } of parts) {
       const at = blockAt(blocks, from);
       const end = to === null ? blocks.length : firstBlockFrom(blocks, to);
-      // Merge a block that was split in the meantime, because it is unknown which pieces held the deleted keys.
+      // Merge a block that was split in the meantime, because it is unknown which of its parts held the deleted keys.
       const whole = end - at > 1 ? blocks.slice(at, end).reduce(joined) : blocks[at]!;
       if (end - at > 1) this.#replace(at, end - at, [whole]);
       this.#set(at, whole.count - count, whole.last);
@@ -159,7 +160,7 @@ export class KeyBlocks {
       pieces[blockAt(pieces, keyText)]!.count += difference;
       if (last < keyText) last = keyText;
     }
-    // The last piece also includes all keys that were not read.
+    // The last new block also includes all keys that were not read.
     const { from } = pieces.pop()!;
     if (pieces.length === 0) return;
     const at = blockAt(this.#blocks, split.from);
@@ -210,8 +211,8 @@ export class KeyBlocks {
 
   /**
    * Merges small adjacent blocks once that would halve their number, which amortizes the cost over many deletes. Call
-   * only between batches: `clear` requires the whole blocks of its range to be those for which the end keys were
-   * counted.
+   * only between batches, because `clear` requires that no blocks were merged since the keys at the ends of its range
+   * were counted.
    */
   joinIfMany(): void {
     const most = 2 * this.#sizes.split;

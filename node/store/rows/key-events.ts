@@ -1,6 +1,6 @@
 /**
- * Finds the events of a few keys since a revision with a few reads by key, regardless of other writes. All deletes are
- * indexed, and each event points to the previous version of its key (indexed-events.ts).
+ * Finds the events of a few keys since a revision. It takes only a few reads by key, however many other keys were
+ * written. All deletes are indexed, and each event points to the previous version of its key (indexed-events.ts).
  */
 import type { EngineReader, Row } from '../engine.ts';
 import type { Keys } from '../types.ts';
@@ -55,7 +55,8 @@ async function eventsBefore(
   revision: number,
 ): Promise<StoredEvent[] | null> {
   const events: StoredEvent[] = [];
-  // The delete of a key between the two reads points to the version that the first read already found.
+  // If a key was deleted between the two reads, its delete event points to the version that the first read already
+  // found.
   const isNew = (at: Position): boolean =>
     at.revision >= revision && !ends.some((end) => end.revision === at.revision && end.sub === at.sub);
   for (let open = ends.filter((at) => at.revision >= revision); open.length > 0; ) {

@@ -15,7 +15,7 @@ export class KeyTable {
   readonly #slots: Uint32Array;
   #count = 0;
 
-  /** @param maxKeys a power of two */
+  /** @param maxKeys the capacity in keys, which must be a power of two */
   constructor(maxKeys: number, maxKeyBytes: number) {
     this.#maxKeys = maxKeys;
     this.#bytes = Buffer.alloc(maxKeyBytes);

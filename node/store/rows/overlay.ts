@@ -7,7 +7,7 @@ export type Overlaid<T> = {
 };
 
 /**
- * @param pages sorted by key, in the direction of the scan
+ * @param pages the engine's rows, sorted by key in the direction of the scan
  * @param changed the changed rows, in ascending key order; each overrides the row with the same key
  */
 export async function* overlay<R extends { readonly key: Buffer }, C extends { readonly key: Buffer }>(

@@ -69,7 +69,7 @@ export class RangeTombstones {
   /** Sorted by the position of their events. */
   #open: readonly RangeTombstone[];
   #openKeys: KeyRanges;
-  /** Omits the key counts, which can take megabytes. */
+  /** The recently deleted ranges, without their key counts, which can take megabytes. */
   #remembered: readonly Tombstoned[];
   #ended = Promise.withResolvers<void>();
 
@@ -137,7 +137,7 @@ export class RangeTombstones {
   /**
    * Call when the deletes become visible to readers, before they are written.
    *
-   * @param begun tombstones of a single revision
+   * @param begun the new tombstones, which must all belong to one revision
    * @returns the operations to add to the batch that deletes the ranges
    */
   begin(begun: readonly RangeTombstone[]): EngineOperation[] {
@@ -204,7 +204,8 @@ export class RangeTombstones {
     }
     const keysBefore = key.equals(next) ? 0 : await rows.count({ key: next, rangeEnd: key });
     const sub = nextSub + keysBefore;
-    // Each split converts more keys, which limits the number of tombstones to about the square root of the key count.
+    // Convert more keys as the number of tombstones grows. This limits their number to about the square root of the key
+    // count.
     const pageRows = Math.max(leastKeys, this.#open.length);
     const versions = await firstPage(rows, { key, rangeEnd: keys.rangeEnd }, pageRows);
     const before = sub > first.sub ? [{ ...tombstone, keys: { key: keys.key, rangeEnd: key } }] : [];
@@ -271,8 +272,8 @@ function keysOf(tombstones: readonly RangeTombstone[]): KeyRanges {
 }
 
 /**
- * A tombstone for the keys from `next` on. There is none if no rows remain, because it would have the same position as
- * the next tombstone.
+ * The tombstone for the keys from `next` on. None is created if no rows remain, because it would have the same position
+ * as the next tombstone.
  */
 async function leftOf(
   tombstone: RangeTombstone,

@@ -12,7 +12,10 @@ export type RecordedTime = { readonly revision: number; readonly timeMs: number;
 
 const PAGE_ROWS = 1000;
 
-/** @param index the entry's index, because several entries can record a time at the same revision */
+/**
+ * @param index the entry's index, which is part of the row key because several entries can record a time at the same
+ * revision
+ */
 export function putRecordedTime(index: number, { revision, timeMs, wallMs }: RecordedTime): EngineOperation {
   const writer = new ByteWriter(16);
   writer.varint(timeMs);

@@ -96,7 +96,7 @@ export function keyOfIndex(rowKey: Buffer): Buffer {
   return unescapeZeros(rowKey.subarray(1, rowKey.length - REVISION_BYTES - TERMINATOR.length));
 }
 
-/** Takes the position of the range's first event. */
+/** The key of a range tombstone's row, from the position of the range's first event. */
 export function rangeTombstoneKey({ revision, sub }: { readonly revision: number; readonly sub: number }): Buffer {
   const row = historyKey(revision, sub);
   row[0] = RANGE_TOMBSTONE;
@@ -113,7 +113,7 @@ export function tombstoneCountsTable(): KeyRange {
   return wholeTable(TOMBSTONE_COUNTS);
 }
 
-/** Also accepts the key of the tombstone's counts row. */
+/** The position in the key of a range tombstone's row or of its counts row. */
 export function positionOfRangeTombstone(rowKey: Buffer): { revision: number; sub: number } {
   return positionOfHistory(rowKey);
 }
@@ -312,8 +312,8 @@ function readRevision(row: Buffer, at: number): number {
 }
 
 /**
- * Escapes each zero byte as 00 ff, so that 00 01 terminates a key and the order of keys does not depend on their
- * suffix.
+ * Escapes each zero byte as 00 ff, so that 00 01 terminates a key and the revision that follows cannot affect the order
+ * of keys.
  */
 function escapeZeros(key: Buffer): Buffer {
   if (!key.includes(0)) return key;

@@ -34,9 +34,9 @@ export class CurrentSource implements RowSource {
 
   /**
    * @param keyCount the store's total number of keys, including the changes
-   * @param changed sorted by key
+   * @param changed the batch's changed keys, sorted by key
    * @param blocks the key counts, or null to count the keys of a range individually
-   * @param gone ranges whose keys are deleted although `reader` still has their rows
+   * @param gone the ranges whose keys are deleted although `reader` still has their rows
    */
   constructor(
     reader: EngineReader,

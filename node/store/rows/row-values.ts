@@ -12,7 +12,7 @@ import type { Authorship, KeyEvent, KeyValue, Lease, LeaseId } from '../types.ts
  */
 const MAX_INLINE_VALUE_BYTES = 512;
 
-/** Larger values are not cached, and historical reads do not load them in passing. */
+/** Larger values are not cached, and a historical read does not load them when it only skips their events. */
 export const MAX_KEPT_VALUE_BYTES = 1024;
 
 /** The position of an event in history. `sub` numbers the events within a revision. */
@@ -88,8 +88,9 @@ export function decodeCurrent(key: Buffer, row: Buffer): Version {
 }
 
 /**
- * The author is stored inside the key field, so that the value stays in place. Tools from releases without authors can
- * then still verify backups, which compares the values in history.
+ * Encodes an event. The author is stored inside the key field, so that the layout of the other fields is unchanged.
+ * Tools from releases that do not record authors can then still verify backups, for which they compare the values in
+ * history.
  */
 export function encodeEvent(event: StoredEvent, authorship: Authorship | null = null): Buffer {
   const { item, previous } = event;
@@ -183,7 +184,7 @@ export function decodeLease(id: LeaseId, row: Buffer): Lease {
   return { id, ttlSeconds: reader.varint(), remainingSeconds: reader.varint(), epoch: reader.varint() };
 }
 
-/** @param value null leaves the value empty, for a keys-only read */
+/** @param value the key's value, or null for a keys-only read, which returns an empty value */
 export function toKeyValue(version: Version, value: Buffer | null): KeyValue {
   return {
     key: version.key,

@@ -16,7 +16,7 @@ import { type BlockSizes, KeyBlocks } from './key-blocks.ts';
 import { type Applied, putApplied } from './meta.ts';
 import { blocksKey, blocksTable, numberOfBlocks } from './row-keys.ts';
 
-/** The minimum number of blocks that are rewritten with each row. */
+/** The minimum number of blocks that each row stores again, in addition to the changed blocks. */
 const AGAIN_PER_ROW = 64;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 1 << 20;

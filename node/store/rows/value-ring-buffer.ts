@@ -10,7 +10,7 @@ export class ValueRingBuffer {
   readonly #slabs: (Buffer | undefined)[];
   #end = 0;
 
-  /** @param maxBytes a multiple of 64 KiB */
+  /** @param maxBytes the capacity, which must be a multiple of 64 KiB */
   constructor(maxBytes: number) {
     this.#slabs = Array.from({ length: maxBytes / SLAB_BYTES });
   }

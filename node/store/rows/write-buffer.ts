@@ -60,7 +60,8 @@ export class WriteBuffer {
 
   /**
    * @param written the applied state in the engine
-   * @param alongWith returns extra operations for each write; called at the moment when the write's changes are taken
+   * @param alongWith a function that returns extra operations for each write, called when the write takes the buffered
+   * changes
    */
   constructor(
     engine: Engine,
@@ -122,7 +123,7 @@ export class WriteBuffer {
   /**
    * Writes rows that do not belong to a batch.
    *
-   * @param make called at write time with the applied state in the engine
+   * @param make a function that returns the operations, called at write time with the applied state in the engine
    */
   writeBeside(make: (written: Applied) => readonly EngineOperation[]): Promise<void> {
     return this.#writes.run(() => this.#engine.write(make(this.#written)));

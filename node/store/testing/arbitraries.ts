@@ -267,7 +267,7 @@ export const proposals: fc.Arbitrary<Proposal> = fc
     ...(user === null ? {} : { user }),
   }));
 
-/** @param startRevision 0 means from now */
+/** @param startRevision the start revisions to choose from; 0 means from now */
 export function watches(startRevision: fc.Arbitrary<number>): fc.Arbitrary<WatchOptions> {
   return record({
     keys: anyKeys,

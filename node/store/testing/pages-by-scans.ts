@@ -2,7 +2,7 @@
 import type { KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 
-/** @param scan like `EngineReader.scan`, over a point-in-time view */
+/** @param scan a function like `EngineReader.scan`, over a point-in-time view */
 export async function* pagesByScans(
   scan: (range: KeyRange, options: ScanOptions) => Promise<Row[]>,
   { from, to }: KeyRange,

@@ -1,7 +1,7 @@
 /**
- * Finds the events of some keys in an append-only list. A single watch scans the list. Thousands of watches that
- * reconnect together would each repeat that scan, so the list is sorted by key once scanning has cost about as much as
- * a sort.
+ * Finds the events of some keys in an append-only list. For a single watch, it scans the list. Thousands of watches
+ * that reconnect together would each repeat that scan, so the list is sorted by key once the scans have cost about as
+ * much as a sort.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import { type Bounds, isWithin } from './watch-index.ts';

@@ -15,7 +15,7 @@ import type { Watcher } from './watcher.ts';
 export type ReadStore = {
   readonly history: History;
   readonly revision: number;
-  /** No later revision has a value larger than a few KiB. */
+  /** The last revision that may have a value larger than a few KiB. */
   readonly largeValueRevision: number;
   readonly isHeld: boolean;
   /** Moves a group's watches to the synced group if all events that they lack are in memory. */
@@ -35,7 +35,7 @@ export class HistoryReader {
     this.#store = store;
   }
 
-  /** Reads history for this watch until it is synced, full or closed. */
+  /** Reads history for this watch until it is synced or closed, or its queue is full. */
   add(watcher: Watcher): void {
     // A scan ends when its last watch leaves, so a watch must not join an empty group.
     if (!isBefore(watcher.position, this.#group.position) && this.#group.size > 0) this.#group.add(watcher);
@@ -54,7 +54,7 @@ export class HistoryReader {
       try {
         await this.#pass(this.#group);
       } catch (error) {
-        // Ignore errors from a held store, because its watches continue in another store.
+        // Ignore errors from a store that is being replaced, because its watches continue in the new store.
         if (!this.#store.isHeld) for (const watcher of this.#group.watchers) watcher.fail(error as Error);
       }
     }
@@ -87,7 +87,7 @@ export class HistoryReader {
       const { size } = group;
       group.position = { revision: item.modRevision, sub: sub + 1 };
       group.giveStored(events, false);
-      // Once the oldest watches are full, the remaining ones may be far ahead.
+      // The oldest watches leave the group when their queues are full. The remaining watches may be far ahead.
       if (group.size === 0 || (group.size < size && group.skipAhead())) return;
     }
     if (store.isHeld) return;

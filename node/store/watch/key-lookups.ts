@@ -18,7 +18,7 @@ export class KeyLookups {
   readonly #waiting = new Set<WatchGroup>();
   #lookups = 0;
 
-  /** @param tooMuch receives each watch that has missed too many events for a lookup */
+  /** @param tooMuch a function that receives each watch that has missed too many events for a lookup */
   constructor(store: ReadStore, tooMuch: (watcher: Watcher) => void) {
     this.#store = store;
     this.#tooMuch = tooMuch;
@@ -48,7 +48,7 @@ export class KeyLookups {
       const events = await store.history.eventsOf(watcher.keys, alone.position.revision);
       if (store.isHeld) return;
       store.endCompacted(alone);
-      // The watch may have been closed, or hit by a large delete, in the meantime.
+      // In the meantime, the watch may have been closed, or a large delete may have removed its keys.
       if (alone.size === 0) return;
       if (events === null) {
         alone.remove(watcher);
@@ -62,7 +62,7 @@ export class KeyLookups {
       alone.position = startOf(revision + 1);
       if (alone.size > 0 && !store.promote(alone)) watcher.leave();
     } catch (error) {
-      // Ignore errors from a held store, because its watches continue in another store.
+      // Ignore errors from a store that is being replaced, because its watches continue in the new store.
       if (alone.size > 0 && !store.isHeld) watcher.fail(error as Error);
     }
   }

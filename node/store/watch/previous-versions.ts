@@ -8,7 +8,7 @@ const FIRST_VERSIONS = 16;
 const MOST_VERSIONS = 128;
 
 /**
- * @param maxBytes the batch ends once the previous versions reach this size
+ * @param maxBytes the total size of previous versions at which the batch ends
  * @returns the batch, and the remainder that did not fit
  */
 export async function withPreviousVersions(
@@ -19,7 +19,7 @@ export async function withPreviousVersions(
   const { batch, absent } = queued;
   const events = [...batch.events];
   let looked = 0;
-  // Stop if the store becomes held between two reads, because it can no longer be read.
+  // Stop if a snapshot starts to replace the store between two reads, because the store can no longer be read.
   let count = FIRST_VERSIONS;
   for (let bytes = 0; looked < absent.length && bytes < maxBytes && !store.isHeld; ) {
     const wanted = absent.slice(looked, looked + count);

@@ -43,7 +43,7 @@ export class RecentEvents {
   add(events: readonly DraftEvent[], revision: number): void {
     const young = this.#young;
     for (const { event, keyText } of events) {
-      // Omit previous versions. Few watches need them, and those look them up on delivery.
+      // Omit previous versions. The few watches that need them look them up on delivery.
       young.events.push({ event, keyText, previous: null });
       young.bytes += OVERHEAD_BYTES;
       hold(young, event.item.key.buffer);

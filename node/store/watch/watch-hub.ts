@@ -16,12 +16,12 @@ import { boundsOf } from './watch-index.ts';
 import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
 
 /**
- * A watch that lags by this many revisions is far behind. Watches that missed seconds should not wait for those that
- * missed an hour.
+ * A watch that lags by this many revisions gets a separate reader, so that watches that missed a few seconds do not
+ * wait for those that missed an hour.
  */
 const FAR_REVISIONS = 50_000;
 
-/** If no value is larger than this, many rows are fetched at once and total a few MiB. */
+/** If no value is larger than this, many rows can be fetched at once, because they total only a few MiB. */
 const MAX_SMALL_VALUE_BYTES = 16 << 10;
 
 type State = { readonly revision: number; readonly compactedRevision: number };
