@@ -107,6 +107,7 @@ async function fenceWhenBack(
   promoted: Promoted & { sourceId: string },
 ): Promise<void> {
   const { standby, clock, signal, onMessage } = options;
+  let hasReported = false;
   while (!signal.aborted) {
     try {
       const connection = await source.connect();
@@ -117,6 +118,9 @@ async function fenceWhenBack(
       }
     } catch (error) {
       if (!isTransient(error)) throw error;
+      // A mistyped address looks like a lost source, and would leave the real one accepting writes.
+      if (!hasReported) onMessage(`the source is not fenced yet; check its address: ${(error as Error).message}`);
+      hasReported = true;
     }
     await clock.sleep(RETRY_MS, signal);
   }
@@ -146,6 +150,6 @@ async function fence(
 
 function wrongCluster(found: string, sourceId: string, outcome: string): FollowError {
   return new FollowError(
-    `the address belongs to cluster ${found}, but the standby's source is cluster ${sourceId}. ${outcome}`,
+    `the address belongs to cluster ${found}, but the standby's source is cluster ${sourceId}. ${outcome}: run the command again with the source's address`,
   );
 }

@@ -98,7 +98,7 @@ function variables(description: string, ...names: readonly string[]): Prerequisi
   return {
     description: `${description} (${names.join(', ')})`,
     isMet: () => names.every((name) => (process.env[name] ?? '') !== ''),
-    remedy: { advice: 'with Docker and kind, run: eval "$(.ci/kind/up)"' },
+    remedy: { advice: 'with Docker and kind, run: cluster=$(.ci/kind/up) && eval "$cluster"' },
   };
 }
 
