@@ -11,8 +11,8 @@ import { syncFile } from '../node/storage/sync-file.ts';
 import { UserError } from './user-error.ts';
 
 /**
- * @param path must not exist; it exists durably once this resolves
- * @param make creates the file or directory at the temporary path
+ * @param path the path to create, which must not exist; the result is durable once the call succeeds
+ * @param make a function that creates the file or directory at the temporary path
  */
 export async function createAtomically<T>(path: string, make: (unfinished: string) => Promise<T>): Promise<T> {
   const target = resolve(path);
@@ -51,7 +51,10 @@ async function prepareDirectory(directory: string): Promise<void> {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** The cleanup of every temporary path. The first signal handler exits the process, so it must run all of them. */
+/**
+ * The cleanup functions of all temporary paths. The first signal handler to run exits the process, so it must call all
+ * of them.
+ */
 const removals = new Set<() => void>();
 
 /** Calls `use` with a temporary path, and always removes that path afterwards. */

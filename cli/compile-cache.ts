@@ -1,4 +1,7 @@
-/** The compile cache. Only the user who installed the program can write there, so no other user can inject code. */
+/**
+ * The compile cache directory. Only the user who installed the program can write to it, so no other user can inject
+ * code.
+ */
 import { fileURLToPath } from 'node:url';
 
 export const compileCacheDirectory: string = fileURLToPath(new URL('../node_modules/.cache/compiled', import.meta.url));

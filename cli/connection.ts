@@ -24,7 +24,7 @@ export type ConnectionOptions = {
   key?: string;
 };
 
-/** @param timeout the command's default */
+/** @param timeout the command's default for --timeout */
 export function addConnectionOptions(command: Command, timeout = '5s'): Command {
   const options = [
     new Option('--endpoints <URL,...>', 'client URLs of the members; the command fails over between them')
@@ -63,7 +63,7 @@ function preferCommandLine(command: Command): void {
   if (typed === undefined) return;
   for (const name of identities.flat())
     if (!typed.includes(name) && isFrom('env', name)) command.setOptionValue(name, undefined);
-  // The variable may contain a password as well as the name.
+  // QUORATE_USER may contain a password as well as the name. --password-file overrides that password.
   const { user } = command.opts<ConnectionOptions>();
   if (user !== undefined && isFrom('env', 'user') && isFrom('cli', 'passwordFile'))
     command.setOptionValueWithSource('user', { ...user, password: null }, 'env');
@@ -102,8 +102,8 @@ function passwordOf(name: string, file: string | undefined): Promise<string> {
 }
 
 /**
- * Returns a function that reads the certificates for each connection, because `backup follow` outlives them. They are
- * also checked now: later, a wrong file would look like an unreachable member.
+ * Returns a function that rereads the certificates for each connection, because `backup follow` runs longer than they
+ * are valid. They are also validated immediately, because a wrong file would later look like an unreachable member.
  */
 async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together', 2);

@@ -27,7 +27,8 @@ export async function endAfter(program: string, work: Promise<void>): Promise<vo
   await work;
   await Promise.all([process.stdout, process.stderr].map(isTaken));
   process.off('beforeExit', reportStandstill);
-  // When Node exits on its own, it removes the signal handlers first: a late Ctrl-C would then replace the exit code.
+  // Exit explicitly. In a natural exit, Node removes the signal handlers first, so a late Ctrl-C would replace the exit
+  // code.
   process.once('beforeExit', () => process.exit());
   setTimeout(() => process.exit(), GRACE_MS).unref();
 }

@@ -3,14 +3,17 @@
  * handles, and would otherwise run until its grace period ends.
  */
 
-/** @param load returns the main function, which must install its own SIGTERM handler before its first await */
+/**
+ * @param load a function that loads and returns the main function, which must install its own SIGTERM handler before
+ * its first await
+ */
 export async function endWhileLoading<T>(load: () => Promise<() => Promise<T>>): Promise<T> {
   const end = (): never => process.exit(0);
   process.once('SIGTERM', end);
   const run = await load();
   const running = run();
-  // Remove the handler only now. A signal that arrived while the last module was evaluated would be lost without a
-  // listener.
+  // Remove this handler only after the main function has installed its own. Otherwise a signal that arrived while the
+  // last module was being evaluated would be lost.
   process.off('SIGTERM', end);
   return running;
 }

@@ -12,11 +12,13 @@ export const memberNodeFlags: readonly string[] = [
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
-  // Unless these two are set, glibc raises both to the largest block ever freed (a log segment) and never returns that
-  // memory. They stay above the default request limit, so that copying a value does not map new pages each time.
+  // By default, glibc raises these two thresholds to match the largest block ever freed (a log segment), and then never
+  // returns that memory. Both values exceed the default request limit, so that copying a value does not map new pages
+  // each time.
   MALLOC_MMAP_THRESHOLD_: String(2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
-  // Enable the cache from the first file on. The type stripper takes 15 MiB and is not loaded for cached files.
+  // Enable the compile cache before the first file loads. Node's type stripper takes 15 MiB, and is not loaded if all
+  // files are cached.
   NODE_COMPILE_CACHE: compileCacheDirectory,
 };
 
@@ -24,8 +26,8 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
 const operatorNodeFlags: readonly string[] = ['--max-semi-space-size=2', '--max-old-space-size=512'];
 
 /**
- * The size of V8's young generation. 20 MiB more saves a fifth of the CPU time of puts from a thousand clients, if
- * memory allows.
+ * The size of V8's young generation. Where memory allows, an extra 20 MiB saves a fifth of the CPU time of puts from a
+ * thousand clients.
  */
 function semiSpaceMiB(): number {
   return limitMiB() < 512 ? 4 : 16;
@@ -60,8 +62,8 @@ export function applyMemoryFlags(command: string | undefined): void {
 const MAX_HEAP_SHARE = 0.75;
 
 /**
- * The flags that the process lacks. An oversized heap flag counts as missing: it was meant for a larger container, as
- * when a vertical autoscaler lowers the pod's limit, and the kernel would kill the member before V8 collects.
+ * Returns the flags that the process lacks. An oversized heap flag counts as missing, because the kernel would kill the
+ * member before V8 collects. This happens when a vertical autoscaler lowers the pod's memory limit.
  */
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
   const isTooMuch = (flag: string): boolean =>

@@ -6,7 +6,7 @@ import { ReadStream } from 'node:tty';
 import { readDocument } from './input.ts';
 import { UserError } from './user-error.ts';
 
-/** @param file `-` for standard input. A trailing newline is not part of the password. */
+/** @param file the password file, or `-` for standard input. A trailing newline is not part of the password. */
 export async function readPassword(file: string): Promise<string> {
   const password = (await readDocument(file)).replace(/\r?\n$/, '');
   if (password === '') throw new UserError(`${file === '-' ? 'standard input' : file} contains no password`);
@@ -15,7 +15,7 @@ export async function readPassword(file: string): Promise<string> {
 
 /**
  * Prompts on the controlling terminal instead of standard input, which in a shell loop may hold unrelated lines.
- * @param otherwise how to pass the password without a terminal
+ * @param otherwise advice on how to pass the password without a terminal, for the error message
  */
 export async function askPassword(question: string, otherwise: string): Promise<string> {
   const terminal = openTerminal(otherwise);

@@ -146,7 +146,7 @@ Examples:
 /** Runs one command line. Errors go to standard error and set the exit code. */
 export async function runQuorate(args: readonly string[]): Promise<void> {
   try {
-    // Node replaces invalid UTF-8 in arguments with U+FFFD, so the store would receive other bytes than the user
+    // Node replaces invalid UTF-8 in arguments with U+FFFD, so the store would not receive the bytes that the user
     // passed.
     const mangled = args.find((arg) => arg.includes('\ufffd'));
     if (mangled !== undefined) {
@@ -167,7 +167,10 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
   }
 }
 
-/** @param isWanted whether to load a command's arguments and options; other commands are only listed */
+/**
+ * @param isWanted whether to load a command's arguments and options; commands that are not loaded only appear in the
+ * help
+ */
 export async function quorateProgram(isWanted: (name: string) => boolean): Promise<Command> {
   const program = new Command('quorate')
     .description('A replicated key-value store with the etcd v3 API.')
@@ -205,7 +208,7 @@ const words: ErrorTexts = {
   ]),
   hintFor: ({ code, message }) => {
     if (code === 'unauthenticated') return 'check --user, --token-file, or --cert and --key';
-    // Suggest starting a cluster only if nothing listens. Other failures have other causes.
+    // Suggest starting a cluster only if the connection was refused, because that would not fix any other failure.
     const isNobodyThere = code === 'unreachable' && /^no member answered: .*: connection refused$/.test(message);
     return isNobodyThere ? 'is the cluster running? Start one with: quorate up' : null;
   },

@@ -1,7 +1,7 @@
 /** Describes a cluster's replication state for `quorate status`. */
 import type { ApiStatus } from '../client/types.ts';
 
-/** Null for a cluster that has never been part of a replication. */
+/** Returns null for an ordinary cluster, whose state is `Primary`. */
 export function replicationLine({
   following,
   replication,

@@ -2,7 +2,7 @@
 export class UserError extends Error {
   readonly exitCode: number;
 
-  /** @param exitCode 1, or 2 for a usage error */
+  /** @param exitCode the exit code: 2 for a usage error, and otherwise 1 */
   constructor(message: string, exitCode: 1 | 2 = 1) {
     super(message);
     this.name = 'UserError';

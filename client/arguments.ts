@@ -1,11 +1,11 @@
 /**
  * Validates arguments at run time. JavaScript callers and values from `JSON.parse` have no static types. Without these
- * checks, a number would be written as that many NUL bytes, and a put with a misspelled `ifAbsent` would overwrite the
+ * checks, the number 5 would be written as five NUL bytes, and a put with a misspelled `ifAbsent` would overwrite the
  * key.
  */
 import { QuorateError } from './errors.ts';
 
-/** A validator for an argument, and the description of valid values for its error. */
+/** A validator for an argument, with a description of the valid values for the error message. */
 export type Kind = { readonly isMet: (value: unknown) => boolean; readonly wanted: string };
 
 /** A validator for each option of a call. The compiler checks that none is missing. */
@@ -68,7 +68,10 @@ function invalid(message: string): QuorateError {
   return new QuorateError('invalid_request', message);
 }
 
-/** Excludes typed arrays with wider elements, which would be truncated to their lowest byte. */
+/**
+ * Whether the value holds bytes. Typed arrays with wider elements are excluded, because each element would be truncated
+ * to its lowest byte.
+ */
 function isBuffer(value: unknown): boolean {
   if (ArrayBuffer.isView(value)) return 'BYTES_PER_ELEMENT' in value && value.BYTES_PER_ELEMENT === 1;
   return /^\[object (?:Shared)?ArrayBuffer\]$/.test(Object.prototype.toString.call(value));

@@ -22,7 +22,7 @@ export class AuthApi {
 
   /**
    * Makes a change. It is not retried after an unknown outcome, because a repeat would fail as a duplicate. The single
-   * attempt therefore gets the call's whole timeout, which password hashing can need on a busy member.
+   * attempt therefore gets the call's whole timeout, because password hashing can be slow on a busy member.
    */
   async change(call: string, body: object): Promise<void> {
     await this.#post(call, { body, isRepeatable: false, attemptTimeoutMs: this.#changeTimeoutMs });
@@ -47,7 +47,7 @@ const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
   [/server stopped/, 'stopping'],
 ];
 
-/** Replaces those of etcd's messages that name no cause. */
+/** Clearer replacements for etcd's error messages that do not explain the cause. */
 const EXPLANATIONS: ReadonlyMap<string, string> = new Map([
   [
     'invalid auth management',

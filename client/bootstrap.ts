@@ -203,8 +203,8 @@ async function view(client: Client, founder: Founder, signal: AbortSignal | unde
 }
 
 /**
- * Sends the record to a member. A rejection is not final, because the next status shows in more detail what the member
- * has instead.
+ * Sends the record to a member. A rejection is ignored, because the member's next status explains the conflict in more
+ * detail.
  */
 async function send(member: Client, record: ApiBootstrap, signal: AbortSignal | undefined): Promise<void> {
   try {

@@ -29,13 +29,16 @@ export type Request = {
   /** The request body. An object is sent as JSON. */
   readonly body?: string | Uint8Array<ArrayBuffer> | object;
   /**
-   * Whether the request can be retried, sequentially, after an unknown outcome. Only requests from `readRequest` would
-   * be safe to hedge, because watches, snapshots and the log would open their streams twice.
+   * Whether the request can be retried after an unknown outcome. Attempts must not overlap: only requests from
+   * `readRequest` would be safe to hedge, because watch, snapshot and log requests would open two streams.
    */
   readonly isRepeatable: boolean;
-  /** Whether the request changes nothing although its method is not GET, so that a lost response leaves no doubt. */
+  /**
+   * Whether the request is read-only although its method is not GET. A lost response is then not reported as an unknown
+   * outcome.
+   */
   readonly isReadOnly?: boolean;
-  /** Whether the member may wait for a leader and a quorum. If so, the request tells it for how long. */
+  /** Whether the member may wait for a leader and a quorum. If so, the request includes a timeout for that wait. */
   readonly mayWait?: boolean;
   /** Overrides the client's timeout for one attempt. */
   readonly attemptTimeoutMs?: number | undefined;
@@ -67,7 +70,7 @@ type Limits = {
   readonly signal: AbortSignal | undefined;
 };
 
-/** What the attempts of a call have shown so far. This persists across a token refresh, which restarts the attempts. */
+/** What is known from a call's attempts so far. This persists across a token refresh, which restarts the attempts. */
 type Findings = { hasResponse: boolean; mayHaveHappened: boolean };
 
 /** `isLeaving`: the responding member is shutting down. */
@@ -82,8 +85,8 @@ export class Caller {
   readonly endpoints: readonly string[];
   readonly #options: CallerOptions;
   /**
-   * The index of the endpoint at which new calls start: the last one that responded, or the one after a stopping
-   * member.
+   * The index of the endpoint that new calls try first: the last one that responded or, if that member is stopping, the
+   * next one.
    */
   #preferred = 0;
   /** The time and result of each endpoint's last liveness probe. */
@@ -151,8 +154,8 @@ export class Caller {
     const { timeoutMs, deadlineMs, silenceDeadlineMs, signal } = limits;
     const beforeTokenMs = this.#options.credentials === null ? 0 : performance.now() - limits.startMs;
     const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
-    // If the request can fail over, each endpoint gets a share of a short timeout, so that one hung member cannot use
-    // it up.
+    // If the request can fail over, divide the timeout among the endpoints, so that one hung member cannot use all of
+    // it.
     const shareMs = request.isRepeatable ? timeoutMs / this.endpoints.length : timeoutMs;
     const longestMs = Math.min(request.attemptTimeoutMs ?? this.#options.attemptTimeoutMs, shareMs);
     const reasons = new Map<string, string>();
@@ -251,7 +254,7 @@ function whyUnreachable(
   timeoutMs: number,
 ): string {
   const why = `${findings.hasResponse ? '' : 'no member answered: '}${reasons.join('; ')}`;
-  // If getting the token took most of the time, the members that were tried last are not the cause.
+  // If getting the token took most of the time, say so, because the members are then not the cause.
   if (beforeTokenMs <= timeoutMs / 2) return why;
   return `${why}; getting the token took ${Math.round(beforeTokenMs)} ms of the ${timeoutMs} ms timeout`;
 }

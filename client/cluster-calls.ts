@@ -28,7 +28,10 @@ export function version(caller: Caller, options: CallOptions): Promise<ApiVersio
   return caller.json({ method: 'GET', path: '/version', isRepeatable: true }, options);
 }
 
-/** Bypasses the caller's retries, because a member that is not ready responds with 503 and the wanted body. */
+/**
+ * Bypasses the retries of `Caller`, because a member that is not ready responds with 503, and the body of that response
+ * is the result.
+ */
 export async function readiness(
   caller: Caller,
   fetch: typeof globalThis.fetch,
@@ -114,7 +117,7 @@ function memberPath(id: number): string {
   return `/v1/cluster/members/${id}`;
 }
 
-/** @param which appended to the error to say which endpoint is wanted */
+/** @param which text that is appended to the error to say which endpoint is required */
 function onlyEndpoint({ endpoints: [endpoint, another] }: Caller, call: string, which = ''): string {
   if (endpoint !== undefined && another === undefined) return endpoint;
   throw new QuorateError('invalid_request', `${call}: specify exactly one endpoint${which}`);

@@ -18,7 +18,7 @@ export class Credentials {
 
   /**
    * @param first the token to use until a member rejects it; null to fetch one immediately
-   * @param hindrance returns the error that is delaying the current fetch, or null if none is known
+   * @param delayCause a function that returns the error that is delaying the current fetch, or null if none is known
    */
   constructor(
     fetch: () => Promise<Token>,
@@ -39,8 +39,8 @@ export class Credentials {
       try {
         return await call(shown);
       } catch (error) {
-        // Without a token, an administrative call is authorized by the client certificate, which may not be an
-        // administrator's.
+        // Without a token, the client certificate authorizes an administrative call. If it is not an administrator's
+        // certificate, a token may still succeed.
         const isOfCertificate = shown === null && error instanceof QuorateError && error.code === 'permission_denied';
         if (isAgain || !(isTokenRefused(error) || isOfCertificate)) throw error;
         this.#forget(token);
@@ -59,13 +59,13 @@ export class Credentials {
     return this.#token;
   }
 
-  /** Keeps a newer token that another rejected call has already fetched. */
+  /** Discards a rejected token, unless another call has already replaced it. */
   #forget(token: Promise<Token>): void {
     if (this.#token === token) this.#token = null;
   }
 }
 
-/** Creates credentials that get their tokens from a function of the program. */
+/** Creates credentials that get their tokens from a user-supplied function. */
 export function tokensFrom(give: () => string | Promise<string>): Credentials {
   return new Credentials(async () => {
     const token = await give();

@@ -75,7 +75,10 @@ export function errorFromResponse(status: number, body: unknown, url: string): Q
   return new QuorateError(code, message, detail);
 }
 
-/** gRPC codes are small. Kubernetes errors have the same shape, but their codes are HTTP statuses. */
+/**
+ * The highest gRPC status code. It distinguishes gateway errors from Kubernetes errors, which have the same shape but
+ * use HTTP statuses as codes.
+ */
 const LAST_GRPC_CODE = 16;
 
 /**

@@ -8,9 +8,8 @@ const QUIET_MS = 6_000;
 
 /**
  * Waits for the next data from the member.
- *
- * @param longestPeriods the number of idle periods after which the stream fails even if probes succeed: behind a load
- * balancer, they may reach another member
+ * @param longestPeriods the number of idle periods after which the stream fails even if probes succeed. Behind a load
+ * balancer, the probes may reach a different member.
  * @throws {Error} if the member hangs; the caller must then cancel the read
  */
 export function readWithIdleTimeout<T>(

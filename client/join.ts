@@ -148,8 +148,8 @@ export function nextJoinStep(
   if (cluster_id !== undefined)
     return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data directory`);
   const holder = cluster.members.find((member) => member.name === name || member.peer_address === peer_address);
-  // A member without an incarnation was added by address only (etcd's MemberAdd). The member that joins from that
-  // address claims it.
+  // A member without an incarnation was added by address only (etcd's MemberAdd). The process that joins from that
+  // address claims the member ID.
   if (holder === undefined || holder.incarnation === '') return { kind: 'Add' };
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;

@@ -18,7 +18,8 @@ export class HeldLease {
   readonly #renewing: Promise<void>;
 
   /**
-   * @param sentAtMs `performance.now()` just before the grant request was sent. The TTL cannot have started earlier.
+   * @param sentAtMs the value of `performance.now()` just before the grant request was sent. The TTL cannot have
+   * started earlier.
    */
   constructor(leases: Leases, id: string, ttlSeconds: number, sentAtMs: number) {
     this.#leases = leases;
@@ -28,9 +29,9 @@ export class HeldLease {
   }
 
   /**
-   * Aborted when the lease has expired or may have. The client measures the TTL from when it sent the last successful
-   * renewal. Stop any work that depends on the lease when this happens. The abort reason is a `QuorateError` with code
-   * `lease_lost`.
+   * Aborted when the lease has expired or may have expired. The client measures the TTL from when it sent the last
+   * successful renewal. Stop any work that depends on the lease when this happens. The abort reason is a `QuorateError`
+   * with code `lease_lost`.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;

@@ -35,7 +35,7 @@ export type Lock = {
   readonly key: string;
   /** The fencing token, a revision that increases with each holder. */
   readonly fence: number;
-  /** Aborted when the lock is lost or may be. See `HeldLease.lost`. */
+  /** Aborted when the lock is lost or may have been lost. See `HeldLease.lost`. */
   readonly lost: AbortSignal;
   unlock(options?: CallOptions): Promise<void>;
 };
@@ -63,8 +63,8 @@ export async function tryLock(client: Client, name: string, options: LockOptions
 /**
  * Acquires the lock, runs a job, and releases the lock. Rejects if the lock was lost before the job ended, even if the
  * job did not notice.
- *
- * @param job receives a signal that is aborted when the lock is lost or may be; pass it to the calls that the job makes
+ * @param job the function to run. It receives a signal that is aborted when the lock may have been lost. Pass that
+ * signal to the calls that the job makes.
  */
 export async function withLock<T>(
   client: Client,
@@ -94,9 +94,8 @@ export async function lockHolder(client: Client, name: string, options: CallOpti
 type Place = { readonly name: string; readonly key: string };
 
 /**
- * Joins the lock's queue, and leaves it again unless it acquires the lock.
- *
- * @param hold resolves with whether the lock was acquired
+ * Joins the lock's queue, and leaves the queue again if the lock is not acquired.
+ * @param hold a function that resolves with whether the lock was acquired
  */
 async function joinQueue(
   client: Client,
@@ -183,7 +182,7 @@ async function deletionOf(client: Client, key: string, startRevision: number, si
       if (batch.events.some((event) => event.type === 'delete')) return;
     }
   } catch (error) {
-    // The deletion may have been compacted. The caller reads the queue again, which also reveals it.
+    // The deletion may have been compacted. The caller then notices it when it reads the queue again.
     if (!(error instanceof CompactedError)) throw error;
   }
   signal.throwIfAborted();

@@ -3,15 +3,17 @@ import { Caller, type CallerOptions, type Request } from './caller.ts';
 import { Credentials } from './credentials.ts';
 import { QuorateError } from './errors.ts';
 
-/** Makes a member without a leader fail a call to the etcd gateway at once. Otherwise it waits, and looks unreachable. */
+/**
+ * Makes a gateway call fail immediately if the member has no leader. Without this header, the member waits and looks
+ * unreachable.
+ */
 export const REQUIRE_LEADER: Readonly<Record<string, string>> = { 'grpc-metadata-hasleader': 'true' };
 
 /**
  * Creates credentials that fetch tokens by user name and password. The first calls carry no token, because
  * authentication may be disabled, and a member outside a cluster cannot authenticate anyone.
- *
  * @param anonymous the options for calls without a token
- * @param endpoints returns the endpoints in the order in which the next login tries them
+ * @param endpoints a function that returns the endpoints in the order in which the next login tries them
  */
 export function logIn(
   anonymous: CallerOptions,

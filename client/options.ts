@@ -22,14 +22,14 @@ export type ClientOptions = {
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   /**
-   * The timeout of a call, including retries. The default and maximum is 60,000, because members eventually forget an
-   * idempotency key and a later retry could write twice. If this is not set, a call to which no member responds fails
-   * after 10,000.
+   * The timeout of a call, including retries. The default and maximum is 60,000 ms, because members eventually forget
+   * an idempotency key and a later retry could write twice. If this option is not set, a call to which no member
+   * responds fails after 10,000 ms.
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * The timeout of one attempt at one member. Default: 5,000. A retryable request in a short call gets less: the call's
-   * timeout is divided among the endpoints, so that one hung member cannot use it up.
+   * The timeout of one attempt at one member. Default: 5,000 ms. For a retryable request, an attempt also gets at most
+   * `timeoutMs` divided by the number of endpoints, so that one hung member cannot use up the call's timeout.
    */
   readonly attemptTimeoutMs?: number | undefined;
   /**

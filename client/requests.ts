@@ -67,7 +67,10 @@ export function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>)
   };
 }
 
-/** Has a fallback, because browsers offer randomUUID only on secure pages, and Node before 19 has no global crypto. */
+/**
+ * Generates an idempotency key. The fallback is needed because browsers offer randomUUID only on secure pages, and Node
+ * before 19 has no global crypto.
+ */
 function randomKey(): string {
   if (globalThis.crypto?.randomUUID !== undefined) return globalThis.crypto.randomUUID();
   return Array.from({ length: 4 }, () => Math.random().toString(36).slice(2)).join('');

@@ -64,9 +64,9 @@ export function isTransientError(error: QuorateError): boolean {
 }
 
 /**
- * A member returns these errors only after checking whether the write was already applied, so they also hold for an
- * earlier attempt whose response was lost. Other errors do not: that attempt may have filled the disk, or reached a
- * member with different settings.
+ * Errors that prove that no attempt of a write was applied, because a member returns them only after checking the
+ * idempotency key. Other errors say nothing about an earlier attempt whose response was lost: that attempt may have
+ * filled the disk, or reached a member with different settings.
  */
 const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'precondition_failed',
@@ -81,7 +81,10 @@ const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'grant_conflict',
 ]);
 
-/** `internal` is included because the fault may occur after the write, while the response is built. */
+/**
+ * Errors after which a write may have been applied. `internal` is included because the fault may occur after the write,
+ * while the response is built.
+ */
 const IN_DOUBT: ReadonlySet<QuorateErrorCode> = new Set([
   'timeout',
   'outcome_unknown',
@@ -116,11 +119,10 @@ export function isTokenRefused(error: unknown): boolean {
 
 /**
  * Returns the delay before the next attempt. After a failure that affects one member, the next member is tried
- * immediately, until all have been tried. Each round doubles the backoff. Half of it is jitter, so that clients that
- * were disconnected together do not return together.
- *
+ * immediately, until all have been tried. Each round doubles the backoff. Half of the backoff is jitter, so that
+ * clients that were disconnected together do not all reconnect at once.
  * @param attempts the number of attempts so far
- * @param random a number in [0, 1)
+ * @param random a random number in [0, 1)
  */
 export function delayBeforeRetryMs(failure: Failure, attempts: number, endpoints: number, random: number): number {
   const isRoundComplete = attempts % endpoints === 0;

@@ -36,7 +36,8 @@ function compareNumber(
   target: 'mod_revision' | 'create_revision' | 'version',
   number: number,
 ): ApiCompare {
-  // JSON omits undefined values, so the member could not report which comparison is invalid.
+  // Validate here, because JSON omits an undefined value and the member could then not report which comparison is
+  // invalid.
   checkArgument(target, number, wholeNumber);
   return { ...jsonField('key', key), comparison, [target]: number };
 }

@@ -248,8 +248,8 @@ export type ApiStatus = {
   /** True while free space is below the low-water mark and writes that grow the store are rejected. */
   no_space?: boolean;
   /**
-   * The IDs of members whose keys differ from those of a quorum, or 0 if no quorum agrees. The cluster rejects writes
-   * meanwhile.
+   * The IDs of members whose keys differ from those of a quorum. The ID 0 means that no quorum agrees. The cluster
+   * rejects writes while this list is not empty.
    */
   corrupt_members?: number[];
   /** Whether authentication is enabled. */
@@ -296,7 +296,7 @@ export type ApiRecover = { cluster_id: string; nonce: string };
 /**
  * The body of `POST /v1/follow`. `source` is the ID of the cluster to replicate, or null to stop. The request has no
  * effect unless the store is at `revision`; null matches any revision. With `may_lack`, a cluster that stops
- * replicating raises its revision by 10^12. `auth` replaces all users and roles; with a null `revision`, it does so
+ * replicating raises its revision by 10^12. `auth` replaces all users and roles. If `revision` is null, `auth` applies
  * only if the cluster already replicates this source.
  */
 export type ApiFollow = {
@@ -329,19 +329,22 @@ export type ApiFollowed = {
 /** A cluster's role in replication between clusters. Absent if `quorate follow` 0.2 or later has never changed it. */
 export type ApiReplication = {
   state: 'Primary' | 'AwaitingSource' | 'Copying' | 'Following' | 'Unverified' | 'Diverged' | 'Promoted' | 'Fenced';
-  /** False while the keys may be a state that the source never had. */
+  /** False while the standby's keys may not match any state that the source has had. */
   complete: boolean;
-  /** The number of the current follower session. */
+  /** The sequence number of the current `quorate follow` session. */
   epoch: number;
-  /** When the follower last reported, in RFC 3339. */
+  /** When the follower (the `quorate follow` process) last reported, in RFC 3339. */
   active_at?: string;
-  /** The follower's last error, until replication makes progress again. */
+  /** The follower's last error. It is cleared when replication makes progress again. */
   problem?: string;
-  /** The revision and the time at which the standby last equaled its source. */
+  /** The revision and the time at which the standby was last in sync with its source. */
   synced?: { revision: number; time: string };
   /** Why the state is `Diverged`. */
   reason?: string;
-  /** The cluster's promotion. `last_revision` is the source's last revision that it has in full, or null if unknown. */
+  /**
+   * Details of the cluster's promotion. `last_revision` is the last source revision that the cluster had fully
+   * replicated, or null if unknown.
+   */
   promotion?: { source: string; last_revision: number | null; auth_revision: number; forced: boolean; epoch: number };
 };
 /** Body of `POST /v1/replication`, which is meant for `quorate follow`. */

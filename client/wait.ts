@@ -16,7 +16,7 @@ export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** A timer with a longer delay, such as Infinity, would fire immediately. */
+/** The maximum timer delay. A timer with a longer delay, such as Infinity, would fire immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** Waits for a shared promise. Rejects if `signal` is aborted, or with the result of `tooLate` after `limitMs`. */

@@ -174,8 +174,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   /**
-   * Moves away from a member whose stream has ended, because a partitioned member might accept another stream. The
-   * delay is random, so that the watchers of a failed member do not all reconnect at once.
+   * Switches away from the member whose stream has ended, because it may be partitioned and still accept a new stream.
+   * The delay is random, so that the watchers of a failed member do not all reconnect at once.
    */
   async #pause(): Promise<null> {
     this.#caller.leave(this.#endpoint);

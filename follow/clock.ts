@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 
 export type Clock = {
-  /** Monotonic. */
+  /** Returns the monotonic time. */
   nowMs(): number;
   /** Resolves early, and does not reject, when the signal is aborted. */
   sleep(delayMs: number, signal?: AbortSignal): Promise<void>;

@@ -8,7 +8,7 @@ export type ClusterAdmin = Pick<Client, 'cluster' | 'followed' | 'followCluster'
 
 export type Standby = ClusterAdmin & Pick<Client, 'replay' | 'leases' | 'pages' | 'get' | 'keysHash'>;
 
-/** The replication state, also of a cluster that reports only its source. */
+/** Returns the replication state. If the cluster reports only its source, the state is inferred from that. */
 export function replicationOf({ source, replication }: ApiFollowed): ApiReplication {
   return replication ?? { state: source === null ? 'Primary' : 'Unverified', complete: true, epoch: 0 };
 }

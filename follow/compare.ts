@@ -54,7 +54,10 @@ function matching({ key, standby, source }: KeyPair, revision: number): KeyValue
   throw new HistoriesDiffer(`key ${quoted(key)} ${what} at revision ${revision}`);
 }
 
-/** Negative lease IDs are not replicated, and earlier releases dropped leases that had already ended. */
+/**
+ * Whether the standby's copy of this key may have no lease. Negative lease IDs are not replicated, and earlier releases
+ * dropped leases that had already ended.
+ */
 async function mayLackLease({ connection }: Session, { lease }: KeyValue): Promise<boolean> {
   return lease < 0n || (await connection.ttlSecondsOf(lease)) === null;
 }

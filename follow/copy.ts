@@ -1,17 +1,20 @@
-/** Brings the standby up to date from a snapshot of the source, by replaying the history that compaction has left. */
+/** Brings the standby up to date by replaying the uncompacted history in a snapshot of the source. */
 import { deletionOf } from '../node/store/rows/row-values.ts';
 import type { LeaseId } from '../node/store/types.ts';
 import { RevisionWriter } from './revision-writer.ts';
 import type { Session } from './session.ts';
 import { vanishedKeys } from './vanished-keys.ts';
 
-/** Leases without keys follow with the next sync. @throws HistoriesDiffer, SourceCompacted */
+/**
+ * Copies the source to the standby. Leases without keys are copied by the next sync.
+ * @throws HistoriesDiffer, SourceCompacted
+ */
 export function copy(session: Session): Promise<void> {
   const { connection, context, revision } = session;
   return connection.withSnapshot(async (snapshot) => {
     const { compactedRevision } = snapshot;
     const isFirst = revision === 1;
-    // Users come first, so that no key is ever readable without its permissions.
+    // Copy the users first, so that no key is ever readable without access control.
     if (isFirst) await session.setUsers(await snapshot.users());
     const ttls = new Map<LeaseId, number>();
     for await (const leases of snapshot.leases()) for (const { id, ttlSeconds } of leases) ttls.set(id, ttlSeconds);

@@ -19,7 +19,7 @@ export class SourceCompacted extends Error {
   }
 }
 
-/** The standby holds something that is not part of the source's history. The message says what. */
+/** The standby has data that is not part of the source's history. The message describes the difference. */
 export class HistoriesDiffer extends Error {}
 
 /** Whether the cluster definitely did not apply the request. After any other error, it may have. */
@@ -27,7 +27,10 @@ export function isRefusal(error: unknown): boolean {
   return error instanceof QuorateError && !isInDoubt(error) && !isTransientError(error);
 }
 
-/** Whether the standby's replication state has changed under the session, even if an earlier attempt's response was lost. */
+/**
+ * Whether the standby rejected a request because its replication state changed during the session. This also checks the
+ * cause of an unknown outcome.
+ */
 export function isSessionOver(error: unknown): error is QuorateError {
   if (!(error instanceof QuorateError)) return false;
   return error.code === 'follower' || error.code === 'revision_mismatch' || isSessionOver(error.cause);
@@ -35,7 +38,8 @@ export function isSessionOver(error: unknown): error is QuorateError {
 
 export function isTransient(error: unknown): boolean {
   if (error instanceof SourceUnavailable || error instanceof SourceCompacted) return true;
-  // `auth_outdated`: a request overlapped with a copy of the users. `compacted`: the standby compacted during a comparison.
+  // `auth_outdated`: a request ran while the users were being copied. `compacted`: the standby compacted its history
+  // during a comparison.
   return (
     error instanceof QuorateError &&
     (isTransientError(error) || error.code === 'auth_outdated' || error.code === 'compacted')

@@ -1,6 +1,6 @@
 /**
- * Promotes a standby whose source is lost. No third party can tell a returning source that it was replaced, so the command keeps trying
- * to fence it.
+ * Promotes a standby whose source is lost. If the source comes back, nothing else tells it that it was replaced, so the
+ * command keeps trying to fence it.
  */
 import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
@@ -12,7 +12,7 @@ import type { Source, SourceConnection } from './source.ts';
 
 export type FailoverOptions = {
   readonly standby: ClusterAdmin;
-  /** Null if the user gave no address. */
+  /** The source to fence; null if the user gave no address. */
   readonly source: Source | null;
   /** Whether a standby without a complete copy may be promoted. */
   readonly acceptsIncomplete: boolean;
@@ -24,7 +24,7 @@ export type FailoverOptions = {
 };
 
 type Promoted = {
-  /** Null if the standby has no record of its source. */
+  /** The source's cluster ID; null if the standby has no record of its source. */
   readonly sourceId: string | null;
   readonly lastRevision: number | null;
   readonly attempt: number;
@@ -53,7 +53,7 @@ function promotedEarlier(followed: ApiFollowed): Promoted {
   const { promotion } = replicationOf(followed);
   if (promotion !== undefined)
     return { sourceId: promotion.source, lastRevision: promotion.last_revision, attempt: promotion.epoch };
-  // Data format 5 leaves only the gap in the revisions.
+  // In data format 5, the only evidence of a failover is the gap in the revisions.
   if (followed.revision > REVISION_GAP) return { sourceId: null, lastRevision: null, attempt: 0 };
   throw new FollowError('the cluster is not a standby: it already accepts writes');
 }
@@ -96,7 +96,8 @@ async function checkAddressIfReachable(source: Source, sourceId: string): Promis
     const connection = await source.connect();
     found = (await connection.position().finally(() => connection.close())).clusterId;
   } catch {
-    // The failover must not depend on the source. Fencing reports any error that remains.
+    // Ignore the error, because the failover must not depend on the source. If the problem persists, fencing reports
+    // it.
   }
   if (found !== sourceId) throw wrongCluster(found, sourceId, 'Nothing was changed');
 }
@@ -126,7 +127,7 @@ async function fenceWhenBack(
   }
 }
 
-/** Returns the message for the user. */
+/** Fences the source, and returns a message for the user. */
 async function fence(
   standby: ClusterAdmin,
   source: Source,

@@ -1,6 +1,6 @@
 /**
- * Stops writes to the source while its reads and watches continue. A fence carries the number of the attempt, so that an aborted
- * switchover cannot lift the fence of a later one.
+ * A fence stops writes to the source while reads and watches continue. Each fence carries the number of its switchover
+ * attempt, so that an aborted attempt cannot lift the fence of a later one.
  */
 import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
 import { FollowError, isRefusal } from './error.ts';
@@ -38,14 +38,14 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
   };
   const unfence = async (): Promise<void> => {
     const after = (await changeIfSupported(admin, { kind: 'Unfence', successor, attempt })) ?? (await admin.followed());
-    // A source that stays `Fenced` belongs to a later attempt, and the user must not be told to lift that fence.
+    // If the source stays `Fenced`, a later attempt has fenced it, and the user must not be told to lift that fence.
     if (after.source === successor && replicationOf(after).state === 'Unverified') {
       throw new FollowError('an earlier switchover left a fence of data format 5, which is not lifted automatically');
     }
   };
   return {
     async raise() {
-      // Recorded before the request, because a request whose outcome is unknown must be undone, too.
+      // Record the fence before sending the request, because a request with an unknown outcome must also be undone.
       raised = 'WithAttempt';
       try {
         const fenced = await changeIfSupported(admin, { kind: 'Fence', cluster: sourceId, successor, attempt });
@@ -66,10 +66,9 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
 }
 
 /**
- * etcd refuses writes while any CORRUPT alarm is active. It accepts any member ID for an alarm, so that field holds 32 bits derived from
- * the successor's ID and 32 bits of the attempt.
- *
- * @param isExclusive whether another party's alarm is an error
+ * Fences etcd with a CORRUPT alarm, which makes it refuse writes. etcd accepts any member ID for an alarm, so that
+ * field identifies the fence: 32 bits derived from the successor's ID, and 32 bits for the attempt.
+ * @param isExclusive whether a CORRUPT alarm that this standby did not raise is an error
  */
 export function etcdFence(
   source: Source,
@@ -99,7 +98,7 @@ export function etcdFence(
     },
     async lift() {
       if (!isRaised) return;
-      // The session's connection may be the reason for the abort.
+      // Use a new connection, because a failure of the session's connection may have caused the abort.
       const fresh = await source.connect();
       try {
         for (const memberId of await fresh.corruptAlarms()) {

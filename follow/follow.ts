@@ -59,10 +59,10 @@ export function follow(options: FollowOptions): Promise<FollowResult | null> {
 class Follower {
   readonly #options: FollowOptions;
   readonly #context: SessionContext;
-  /** The epoch that this process last asked for. Null before its first session. */
+  /** The epoch that this process last requested. Null before its first session. */
   #epoch: number | null = null;
   #hasConnected = false;
-  /** Whether the cluster is known to be a standby, so that it can record a problem. */
+  /** Whether the cluster is known to be a standby. Errors are recorded only in a standby. */
   #isStandby = false;
   #lastProblem = '';
 
@@ -113,7 +113,10 @@ class Follower {
     }
   }
 
-  /** Lets a follower that has replaced this one work undisturbed, for example during a switchover. Returns the standby's state. */
+  /**
+   * If another `quorate follow` process has replaced this one, for example to switch over, waits until that process
+   * stops. Returns the standby's state.
+   */
   async #waitForTurn(): Promise<ApiFollowed> {
     const { standby, clock, signal, mode, onMessage } = this.#options;
     let last = { activity: '', seenMs: 0 };
@@ -149,15 +152,18 @@ class Follower {
     );
   }
 
-  /** Warns about differences, and protects the writes of a former primary. */
+  /**
+   * Warns about features that differ on the standby. If the standby is a former primary, verifies that following will
+   * not erase its writes.
+   */
   async #inspectSource(connection: SourceConnection, isQuorate: boolean, own: ApiFollowed): Promise<void> {
     const { source, standby, warnings } = this.#context;
     if (!isQuorate && this.#options.mode !== 'SwitchFrozen') warnings.etcdSource();
-    // The warning is optional, and earlier releases have no quotas.
+    // Ignore errors, because the warning is optional and earlier releases have no quotas.
     if (isQuorate) warnings.quotas((await source.admin.limits().catch(() => [])).length);
     const { state } = replicationOf(own);
     if (state !== 'Fenced' && state !== 'Unverified') return;
-    // Resuming does not require the source's admin token. Without it, the stricter check by revisions applies.
+    // Resuming must work without the source's admin token. The check then uses only the revisions, which is stricter.
     const withoutAccess = (error: unknown): null => {
       if (isRefusal(error)) return null;
       throw error;
@@ -193,8 +199,8 @@ class Follower {
 
   /**
    * Brings the standby to a revision from which a watch can continue.
-   *
-   * @returns whether its keys are known to be the source's. If not, they are compared once it has caught up.
+   * @returns whether the standby's keys are known to match the source's. If not, they are compared once the standby has
+   * caught up.
    * @throws HistoriesDiffer
    */
   async #establish(session: Session): Promise<boolean> {

@@ -34,7 +34,7 @@ export type Stream<Request, Reply> = {
   send(request: Request): void;
   /** Half-closes the stream. Some servers respond only then. */
   endRequests(): void;
-  /** Ends with the call, and throws its GrpcError. */
+  /** The response messages. The iteration ends when the call ends, and throws a GrpcError if the call fails. */
   readonly replies: AsyncGenerator<Reply, void, undefined>;
   close(): void;
 };

@@ -12,10 +12,10 @@ import type { AuthStatus, RangeRequest, Source, SourceBatch, SourceConnection, S
 
 export type GrpcSourceOptions = Pick<Source, 'admin' | 'usesClientCertificate'> & {
   readonly endpoints: readonly string[];
-  /** Called for each connection, because a standby outlives certificates and tokens. */
+  /** Called for each connection, because certificates and tokens are rotated while a standby runs. */
   readonly credentials: () => Promise<SourceCredentials>;
   readonly user: { readonly name: string; readonly password: string } | null;
-  /** Holds a snapshot of the source during a copy. */
+  /** The directory that holds a snapshot of the source during a copy. */
   readonly directory: string;
   readonly onProgress: (text: string) => void;
 };
@@ -113,7 +113,7 @@ class MemberConnection implements SourceConnection {
   }
 
   async position(): Promise<{ readonly clusterId: string; readonly revision: number }> {
-    // A single key, because etcd counts all keys of a range.
+    // Read a single key, because etcd would count all keys of a range.
     const { header } = await this.#call<RangeReply>(RANGE, { key: ZERO });
     return { clusterId: header.cluster_id.toString(16).padStart(16, '0'), revision: Number(header.revision) };
   }
@@ -262,7 +262,7 @@ class MemberConnection implements SourceConnection {
       const { token } = await this.#grpc.call<object, { token: string }>(AUTHENTICATE, user, {}, TIMEOUT_MS);
       return { token };
     } catch (error) {
-      // etcd's own client continues without a token, too.
+      // Continue without a token, as etcd's own client does.
       if (error instanceof GrpcError && /authentication is not enabled/.test(error.message)) return {};
       throw translated(error);
     }

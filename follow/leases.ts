@@ -4,8 +4,8 @@ import type { Session } from './session.ts';
 import type { GrantedLease, SourceConnection } from './source.ts';
 
 /**
- * The TTL given to a lease that had already ended when the follower asked for it. Its keys keep their lease ID, and they expire after a
- * failover even if their deletion never arrives.
+ * The TTL given to a lease that had already ended when the follower looked it up. Its keys keep their lease ID, so
+ * after a failover they expire even if their deletion was never replicated.
  */
 export const ENDED_LEASE_TTL_SECONDS = 1;
 const CONCURRENT_LOOKUPS = 64;
@@ -20,7 +20,7 @@ export class LeaseTtls {
     this.#source = source;
   }
 
-  /** The TTLs of those leases that have not ended. */
+  /** Returns the TTLs of the given leases, omitting those that have ended. */
   async of(ids: Iterable<LeaseId>): Promise<ReadonlyMap<LeaseId, number>> {
     const ttls = new Map<LeaseId, number>();
     const unknown: LeaseId[] = [];
@@ -46,7 +46,7 @@ export class LeaseTtls {
   }
 }
 
-/** Gives the standby the source's leases and ends the others. Returns the number of leases. */
+/** Grants the source's leases on the standby, and ends the standby's other leases. Returns the number of leases. */
 export async function syncLeases(session: Session, ttls: LeaseTtls): Promise<number> {
   const { connection, context } = session;
   // The standby is read first: a lease that is granted in between must not look as if it had ended.
@@ -58,7 +58,7 @@ export async function syncLeases(session: Session, ttls: LeaseTtls): Promise<num
     .filter(([id, ttlSeconds]) => present.get(id) !== ttlSeconds)
     .map(([id, ttlSeconds]): GrantedLease => ({ id, ttlSeconds }));
   const ended = [...present.keys()].filter((id) => !living.has(id));
-  // The standby keeps a lease that has keys, so the revision that deletes them must arrive first.
+  // The standby does not end a lease that still has keys, so wait for the revision that deletes them.
   if (ended.length > 0) await session.reached((await connection.position()).revision);
   for (let start = 0; start < Math.max(granted.length, ended.length); start += LEASES_PER_REQUEST) {
     const end = start + LEASES_PER_REQUEST;

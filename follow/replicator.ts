@@ -1,4 +1,7 @@
-/** Keeps the standby up to date during a session: it streams revisions, and polls what no watch reports. */
+/**
+ * Keeps the standby up to date during a session. It streams revisions, and polls for users and leases, which watches do
+ * not report.
+ */
 import { compareLatest } from './compare.ts';
 import { EventQueue } from './event-queue.ts';
 import { LeaseTtls, syncLeases } from './leases.ts';
@@ -16,7 +19,10 @@ export class Replicator {
   #isVerified: boolean;
   #leaseCount = 0;
 
-  /** @param isVerified false if the standby's keys must be compared with the source's before it counts as in sync */
+  /**
+   * @param isVerified whether the standby's keys are known to match the source's. If not, they are compared before the
+   * standby counts as in sync.
+   */
   constructor(session: Session, isVerified: boolean) {
     this.session = session;
     this.#ttls = new LeaseTtls(session.connection);
@@ -88,7 +94,8 @@ export class Replicator {
   async hasSameUsers(): Promise<boolean> {
     const { context, connection, epoch } = this.session;
     const [standby, source] = await Promise.all([context.standby.followed(), connection.authStatus()]);
-    // etcd enables authentication without a new auth revision. Members that lack data format 6 do not report the flag.
+    // Enabling authentication in etcd does not change the auth revision, so compare the flag too. Members without data
+    // format 6 do not report it.
     const hasSameMode = epoch === null || (standby.auth_enabled ?? false) === source.isEnabled;
     return hasSameMode && standby.auth_revision === source.revision;
   }

@@ -1,6 +1,6 @@
 /**
- * Groups the source's events into revisions and sends them to the standby in requests of bounded size. The deletes of a large revision
- * are staged in pieces, and take effect together when the revision is complete.
+ * Groups the source's events into revisions and sends them to the standby in requests of bounded size. The deletes of a
+ * large revision are staged in batches, and take effect together when the revision is complete.
  */
 import type { KeyEvent, LeaseId, Replay } from '../node/store/types.ts';
 import { ENDED_LEASE_TTL_SECONDS } from './leases.ts';
@@ -75,7 +75,8 @@ export class RevisionWriter {
       return;
     }
     open.events.push(event);
-    // A staged delete takes effect before a put of the same key, so a delete that follows a put stays in place.
+    // Staged deletes are applied before the revision's puts, so a delete that follows a put of the same key cannot be
+    // staged.
     if (open.putKeys.size > 0 && open.putKeys.has(key.toString('latin1'))) return;
     open.stageable.add(event);
     open.stageableBytes += key.length + EVENT_OVERHEAD_BYTES;
@@ -106,7 +107,10 @@ export class RevisionWriter {
     this.#open = null;
   }
 
-  /** Each revision carries the leases of its keys, so that no key loses its lease to a concurrent lease sync. */
+  /**
+   * Sends the queued revisions. Each carries the leases of its keys, so that a concurrent lease sync cannot leave a key
+   * without its lease.
+   */
   async #send(): Promise<void> {
     const queue = this.#queue;
     if (queue.length === 0) return;

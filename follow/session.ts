@@ -16,7 +16,7 @@ import type { Warnings } from './warnings.ts';
 export type Tuning = {
   /** The approximate size of one request to the standby. */
   readonly requestBytes: number;
-  /** How many recent revisions identify the source's history. */
+  /** How many recent revisions are checked to verify the source's history. */
   readonly recentRevisions: number;
 };
 
@@ -41,7 +41,10 @@ export class Session {
   readonly context: SessionContext;
   readonly connection: SourceConnection;
   readonly sourceId: string;
-  /** Null while a member of the standby lacks data format 6. The session then uses the requests of format 5. */
+  /**
+   * The session's epoch. Null if a member of the standby does not support data format 6, in which case the session uses
+   * format 5 requests.
+   */
   readonly epoch: number | null;
   /** The standby's state when the session began. */
   readonly initial: ApiFollowed;
@@ -49,7 +52,7 @@ export class Session {
   #revision: number;
   #changed = Promise.withResolvers<void>();
 
-  /** Ends any earlier session. An empty cluster becomes a standby and refuses writes from here on. */
+  /** Starts a session and ends any earlier one. An empty cluster becomes a standby and starts refusing writes. */
   static async attach(
     context: SessionContext,
     connection: SourceConnection,
@@ -122,7 +125,7 @@ export class Session {
   async replay(replays: readonly Replay[]): Promise<void> {
     this.signal.throwIfAborted();
     const { revision } = await this.context.standby.replay(encodeReplays(replays)).catch((error: unknown) => {
-      // Format 5 cannot record divergence, so a new session would run into the same revision again.
+      // Data format 5 cannot record divergence, so a new session would fail on the same revision again.
       const isDiverged = this.epoch === null && isSessionOver(error) && error.code === 'revision_mismatch';
       throw isDiverged ? new FollowError(`the standby refused a revision of the source: ${error.message}`) : error;
     });
@@ -143,7 +146,8 @@ export class Session {
   async setUsers(auth: ApiUsers): Promise<void> {
     const { standby, warnings, source } = this.context;
     warnings.users(auth, source.usesClientCertificate);
-    // The command of format 5 stores the key as given, which would change the certificate policy when the members are upgraded.
+    // The format 5 command stores the token key unchanged. A root requirement in the key would change the certificate
+    // policy once the members are upgraded, so remove it.
     const tokenKey = this.epoch === null ? withoutRootRequirement(auth.tokenKey) : auth.tokenKey;
     const previous = (await standby.followed()).auth_revision;
     await this.change({ kind: 'SetUsers', previous, auth: { ...auth, tokenKey } });

@@ -15,8 +15,9 @@ export type Source = {
 };
 
 /**
- * One connection to one member. It never reconnects, because the next server may hold another history under the same cluster ID, as a
- * restored etcd does. Every method can throw SourceUnavailable or FollowError. etcd's lease IDs can be negative.
+ * One connection to one member. It never reconnects, because the next server may have a different history under the
+ * same cluster ID, for example after an etcd restore. Every method can throw SourceUnavailable or FollowError. etcd's
+ * lease IDs can be negative.
  */
 export type SourceConnection = {
   /** The cluster ID and the current revision, read linearizably. */
@@ -42,7 +43,7 @@ export type SourceBatch = { readonly events: readonly KeyEvent[]; readonly isCon
 
 export type RangeRequest = {
   readonly from: Buffer;
-  /** Exclusive. Null for no upper bound. */
+  /** The exclusive end of the range; null for no upper bound. */
   readonly to: Buffer | null;
   readonly revision: number;
   readonly limit: number;
@@ -53,9 +54,9 @@ export type GrantedLease = { readonly id: LeaseId; readonly ttlSeconds: number }
 
 export type SourceSnapshot = {
   readonly compactedRevision: number;
-  /** Only a snapshot contains the password hashes. */
+  /** The users and roles. They are read from a snapshot because no API returns the password hashes. */
   users(): Promise<ApiUsers>;
   leases(): AsyncIterable<readonly GrantedLease[]>;
-  /** The history that compaction has left, in revision order. An event with an empty key only advances the revision. */
+  /** The uncompacted history, in revision order. An event with an empty key only advances the revision. */
   events(): AsyncIterable<readonly KeyEvent[]>;
 };

@@ -1,4 +1,7 @@
-/** A planned switchover: fence the source, replay its last revisions, and promote the standby. A failure before the promotion is undone. */
+/**
+ * A planned switchover: fence the source, replay its last revisions, and promote the standby. If a step before the
+ * promotion fails, the fence is lifted.
+ */
 import { replicationOf } from './cluster.ts';
 import { FollowError, isRefusal, isSessionOver } from './error.ts';
 import type { Fence } from './fence.ts';
@@ -7,13 +10,12 @@ import type { Session } from './session.ts';
 
 export type Switched = { readonly revision: number; readonly pauseMs: number };
 
-/** How long writers wait for the last revisions before the switchover is aborted. */
+/** How long the standby may take to catch up while the source is fenced. After that, the switchover is aborted. */
 const CATCH_UP_TIMEOUT_MS = 10_000;
 
 /**
- * The replicator must be streaming.
- *
- * @param fence null if the user has stopped all writers
+ * Switches over to the standby. The replicator must already be streaming.
+ * @param fence the fence for the source; null if the user has stopped all writers
  */
 export async function switchOver(replicator: Replicator, fence: Fence | null): Promise<Switched> {
   const { session } = replicator;
@@ -56,7 +58,10 @@ async function catchUpInTime(replicator: Replicator): Promise<number> {
   }
 }
 
-/** Once the request is sent, the fence is lifted only if the promotion can no longer happen. Otherwise both clusters would accept writes. */
+/**
+ * Promotes the standby. After a failure, the fence is lifted only if the promotion can no longer take effect. Otherwise
+ * both clusters could accept writes.
+ */
 async function promote(session: Session, fence: Fence | null, revision: number): Promise<void> {
   try {
     await session.change({ kind: 'Promote', revision });
@@ -73,7 +78,9 @@ async function promote(session: Session, fence: Fence | null, revision: number):
   }
 }
 
-/** Finds out what became of a failed promotion. Starting a new epoch cancels a request that is still in flight. */
+/**
+ * Determines the outcome of a failed promotion request. Starting a new epoch cancels a request that is still in flight.
+ */
 async function settle(session: Session, error: unknown): Promise<'Promoted' | 'Canceled' | 'Unknown'> {
   const { epoch, sourceId: source } = session;
   const { standby } = session.context;

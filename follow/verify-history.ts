@@ -22,7 +22,8 @@ const RECENT_TIMEOUT_MS = 10_000;
  */
 export async function verifyHistory(session: Session): Promise<void> {
   const { revision } = session;
-  // Only a standby that was verified before is known to be free of mixed histories.
+  // The quick check suffices only for a standby that was verified before. Any other standby may hold a mix of
+  // histories.
   const recent = replicationOf(session.initial).state === 'Following' ? await recentPuts(session) : [];
   if (recent.length === 0) return compareAt(session, revision);
   const check = async (item: KeyValue): Promise<void> => {
@@ -74,9 +75,8 @@ export type FormerPrimary = {
 };
 
 /**
- * Refuses to let a cluster that may have been the primary follow its successor if that would erase writes that the successor lacks.
- * Pure.
- *
+ * Checks that a possible former primary can follow its successor without erasing writes that the successor lacks. Does
+ * no I/O.
  * @throws FollowError
  */
 export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: FormerPrimary): void {
@@ -88,14 +88,15 @@ export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: 
   const promotion = source?.replication?.promotion;
   const advice = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
   if (promotion?.source !== id) {
-    // Without a record of the promotion, only the gap in the revisions shows a failover. Each unreplicated write
-    // narrows the gap by one.
+    // Without a record of the promotion, the only evidence of a failover is the gap in the revisions. Each unreplicated
+    // write narrows the gap by one.
     if (sourceRevision - own.revision < REVISION_GAP / 2) return;
     throw new FollowError(
       `the source was promoted by a failover, so this cluster may have writes that exist nowhere else. ${advice}`,
     );
   }
-  // Data format 5 does not tell a fenced primary from a standby that has already replayed revisions of its successor.
+  // Data format 5 cannot distinguish a fenced primary from a standby that has already replayed revisions of its
+  // successor, so compare the revisions.
   const firstOwn = (promotion.last_revision ?? 0) + (promotion.forced ? REVISION_GAP : 1);
   if (replicationOf(own).state === 'Unverified' && own.revision >= firstOwn) return;
   if (promotion.last_revision !== own.revision) {

@@ -1,4 +1,4 @@
-/** Tells the user, once each, what will behave differently after the standby is promoted. */
+/** Warns the user about behavior that will change after the standby is promoted. Each warning is shown once. */
 import type { ApiUsers } from '../client/types.ts';
 
 /** The defaults of a member's `--max-request-size` and `--max-txn-operations`. */
@@ -55,7 +55,7 @@ export class Warnings {
     );
   }
 
-  /** What fencing cannot guarantee for an etcd. */
+  /** Warns about the limits of fencing an etcd source. */
   etcdSource(): void {
     this.#once(
       'etcd',

@@ -1,5 +1,6 @@
 /**
- * The member process: assembles all components and runs them until a signal arrives. No other module knows all of them.
+ * The member process: assembles all components and runs them until a signal arrives. No other module depends on all of
+ * the components.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
@@ -141,8 +142,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
     drain.begin();
     await handOver(member);
     const closed = server?.close(config.stopTimeoutMs);
-    // Let accepted requests finish while the member is fully running. Stopping it then ends those that wait on others,
-    // such as lock requests.
+    // Let accepted requests finish while the member is still running. Stopping the member then ends requests that wait
+    // for other clients, such as lock requests.
     await Promise.race([closed, sleep(FINISH_REQUESTS_MS, undefined, { ref: false })]);
     await member.stop();
     await closed;
@@ -154,8 +155,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
 }
 
 /**
- * Whether a path is an existing file or a member's data directory. Even one created by mistake now holds data that must
- * not be abandoned.
+ * Whether a path is an existing file or a member's data directory. Even a path that was created by mistake now holds
+ * data, so the member must keep using it.
  */
 function isInUse(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true || existsSync(join(path, 'identity'));
@@ -169,7 +170,7 @@ async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
         `${directory}, or specify a member's directory`,
     ]);
   }
-  // A member that already lives next to etcd's files keeps working.
+  // Skip the check if the directory already has a member's data, so that an existing member keeps working.
   const etcdProblem = existsSync(join(directory, 'identity')) ? null : etcdDataProblem(directory);
   if (etcdProblem !== null) throw new ConfigError([etcdProblem]);
   return lockDataDirectory(directory).catch((error: unknown) => {
@@ -308,9 +309,7 @@ async function autoBootstrap(
   }
 }
 
-/**
- * Writes detected data corruption to the termination log, which Kubernetes shows even to users who do not read the log.
- */
+/** Writes detected data corruption to the termination log, so that Kubernetes shows it in the pod's status. */
 function noteDamage(member: LocalMember, terminationLog: string): void {
   const note = (): void => {
     const { phase } = member;

@@ -12,11 +12,14 @@ const TICKS_PER_HEARTBEAT = 4;
 const MIN_TICK_MS = 2;
 const MAX_BUFFERED_RESPONSE_BYTES = 256 << 20;
 /**
- * The share of a container's memory for buffered responses. Each buffered byte costs about 1.5 bytes, and V8's heap may
- * use half of the memory.
+ * The share of a container's memory for buffered responses. Each buffered byte uses about 1.5 bytes of memory, and V8's
+ * heap may already use half of the container's memory.
  */
 const BUFFERED_RESPONSES_SHARE = 1 / 8;
-/** A 10 GB store takes 160 s to transfer. At 4,000 small writes per second, the log grows by this much in that time. */
+/**
+ * How much log to retain during a snapshot transfer. A 10 GB store takes 160 s to transfer, and at 4,000 small writes
+ * per second the log grows by this much in that time.
+ */
 const MAX_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
 

@@ -50,7 +50,7 @@ export function newEncryption(key: Buffer): Encryption {
   return { cipher: 'AES-256-GCM', key_id: keyId(key), salt: randomBytes(32).toString('hex') };
 }
 
-/** @param header authenticated, but not encrypted */
+/** @param header the object's header, which is authenticated but not encrypted */
 export async function* encrypt(
   content: AsyncIterable<Uint8Array>,
   key: Buffer,

@@ -39,7 +39,7 @@ export class Catalog {
 
   /**
    * All backups, ordered by revision and time.
-   * @param onUnreadable called for each unreadable record; the other backups remain usable
+   * @param onUnreadable a callback for each unreadable record; the other backups remain usable
    */
   async records(onUnreadable: (error: RecordUnreadable) => void = () => {}): Promise<readonly BackupRecord[]> {
     const names = (await this.destination.list(this.#directory)).filter((name) => name.endsWith(RECORD));
@@ -59,8 +59,8 @@ export class Catalog {
     try {
       await this.destination.create(this.#recordName(record.id), Readable.from([content]));
     } catch (error) {
-      // Only the process that stored the snapshot writes its record, so this is our own request, retried after a lost
-      // response.
+      // Only the process that stored the snapshot writes its record. An existing record therefore comes from our own
+      // request, which was retried after a lost response.
       if (!(error instanceof ObjectExists)) throw error;
     }
   }
@@ -78,7 +78,7 @@ export class Catalog {
     await this.destination.remove(this.snapshotName(id));
   }
 
-  /** The IDs of snapshots that have no record and were taken before this time. */
+  /** The IDs of snapshots that have no record and were taken before `time`. */
   async unverifiedBefore(time: Date): Promise<readonly string[]> {
     const names = await this.destination.list(this.#directory);
     const recorded = new Set(names.flatMap((name) => withoutEnd(name, RECORD)));

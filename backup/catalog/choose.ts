@@ -2,7 +2,7 @@
 import { BackupError } from '../error.ts';
 import type { BackupRecord } from './record.ts';
 
-/** @param to a revision; by default the newest backup is selected */
+/** @param to the highest revision to consider; by default, the newest backup is selected */
 export function newestUpTo(records: readonly BackupRecord[], to = Number.POSITIVE_INFINITY): BackupRecord {
   const found = records.findLast(({ revision }) => revision <= to);
   if (found !== undefined) return found;
@@ -27,7 +27,8 @@ export function withId(records: readonly BackupRecord[], id: string): BackupReco
 }
 
 /**
- * The backups to prune: all except the newest `keep` (at least one) and the newest that was compared with the members.
+ * The backups to prune. The newest `keep` backups (at least one) are retained, as is the newest backup that was
+ * compared with the members.
  */
 export function outdated(records: readonly BackupRecord[], keep: number): readonly BackupRecord[] {
   const compared = records.findLast(({ proof }) => proof.kind === 'compared');

@@ -7,10 +7,11 @@ export const RECORD_FORMAT = 1;
 
 const proofSchema = z.discriminatedUnion('kind', [
   /**
-   * The keys match those of a quorum at the backup's revision. `took_ms` is how long the members needed for their hash.
+   * The backup's keys match those of a quorum at its revision. `took_ms` is how long the members took to compute their
+   * hash.
    */
   z.object({ kind: z.literal('compared'), took_ms: z.number().nonnegative() }),
-  /** The backup was read back and opened, but not compared with the members, for this reason. */
+  /** The backup was read back and opened, but not compared with the members. `reason` says why. */
   z.object({ kind: z.literal('read back'), reason: z.string() }),
 ]);
 
@@ -24,7 +25,7 @@ const recordSchema = z.object({
   taken_at: z.iso.datetime(),
   /** The size of the uncompressed snapshot. */
   size_bytes: z.number().int().positive(),
-  /** The size and SHA-256 of the stored object. The hash detects replacement after verification. */
+  /** The size and SHA-256 of the stored object. The hash reveals whether the object was replaced after verification. */
   stored_bytes: z.number().int().positive(),
   stored_sha256: z.string().regex(/^[0-9a-f]{64}$/),
   proof: proofSchema,

@@ -21,8 +21,8 @@ export class DirectoryDestination implements Destination {
   /** When each directory was last scanned for abandoned files. Scanning a log directory is expensive. */
   readonly #scannedAtMs = new Map<string, number>();
   /**
-   * The directories seen so far. They disappear while their volume is unmounted. Recreating them would store data below
-   * the mount point, where it is hidden once the volume returns.
+   * The directories seen so far. A directory disappears while its volume is unmounted. Recreating it would write data
+   * under the mount point, where the data is hidden once the volume is mounted again.
    */
   readonly #found = new Set<string>();
 
@@ -85,7 +85,10 @@ export class DirectoryDestination implements Destination {
     await rm(join(this.#root, name), { force: true });
   }
 
-  /** @param directory a directory that does not exist */
+  /**
+   * Throws if the directory was seen earlier.
+   * @param directory a directory that does not exist now
+   */
   #refuseIfGone(directory: string): void {
     if (!this.#found.has(directory)) return;
     throw new BackupError(`${directory} has disappeared: restore it, or mount its volume again`);
@@ -139,7 +142,7 @@ async function publish(file: string, path: string): Promise<void> {
     }
     if (!isError(error, ...UNSUPPORTED)) throw error;
   }
-  // Names are unique, so no other process takes this one between the check and the rename.
+  // Object names are unique, so no other process creates this path between the check and the rename.
   if (existsSync(path)) throw new ObjectExists(path);
   await rename(file, path);
 }

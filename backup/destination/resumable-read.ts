@@ -2,7 +2,7 @@ import type { Backoff } from '../backoff.ts';
 
 /**
  * Reads an object, and resumes at the same offset after a broken connection.
- * @param openAt opens the object at a byte offset
+ * @param openAt a function that opens the object at a byte offset
  */
 export async function* resumableRead(
   openAt: (at: number) => Promise<AsyncIterable<Uint8Array>>,

@@ -16,11 +16,11 @@ export interface Destination {
   create(name: string, content: AsyncIterable<Uint8Array>, sizeBytes?: number): Promise<void>;
   /** @throws ObjectMissing during iteration */
   read(name: string): AsyncIterable<Uint8Array>;
-  /** Succeeds if the object does not exist. */
+  /** Removes an object. Removing a missing object is not an error. */
   remove(name: string): Promise<void>;
 }
 
-/** How to handle an outage in the middle of an object. Restarting a large transfer could cost hours. */
+/** How to handle an outage during the transfer of an object. Restarting a large transfer could cost hours. */
 export type RetryPolicy = {
   /** How long to keep retrying; 0 leaves retries to the caller. */
   readonly retryForMs: number;
@@ -44,5 +44,8 @@ export class ObjectMissing extends BackupError {
 /** Thrown for a temporary failure of the store or the network. */
 export class StoreUnavailable extends BackupError {}
 
-/** How long a request to an object store may make no progress. Longer than a store needs to assemble a large multipart upload. */
+/**
+ * How long a request to an object store may go without progress. This exceeds the time that a store needs to assemble a
+ * large multipart upload.
+ */
 export const IDLE_TIMEOUT_MS = 120_000;

@@ -10,7 +10,7 @@ const SILENCE_MS = 20_000;
 export type Archiving = {
   /** Archives one or more consecutive entries. Reading pauses until it resolves. */
   readonly add: (entries: readonly Entry[]) => Promise<void>;
-  /** Must end the stream of batches. */
+  /** Called when the member has sent nothing for too long. It must end the stream of batches. */
   readonly onSilence: (silentMs: number) => void;
   /** Called every few seconds while batches arrive, once everything received is archived. */
   readonly onProgress: () => void;

@@ -29,7 +29,7 @@ export class ArchivedLog {
     this.#directory = `${clusterId}/log`;
   }
 
-  /** The index range of each object, unordered. Listing weeks of archive is slow. */
+  /** The index range of each object, unordered. This is slow if the archive covers weeks. */
   async spans(): Promise<readonly Span[]> {
     const names = await this.#destination.list(this.#directory);
     return names.flatMap((name) => {
@@ -43,14 +43,14 @@ export class ArchivedLog {
     return lastOf(await this.spans());
   }
 
-  /** The end of the contiguous run of entries after an index; the index itself if there is none. */
+  /** The last index of the contiguous run of entries after `index`, or `index` itself if there is no such run. */
   async lastAfter(index: number): Promise<number> {
     return lastAfter(await this.spans(), index);
   }
 
   /**
-   * The index after which the archive is contiguous up to `index`. The archive always lags a little, so missing entries
-   * at its end are not a gap.
+   * Returns the earliest index after which the archive has no gap up to `index`. The archive always lags a little, so
+   * missing entries at its end do not count as a gap.
    */
   async contiguousAfter(index: number): Promise<number> {
     const spans = await this.spans();

@@ -1,7 +1,7 @@
 /**
  * Continuously archives a cluster's log for point-in-time recovery. It resumes at the end of the archive, from any
- * member that still has the next entry. If none has it, archiving continues with the current entries and a new base
- * backup starts at once. Revisions within the gap cannot be restored.
+ * member that still has the next entry. If no member has that entry, the archiver skips to the current entries and
+ * immediately starts a new base backup. Revisions within the resulting gap cannot be restored.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
@@ -23,7 +23,10 @@ import { firstBefore, lastAfter, lastOf } from './spans.ts';
 
 /** The pause after a member ends its log stream gracefully, as on shutdown. */
 const NEXT_MEMBER_MS = 1000;
-/** The timeout for opening one member's log. It is short because the other members keep truncating theirs. */
+/**
+ * The timeout for opening one member's log. It is short because the other members keep truncating their logs in the
+ * meantime.
+ */
 const ASK_MS = 5000;
 
 export type ArchivedCluster = Pick<Client, 'endpoints' | 'cluster'> & {
@@ -107,8 +110,8 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
 }
 
 /**
- * Cluster errors say whether they are permanent. Store errors, such as missing permissions, can be fixed while this
- * process runs.
+ * Whether to retry after this error. For a cluster error, its code decides. Object store errors, such as missing
+ * permissions, are retried because they can be fixed while this process runs.
  */
 function isRetryable(error: unknown): boolean {
   // `follower`: a standby refuses snapshots until its copy is complete.
@@ -126,7 +129,7 @@ async function archiveFromMember(
   const catalog = new Catalog(destination, clusterId, keys);
   const archive = new ArchivedLog(catalog);
   const newest = (await catalog.records()).at(-1)?.index ?? 0;
-  // List the archive only once, because members keep truncating the log until it is read.
+  // List the archive only once: listing takes time, and members keep truncating their logs until the stream is open.
   const spans = await archive.spans();
   const last = lastOf(spans);
   const ending = new AbortController();
@@ -138,8 +141,8 @@ async function archiveFromMember(
   const restorable = lastAfter(spans, newest);
   if (restorable < log.after) {
     onMessage(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
-    // Any backup after the gap is enough. Requiring the latest archived entry would trigger another backup whenever a
-    // stream ends meanwhile.
+    // Any backup after the gap is enough. If it had to contain the latest archived entry, every stream that ends during
+    // the backup would trigger another one.
     beginBackup(firstBefore(spans, log.after) - 1);
   }
   await archiveEntries(readPieces(log.chunks), {
@@ -155,8 +158,8 @@ async function archiveFromMember(
 }
 
 /**
- * Opens the log after the first of these indexes that any member can serve, or else after a member's last applied
- * entry.
+ * Opens the log after the first index in `positions` that some member can serve. If there is none, opens it after a
+ * member's last applied entry.
  */
 async function openLog(
   client: ArchivedCluster,

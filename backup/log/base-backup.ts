@@ -11,7 +11,7 @@ export type BaseBackupOptions = {
 
 export class BaseBackup {
   readonly #options: BaseBackupOptions;
-  /** The index after which the archive continues; null if a base backup covers it. */
+  /** The log index that the next base backup must contain; null if no backup is needed. */
   #wantedIndex: number | null = null;
 
   constructor(options: BaseBackupOptions) {
@@ -19,7 +19,8 @@ export class BaseBackup {
   }
 
   /**
-   * Resolves once a backup contains this entry, or immediately if another call is already waiting for one.
+   * Resolves once a backup contains the entry at `index`, or immediately if another call is already waiting for a
+   * backup.
    * @throws permanent errors
    */
   async cover(index: number): Promise<void> {
@@ -36,7 +37,8 @@ export class BaseBackup {
         // The backup may come from a member that lags behind the one that sends the log.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {
-        // A member has sent its whole store for nothing, so wait at least as long as that took.
+        // The failed attempt may have made a member send its whole store, so pause for at least as long as the attempt
+        // took.
         await backoff.failed(error, performance.now() - beganMs);
       }
     }

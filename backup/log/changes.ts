@@ -1,6 +1,6 @@
 /**
- * Finds who changed some keys and when, from the archived log. It replays the log offline onto the preceding backup and
- * reads the resulting history, which is never compacted.
+ * Uses the archived log to find who changed the selected keys, and when. It replays the log offline onto the preceding
+ * backup and reads the resulting history, which is never compacted.
  */
 import { join } from 'node:path';
 import type { KeyChange } from '../../client/history.ts';

@@ -1,33 +1,37 @@
 /**
- * Pure functions that map a time of day to a log position. Entries carry leader time, which pauses while there is no
- * leader, and each `NoteTime` entry pairs it with the leader's wall clock. Entries are dated by their leader's next
- * note, or by its last note if none follows.
+ * Pure functions that map a wall-clock time to a log position. Entries carry leader time, a clock that pauses while
+ * there is no leader. A note (a `NoteTime` entry) pairs a leader time with the leader's wall clock. An entry's
+ * wall-clock time is derived from the next note of the same leader, or from the previous note if none follows.
  */
 import type { CommittedEntry } from '../../node/store/types.ts';
 
-/** The wall clock at one moment of leader time. */
+/** A leader time and the corresponding wall-clock time. */
 export type Note = { readonly timeMs: number; readonly wallMs: number };
 
 /** The position after all entries through `index`, and after any further entries with a leader time before `timeMs`. */
 export type Position = { readonly index: number; readonly timeMs: number };
 
 export type PositionsAtTime = {
-  /** Several if the clock was set back and passed the time more than once. */
+  /** There are several positions if the clock was set back, so that the requested time occurred more than once. */
   readonly positions: readonly Position[];
-  /** Whether the log has an entry at or after this time. */
+  /** Whether the log has an entry at or after the requested time. */
   readonly isReached: boolean;
 };
 
-/** Consecutive entries that are dated by the same note. */
+/** Consecutive entries whose wall-clock times are derived from the same note. */
 type Run = { readonly after: number; readonly through: number; readonly firstMs: number; readonly lastMs: number };
 
-/** Smaller steps backward are ordinary clock skew between leaders. */
+/**
+ * The smallest backward step that counts as setting the clock back. Smaller steps are ordinary clock skew between
+ * leaders.
+ */
 const SMALLEST_STEP_MS = 1000;
 
 /**
- * @param entries the log after a state that precedes the time
- * @param before the last note in that state
- * @param through once the time is found, the search for a second occurrence ends after this index
+ * Finds the log positions that correspond to `wallMs`.
+ * @param entries the entries that follow a backup taken before `wallMs`
+ * @param before the last note in that backup
+ * @param through the index at which to stop looking for another occurrence of `wallMs`, once the first is found
  */
 export async function findPositions(
   entries: AsyncIterable<readonly CommittedEntry[]>,
@@ -63,7 +67,10 @@ export function isAfter({ index, proposal }: CommittedEntry, position: Position)
   return index > position.index && proposal !== null && proposal.timeMs >= position.timeMs;
 }
 
-/** Omits the last entries if the log has no note at all, as in format 3 and earlier. */
+/**
+ * Groups entries into runs, each with its note. Yields nothing if there is no note at all, as in data format 3 and
+ * earlier.
+ */
 async function* dated(
   entries: AsyncIterable<readonly CommittedEntry[]>,
   before: Note | null,

@@ -36,7 +36,8 @@ export async function replay(
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
     for (let from = 0; from < wanted.length && store.revision < last; ) {
-      // Other entries add at most one revision each, so this many cannot pass the target.
+      // Except for those that `mayLeap` detects, each entry adds at most one revision, so a batch of this size cannot
+      // pass the target.
       const next = wanted.slice(from, from + Math.min(BATCH_ENTRIES, last - store.revision));
       const leap = next.findIndex(mayLeap);
       from += (await store.apply(leap === -1 ? next : next.slice(0, leap + 1))).length;
@@ -56,7 +57,10 @@ function leadsBeyond({ proposal }: CommittedEntry, last: number): boolean {
   return proposal?.command.kind === 'Replay' && proposal.command.revision > last;
 }
 
-/** Whether the entry may advance the revision by more than one. The remaining distance is known only after it. */
+/**
+ * Whether the entry may advance the revision by more than one. Such an entry must end its batch, because the distance
+ * to the target is known only after it is applied.
+ */
 function mayLeap({ proposal }: CommittedEntry): boolean {
   const command = proposal?.command;
   if (command?.kind === 'Replicate') return command.change.kind === 'FailOver';

@@ -21,11 +21,11 @@ export type RestoreOptions = {
   readonly catalog: Catalog;
   /** All backups of the cluster. */
   readonly records: readonly BackupRecord[];
-  /** A time, or the last revision to restore; infinity for the latest state. */
+  /** The target: a time, the last revision to restore, or infinity for the latest state. */
   readonly to: number | Date;
   /** An empty local directory with space for the whole store. */
   readonly scratchDirectory: string;
-  /** Must not exist. Its content is valid only if the restore succeeds. */
+  /** The snapshot file to create. It must not exist, and its content is valid only if the restore succeeds. */
   readonly file: string;
 };
 
@@ -72,7 +72,8 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
         );
       }
       if (isOfTime || Number.isFinite(to)) {
-        // Clients have seen later revisions, which must not be reused. Each entry adds at most one.
+        // Clients have seen later revisions, which must not be reused. Each log entry after the newest backup adds at
+        // most one revision.
         await engine.write(await raisedRevision(engine, newest.revision + Math.max(0, last - newest.index)));
       }
       await writeSnapshot(engine, file, record.size_bytes);
@@ -92,8 +93,9 @@ async function replayToRevision(engine: Engine, archive: ArchivedLog, to: number
 }
 
 /**
- * Returns null if the backup is newer than the time. Backups are dated by another clock than log entries.
- * @throws BackupError if the leaders' clock passed the time more than once
+ * Replays the log up to a time. Returns null if the backup is already past that time, which is possible because backups
+ * and log entries are timestamped by different clocks.
+ * @throws BackupError if the time occurred more than once because the leaders' clock was set back
  */
 async function replayToTime(
   engine: Engine,
@@ -116,7 +118,8 @@ async function replayToTime(
       `${why}; it occurred first at revision ${first} and last at ${last}: specify a revision instead`,
     );
   }
-  // If nothing was written before the next backup, no later entry exists, and the state is still the target.
+  // If nothing was written between the requested time and the next backup, the log has no later entry, but the state is
+  // still the requested one.
   return { revision: first, isTarget: isReached || (await archive.lastAfter(applied.index)) >= next };
 }
 

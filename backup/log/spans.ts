@@ -11,7 +11,7 @@ export function chainAfter(spans: readonly Span[], index: number): readonly Span
   let furthest: Span | null = null;
   for (const span of sorted) {
     if (span.first > last + 1) {
-      // No further span starts within reach of `last`, so take the one that reaches furthest.
+      // This span starts too late to continue from `last`, so take the earlier span that reaches furthest.
       if (furthest === null || span.first > furthest.last + 1) break;
       chain.push(furthest);
       last = furthest.last;
@@ -37,7 +37,7 @@ export function lastOf(spans: readonly Span[]): number {
   return spans.reduce((last, span) => Math.max(last, span.last), 0);
 }
 
-/** The end of the contiguous run of entries after an index; the index itself if there is none. */
+/** The last index of the contiguous run of entries after `index`, or `index` itself if there is no such run. */
 export function lastAfter(spans: readonly Span[], index: number): number {
   return chainAfter(spans, index).at(-1)?.last ?? index;
 }

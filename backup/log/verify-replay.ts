@@ -11,7 +11,7 @@ import { replay } from './replay.ts';
 /**
  * Returns the backup that the log was replayed onto.
  * @param keysHash the hash of the keys in `record`
- * @param scratchDirectory must not exist; needs space for the whole store
+ * @param scratchDirectory a directory to create, with enough free space for the whole store
  * @throws BackupError
  */
 export async function verifyReplay(

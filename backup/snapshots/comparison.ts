@@ -32,7 +32,7 @@ export async function askMembers(
 export function cooldownEnd(records: readonly BackupRecord[], now: Date): Date | null {
   const ends = records.flatMap(({ proof, taken_at }) => {
     const takenMs = Date.parse(taken_at);
-    // A backup dated in the future had a wrong clock, and would block all comparisons until then.
+    // Ignore a backup dated in the future. Its clock was wrong, and it would block all comparisons until that date.
     const needsCooldown = proof.kind === 'compared' && proof.took_ms > SHORT_MS && takenMs <= now.getTime();
     return needsCooldown ? [takenMs + (1 + COOLDOWN_FACTOR) * proof.took_ms] : [];
   });

@@ -15,7 +15,7 @@ export type ReadBack = StoredSnapshot & {
 };
 
 /**
- * @param scratchDirectory must not exist; needs space for the whole snapshot
+ * @param scratchDirectory a directory to create, with enough free space for the whole snapshot
  * @throws BackupError, and the errors of `chunks`
  */
 export function readBack(

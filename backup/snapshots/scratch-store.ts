@@ -8,7 +8,7 @@ import type { StoredSnapshot } from './read-snapshot.ts';
 
 /**
  * Loads a snapshot into a store, calls `use`, and removes the store.
- * @param directory must not exist; needs space for the whole snapshot
+ * @param directory a directory to create, with enough free space for the whole snapshot
  * @throws BackupError, and the errors of `chunks` and `use`
  */
 export async function withStore<T>(
@@ -31,7 +31,7 @@ export function noRoomIn(directory: string): string {
   return `${directory}: not enough disk space to unpack the snapshot; set TMPDIR to a larger volume`;
 }
 
-/** Returns the return value of `chunks`. */
+/** Loads the chunks into the engine, and returns the generator's return value. */
 export async function loadSnapshot<T>(chunks: AsyncGenerator<VerifiedChunk, T, undefined>, engine: Engine): Promise<T> {
   try {
     for (;;) {
@@ -43,7 +43,7 @@ export async function loadSnapshot<T>(chunks: AsyncGenerator<VerifiedChunk, T, u
       }
     }
   } catch (error) {
-    // Close the source. After a full disk, its connection would keep the process alive.
+    // Close the source. After an error such as a full disk, its open connection would keep the process alive.
     await chunks.return(undefined as T).catch(() => undefined);
     throw error;
   }

@@ -12,12 +12,15 @@ import { pack, unpack } from '../archive/archive.ts';
 import { type ArchiveKeys, KeyMissing } from '../archive/encryption.ts';
 import { BackupError } from '../error.ts';
 
-/** The response header that describes the restore, because the serving pod and its log are deleted afterwards. */
+/**
+ * The response header that describes the restore. The client needs it because the serving pod and its log are deleted
+ * afterward.
+ */
 const ABOUT = 'quorate-restored';
 
 /**
- * Resolves once the file is served, under any path except `/readyz`, which serves readiness probes.
- *
+ * Serves the file under every path except `/readyz`, which is for readiness probes. Resolves once the server is
+ * listening.
  * @param about a description of the restore, as JSON
  */
 export async function serveSnapshot(file: string, token: string, port: number, about = '{}'): Promise<Server> {
@@ -34,7 +37,7 @@ export async function serveSnapshot(file: string, token: string, port: number, a
 }
 
 /**
- * Downloads a served snapshot into a new file, which is valid only if this resolves.
+ * Downloads a served snapshot into a new file, which is valid only if the call succeeds.
  * @returns the description of the restore, as JSON
  * @throws BackupError
  */

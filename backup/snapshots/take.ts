@@ -38,10 +38,10 @@ type Received = {
   readonly membersHash: Promise<MembersHash>;
 };
 
-/** @throws BackupError, and client and disk errors; no backup is recorded then */
+/** @throws BackupError, client errors and disk errors; in each case, no backup is recorded */
 export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
   const { destination, keys, scratchDirectory, onStep } = options;
-  // Cancel any snapshot or hash that is still running on a member when this ends.
+  // When this function returns, cancel any snapshot or hash that is still running on a member.
   const end = new AbortController();
   try {
     onStep('receiving a snapshot');

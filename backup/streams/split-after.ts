@@ -1,6 +1,6 @@
 /**
- * Splits a stream into its first bytes (fewer if it ends earlier) and the rest. Ending `rest` early closes `pieces`,
- * but only after iteration has started.
+ * Splits a stream into its first `sizeBytes` bytes (fewer if the stream is shorter) and the rest. Closing `rest` also
+ * closes `pieces`, but only if iteration of `rest` has started.
  */
 export async function splitAfter(
   sizeBytes: number,

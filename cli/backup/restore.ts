@@ -41,7 +41,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     const restored = await inScratchDirectory((scratchDirectory) =>
       restoreTo({ catalog, records, to, scratchDirectory, file }),
     );
-    // With --serve, no user reads the output, and a cluster would silently bootstrap from the wrong revision.
+    // With --serve, nobody reads the output, so a cluster would silently bootstrap from the wrong revision.
     if (options.serve !== undefined && typeof options.to === 'number' && !restored.isTarget) {
       throw new UserError(
         `the backups cannot restore revision ${options.to}: the closest earlier revision is ${restored.revision}`,

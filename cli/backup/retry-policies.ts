@@ -1,6 +1,6 @@
 import type { RetryPolicy } from '../../backup/destination/types.ts';
 
-/** Retries for ten minutes when the store becomes unavailable in the middle of an object, and prints the reason. */
+/** Retries for ten minutes if the object store becomes unavailable during a transfer, and prints the reason. */
 export const retryForTenMinutes: RetryPolicy = {
   retryForMs: 600_000,
   onRetry: ({ message }) => void process.stderr.write(`${message}; retrying\n`),

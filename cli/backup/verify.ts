@@ -11,7 +11,7 @@ import { inScratchDirectory } from './scratch-directory.ts';
 
 export type VerifyOptions = StoredOptions & { replay?: true };
 
-/** @param id undefined for the newest */
+/** @param id the ID of the backup to verify; undefined for the newest backup */
 export async function verify(id: string | undefined, options: VerifyOptions): Promise<void> {
   const catalog = await onlyCatalog(options);
   const records = await catalog.records(warn);

@@ -67,8 +67,8 @@ async function rewind(key: string | undefined, options: Options): Promise<void> 
   const leases = new LeaseCache(client);
   const revision = await revisionOf(client, options.to);
   const shownRevision = await newestRevision(client, range);
-  // Both revisions stay readable, so the changes are computed again when they are applied instead of being held in
-  // memory.
+  // Do not hold the changes in memory. Both revisions stay readable, so the changes can be computed again when they are
+  // applied.
   const changes = () =>
     changesBetween(client.range({ ...range, revision }), client.range({ ...range, revision: shownRevision }), leases);
   const writeRate = await writeRateOf(client, key ?? '', options.prefix === true);
@@ -108,7 +108,7 @@ async function show(steps: AsyncIterable<Step>, revision: number, { prefix }: Op
   return { changeCount, stepCount };
 }
 
-/** Suggests the common mistakes, so that the user does not conclude that the data is lost. */
+/** Adds hints about common mistakes, so that the user does not conclude that the data is lost. */
 function nothingToChange(revision: number, prefix: true | undefined): string {
   const hints = [
     ...(prefix ? [] : ['use --prefix to include all keys that start with this key']),

@@ -42,8 +42,8 @@ export async function withDecompressed<T>(
 
 /**
  * Calls `use` with the file, after converting it if it is an etcd snapshot.
- * @param directory where temporary files are written; they are about as large as the snapshot
- * @param goesOn whether revisions continue, as set by --go-on
+ * @param directory the directory for temporary files, which are about as large as the snapshot
+ * @param goesOn whether to keep etcd's revisions without a revision bump (--go-on)
  */
 export async function withConverted<T>(
   file: string,

@@ -11,9 +11,9 @@ import { UserError } from '../user-error.ts';
 export type Fetch = (url: string, file: string) => Promise<void>;
 
 /**
- * @param verify throws if the downloaded file is not a valid snapshot
+ * @param verify a function that throws if the downloaded file is not a valid snapshot
  * @returns false if the file already exists, as after a restart
- * @throws UserError if the download fails; the file does not exist then
+ * @throws UserError if the download fails, in which case no file is left behind
  */
 export async function fetchSnapshot(
   url: string,

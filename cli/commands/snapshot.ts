@@ -137,7 +137,7 @@ async function fetched(
   printLines([isNew ? `fetched ${file}` : `${file} already exists`]);
 }
 
-/** @param onDescription receives the description of the restore, as JSON */
+/** @param onDescription a callback that receives the description of the restore, as JSON */
 async function fetchWithToken(tokenFile: string, onDescription: (about: string) => void): Promise<Fetch> {
   const { fetchServedSnapshot } = await import('../../backup/snapshots/snapshot-server.ts');
   const token = await readToken(tokenFile);
@@ -295,7 +295,8 @@ async function print(options: SaveOptions): Promise<void> {
   if (process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect it to a file or a pipe', 2);
   const client = await connect(options);
-  // Keep a failing exit code until everything is written. For other commands, a closed pipe is not a failure.
+  // Keep a failing exit code until everything is written. Otherwise a closed pipe would count as success, as it does
+  // for other commands.
   process.exitCode = 1;
   const { chunks } = await client.snapshot(wantedOf(options));
   for await (const chunk of chunks) if (!process.stdout.write(chunk)) await once(process.stdout, 'drain');

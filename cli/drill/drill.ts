@@ -19,8 +19,8 @@ import { checkedRead, Violation, writeAndRead } from './writers.ts';
 
 const PREFIX = 'quorate-drill/';
 /**
- * The lease is renewed after a third of this, and a request takes at most a minute, so the lease survives any outage
- * that the drill tolerates.
+ * The lease TTL. The lease is renewed after a third of its TTL, and a request takes at most a minute, so the lease
+ * survives any outage that the drill tolerates.
  */
 const LEASE_SECONDS = 180;
 const LEASE_GONE =
@@ -33,7 +33,7 @@ const ATTEMPT_TIMEOUT_MS = 1_000;
 const PROGRESS_EVERY_MS = 1_000;
 /** How long to wait for healthy members, unless the client options set a timeout. */
 const HEALTHY_WITHIN_MS = 60_000;
-/** The timeout for revoking the lease, which expires anyway. */
+/** The timeout for revoking the lease. If that fails, the lease simply expires. */
 const RELEASE_MS = 5_000;
 
 export type DrillOptions = {

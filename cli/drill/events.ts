@@ -5,7 +5,7 @@ export type DrillEvent =
   /** Sent while the drill waits for healthy members. */
   | { readonly time_ms: number; readonly kind: 'Waiting'; readonly why: string }
   | { readonly time_ms: number; readonly kind: 'Began'; readonly writers: number; readonly members: readonly string[] }
-  /** An ongoing gap. Each error is reported once. */
+  /** Sent during a gap. Each error is reported only once. */
   | ({ readonly kind: 'NoWrite' } & Gap)
   | ({ readonly kind: 'Gap' } & Gap)
   | { readonly time_ms: number; readonly kind: 'LeaderAsked'; readonly outcome: string }

@@ -14,7 +14,7 @@ export type Gap = {
   readonly errors: readonly string[];
 };
 
-/** Shorter gaps are normal on a small machine. */
+/** The shortest gap that is reported. Shorter gaps are normal on a small machine. */
 const REPORTED_GAP_MS = 50;
 /** A shorter gap without errors is attributed to a busy machine, because losing a leader causes errors. */
 const NOTABLE_GAP_MS = 250;
@@ -27,7 +27,10 @@ const REPORTED_STALL_MS = 50;
 const KEPT_GAPS = 20;
 const KEPT_ERRORS = 3;
 
-/** Formats the length of a gap. @param gap null if no gap was long enough to report */
+/**
+ * Formats the length of a gap.
+ * @param gap the gap; null if no gap was long enough to report
+ */
 export function gapLength(gap: Pick<Gap, 'gap_ms'> | null): string {
   return gap === null ? `below ${REPORTED_GAP_MS} ms` : `${gap.gap_ms} ms`;
 }
@@ -39,7 +42,7 @@ export function isNotable({ gap_ms, stalled_ms, errors }: Gap): boolean {
 
 export class Gaps {
   #kept: Gap[] = [];
-  /** NaN before the first write, whose latency is not a gap. */
+  /** When the previous gap ended. NaN before the first write, whose latency does not count as a gap. */
   #endedMs = Number.NaN;
   #lookedMs = Number.NaN;
   #stalledMs = 0;
@@ -52,7 +55,10 @@ export class Gaps {
     return this.#kept;
   }
 
-  /** Records that this process is running. @param nowMs monotonic time, as in the methods below */
+  /**
+   * Records that this process is running.
+   * @param nowMs the monotonic time, here and in the methods below
+   */
   look(nowMs: number): void {
     const lateMs = nowMs - this.#lookedMs - LOOK_EVERY_MS;
     if (lateMs >= REPORTED_STALL_MS) this.#stalledMs += Math.min(lateMs, nowMs - this.#endedMs);
@@ -64,8 +70,8 @@ export class Gaps {
   }
 
   /**
-   * The ongoing gap if a report is due, with the errors that were not reported yet.
-   * @param timeMs the same moment as wall clock time
+   * Returns the ongoing gap if a report is due, with the errors that have not been reported yet.
+   * @param timeMs the wall-clock time that corresponds to `nowMs`
    */
   lasting(nowMs: number, timeMs: number): Gap | null {
     const gap = this.#until(nowMs, timeMs);
@@ -78,7 +84,7 @@ export class Gaps {
 
   /**
    * Call this when a write is acknowledged, and when the writers give up.
-   * @param timeMs the same moment as wall clock time
+   * @param timeMs the wall-clock time that corresponds to `nowMs`
    * @returns the gap that ends now, if it is long enough to report
    */
   end(nowMs: number, timeMs: number): Gap | null {

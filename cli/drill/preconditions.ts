@@ -9,7 +9,7 @@ import { UserError } from '../user-error.ts';
 
 export type WaitOptions = {
   readonly forMs: number;
-  /** Ends the wait like a timeout. */
+  /** Aborting this signal ends the wait as if it had timed out. */
   readonly interrupted: AbortSignal;
   /** Called with the current problem, and again when it changes. */
   readonly onWait: (why: string) => void;
@@ -20,8 +20,8 @@ const ANSWER_MS = 5_000;
 const LOOK_AGAIN_MS = 500;
 
 /**
- * Waits until all members are healthy, because a restart or a busy machine is temporary.
- * @throws UserError, QuorateError: the problem that remains at the timeout, or a permanent error
+ * Waits until all members are healthy, because a member may only be restarting or briefly overloaded.
+ * @throws UserError or QuorateError with the problem that remains at the timeout, or with a permanent error
  */
 export async function waitUntilHealthy(
   client: Client,

@@ -17,7 +17,7 @@ export class Violation extends Error {}
 export type Load = {
   readonly clientOptions: ClientOptions;
   readonly keys: readonly CountedKey[];
-  /** The lease of all keys. Without it, they are gone. */
+  /** The lease to which all keys are attached. If it ends, the keys are deleted. */
   readonly lease: HeldLease;
   /** Ends the load. Requests in flight are awaited. */
   readonly until: AbortSignal;

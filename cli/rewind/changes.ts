@@ -3,8 +3,8 @@ import type { KeyValue } from '../../client/key-value.ts';
 
 export type Change = {
   /**
-   * `Restore`: deleted since then. `Revert`: modified since. `Delete`: created since. `Expired`: its lease has ended,
-   * so it is left alone.
+   * `Restore`: the key has since been deleted. `Revert`: it has been modified. `Delete`: it has been created.
+   * `Expired`: its lease has ended, so it is left unchanged.
    */
   readonly kind: 'Restore' | 'Revert' | 'Delete' | 'Expired';
   readonly key: Uint8Array;
@@ -18,7 +18,7 @@ export type Change = {
 
 type Leases = { has(id: string): Promise<boolean> };
 
-/** @param leases reports whether a lease still exists; an ended lease would have deleted its keys */
+/** @param leases a lookup of whether a lease still exists; keys of an ended lease are not restored */
 export async function* changesBetween(
   past: AsyncIterable<KeyValue>,
   present: AsyncIterable<KeyValue>,
@@ -35,8 +35,7 @@ export async function* changesBetween(
 /**
  * Yields the changes that free space before those that need it. Usage then never exceeds the larger of the present and
  * the past state, so a quota that allows the result also allows every step.
- *
- * @param changes is iterated twice
+ * @param changes a function that returns the changes; it is called twice
  */
 export async function* shrinkingFirst(changes: () => AsyncIterable<Change>): AsyncGenerator<Change, void, void> {
   for (const grows of [false, true]) {

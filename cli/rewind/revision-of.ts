@@ -2,7 +2,7 @@ import type { Client } from '../../client/client.ts';
 import type { Moment } from '../moment.ts';
 import { UserError } from '../user-error.ts';
 
-/** @throws UserError if the cluster's clock passed the time more than once */
+/** @throws UserError if the time occurred more than once because the cluster's clock was set back */
 export async function revisionOf(client: Client, moment: Moment): Promise<number> {
   if (typeof moment === 'number') return moment;
   const { revision, time, first_revision: first } = await client.revisionAt(moment);

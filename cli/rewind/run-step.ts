@@ -8,7 +8,7 @@ import { fitsTransaction, type Step, transactionOf } from './steps.ts';
 
 /**
  * @returns the revision of the step
- * @throws UserError naming the keys that have changed; the step is not applied then
+ * @throws UserError naming the keys that have changed, in which case the step is not applied
  */
 export function runStep(client: Client, step: Step): Promise<number> {
   return fitsTransaction(step) ? runTogether(client, step) : putAlone(client, step[0]!);

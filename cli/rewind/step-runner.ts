@@ -13,12 +13,15 @@ export class StepRunner {
   readonly #client: Client;
   readonly #writesPerSecond: number | null;
   readonly #isThrottled: () => boolean;
-  /** Lowered when members reject a transaction for its size, because their settings are not known here. */
+  /**
+   * The maximum number of changes per transaction. The members' limits are unknown, so this is lowered when they reject
+   * a transaction as too large.
+   */
   #maxChanges = Number.POSITIVE_INFINITY;
   #pauseMs = 0;
 
   /**
-   * @param writesPerSecond the quota of the keys; null if there is none or it is unknown
+   * @param writesPerSecond the write rate quota that covers the keys; null if there is none or it is unknown
    * @param isThrottled whether a member has responded with `rate_limited` so far
    */
   constructor(client: Client, writesPerSecond: number | null, isThrottled: () => boolean) {
@@ -29,7 +32,7 @@ export class StepRunner {
 
   /** Applies the step in one transaction if possible, and otherwise in halves. */
   async apply(step: Step): Promise<void> {
-    // A transaction may overdraw the rate quota, which then blocks other writers. Single puts cannot do that.
+    // A transaction with many puts can overshoot the rate quota and so block other writers. Single puts cannot.
     const maxPuts = this.#writesPerSecond ?? (this.#isThrottled() ? 1 : Number.POSITIVE_INFINITY);
     if (step.length <= this.#maxChanges && putsIn(step) <= maxPuts) {
       const outcome = await this.#attempt(step);
@@ -52,7 +55,8 @@ export class StepRunner {
         return 'RateLimited';
       }
       if (step.length === 1) throw error;
-      // Quotas do not credit a transaction with its own deletes, so the halves may fit where the whole does not.
+      // The quota check ignores the space that a transaction's own deletes free, so the halves may fit even if the
+      // whole does not.
       if (error.code === 'limit_reached') return 'TooLarge';
       if (error.code !== 'invalid_request' && error.code !== 'too_large') throw error;
       this.#maxChanges = Math.ceil(step.length / 2);

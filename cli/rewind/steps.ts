@@ -13,8 +13,7 @@ const MAX_BYTES = 1.5 * 1024 * 1024;
 
 /**
  * Groups changes in order, skipping expired keys. A change that is too large for any transaction is a step of its own.
- *
- * @param maxPuts per step; null for no limit
+ * @param maxPuts the maximum number of puts per step; null for no limit
  */
 export async function* stepsOf(
   changes: AsyncIterable<Change>,
@@ -46,7 +45,7 @@ export function fitsTransaction(step: Step): boolean {
   return transactionBytes(step) <= MAX_BYTES;
 }
 
-/** Applies the step if no key has changed, and otherwise returns the current keys. */
+/** Builds a transaction that applies the step if no key has changed, and otherwise reads the keys. */
 export function transactionOf(step: Step): ApiTxn {
   return {
     if: step.map(({ key, modRevision }) => compare.modRevision(key, '=', modRevision)),

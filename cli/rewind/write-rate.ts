@@ -3,8 +3,8 @@ import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 
 /**
- * The lowest `writes_per_second` among the quotas that cover the keys. Null if there is none or the quotas cannot be
- * listed, which needs an administrator.
+ * The lowest `writes_per_second` among the quotas that cover the keys. Null if no quota applies, or if the quotas
+ * cannot be listed, for example because the user is not an administrator.
  */
 export async function writeRateOf(client: Client, key: string, isPrefix: boolean): Promise<number | null> {
   const quotas = await client.limits().catch((error: unknown) => {

@@ -28,7 +28,10 @@ export class LiveDisplay implements Display {
   readonly #columns: () => number;
   #drawn: readonly string[] = [];
 
-  /** @param columns the current terminal width; a wrapped line could not be redrawn */
+  /**
+   * @param columns a function that returns the terminal width, which lines must not exceed because a wrapped line
+   * cannot be redrawn
+   */
   constructor(write: (text: string) => void, columns: () => number) {
     this.#write = write;
     this.#columns = columns;

@@ -9,7 +9,8 @@ import { HOST, type PlannedMember } from './plan.ts';
 
 export type MemberProcessEvents = {
   /**
-   * Called when the process exits unexpectedly. The delay is null if it will not restart because its directory is gone.
+   * Called when the process exits unexpectedly. `restartDelayMs` is null if the member's directory is gone, in which
+   * case it is not restarted.
    */
   readonly onDeath: (name: string, how: string, restartDelayMs: number | null) => void;
 };
@@ -20,7 +21,7 @@ const FIRST_RESTART_DELAY_MS = 500;
 const LONGEST_RESTART_DELAY_MS = 10_000;
 /** A process that ran this long is not in a crash loop. */
 const STEADY_MS = 30_000;
-/** Enough for the lines that are searched. */
+/** How much of the log to read. This covers the lines that `exitReasonIn` searches. */
 const LOG_TAIL_BYTES = 64 * 1024;
 
 export class MemberProcess {
@@ -92,7 +93,7 @@ export class MemberProcess {
     this.#child?.kill('SIGKILL');
   }
 
-  /** @param isExplained whether `how` needs no details from the log */
+  /** @param isExplained whether `how` already explains the exit, so that the log need not be searched */
   #died(how: string, startedMs: number, isExplained: boolean): void {
     this.#child = null;
     if (this.#isStopping) return;

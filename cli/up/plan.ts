@@ -16,7 +16,10 @@ export type PlannedMember = {
 export type Plan = { readonly memberCount: number; readonly firstPort: number };
 
 export const HOST = '127.0.0.1';
-/** Mentions restoring again, because after a restore another directory would only give the user an empty cluster. */
+/**
+ * The advice includes restoring again, because a user who restored a snapshot would get an empty cluster from another
+ * directory.
+ */
 export const OTHER_PORTS_REMEDY =
   'To use other ports, start an empty cluster with another --data-dir, or restore the snapshot again with --port';
 const MAX_MEMBERS = 7;

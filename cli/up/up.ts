@@ -22,7 +22,7 @@ export async function up(options: UpOptions): Promise<number> {
   if (etcdProblem !== null) throw new UserError(etcdProblem);
   const plan = decidePlan(options, recorded, dataDir);
   const members = plannedMembers(plan);
-  // An earlier version was interrupted during a restore here, so some members would start empty.
+  // An earlier version of Quorate left an interrupted restore in this directory, so some members would start empty.
   if (recorded === null && members.some(({ directory }) => existsSync(join(dataDir, directory, 'identity')))) {
     throw new UserError(
       `${dataDir} has members and no cluster.json, as a restore leaves it that was broken off: remove it and restore again, or choose another --data-dir`,
@@ -62,8 +62,8 @@ async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
 const LOOK_FOR_PARENT_MS = 500;
 
 /**
- * Stops the cluster when its parent exits. Only used under npm, which forwards no signal when it is killed, and whose
- * shell swallows signals. Other background clusters should outlive their shell.
+ * Stops the cluster when its parent exits. This is used only under npm, which forwards no signal when it is killed, and
+ * whose shell swallows signals. In all other cases, a background cluster should outlive its shell.
  */
 function stopWithParent(cluster: LocalCluster): void {
   const parent = process.ppid;
@@ -76,7 +76,8 @@ function stopWithParent(cluster: LocalCluster): void {
 }
 
 /**
- * Signals within this interval are copies of one Ctrl-C: the terminal signals all processes, and npm forwards its own.
+ * Signals within this interval count as one Ctrl-C, because the terminal signals all processes and npm forwards the
+ * signal again.
  */
 const COPIES_COME_WITHIN_MS = 1000;
 

@@ -25,7 +25,10 @@ export type AdminAuth = {
    * except user certificates (`isOfUser`). Null disables administration by certificate.
    */
   readonly certificateNames: readonly string[] | 'Any' | null;
-  /** `--admin-certificates`: which of those certificates still administer while authentication is enabled. Default: `auto`. */
+  /**
+   * `--admin-certificates`: which of the accepted certificates keep administrative access while authentication is
+   * enabled. Default: `auto`.
+   */
   readonly certificatePolicy?: 'auto' | 'root' | 'any';
 };
 
@@ -110,7 +113,10 @@ async function isToken(token: string, tokenFile: string, logger: ApiLogger): Pro
   return isValid;
 }
 
-/** `timingSafeEqual` requires equal lengths, and the length of the secret must not leak. */
+/**
+ * Tokens are compared by hash, because `timingSafeEqual` requires equal lengths and the length of the secret must not
+ * leak.
+ */
 function digest(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }
@@ -125,7 +131,10 @@ function hasAcceptedName(certificate: PeerCertificate, names: AdminAuth['certifi
   return [...commonNames(certificate), ...dnsNames].some((name) => names.includes(name));
 }
 
-/** A certificate that names no user is rejected too. Otherwise deleting a limited user would promote its certificate. */
+/**
+ * Whether the certificate needs the root role and lacks it. A certificate that names no existing user lacks it too.
+ * Otherwise, deleting a restricted user would make its certificate an administrator's.
+ */
 function lacksRequiredRole(
   certificate: PeerCertificate,
   { certificatePolicy = 'auto' }: AdminAuth,

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 
 /**
- * @param signal cancels the wait for a client that is not reading
- * @param maxStallMs aborts the response if the client stalls for this long, because a stalled response keeps its source
- * open and occupies a limited slot
+ * @param signal a signal that cancels the wait for a client that is not reading
+ * @param maxStallMs how long the client may stall before the response is aborted. A stalled response keeps its source
+ * open and occupies a limited slot.
  */
 export async function sendBytes(
   response: ServerResponse,

@@ -17,7 +17,7 @@ export type Cursor = {
 /**
  * A paginated range: sorted by key and without revision filters. A cursor stores neither sort order nor filters, so
  * later pages would lose them and report a wrong count (`delivered` plus the remaining keys). To support a filter,
- * store it and the first page's count in `Cursor`.
+ * store the filter and the first page's count in `Cursor`.
  */
 export type PagedRange = PlainRange;
 

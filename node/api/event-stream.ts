@@ -93,8 +93,8 @@ export class EventStream implements OpenStream {
 
   /** Ends the stream with a `failure` event, so that the client can switch members or give up. */
   fail({ code, message, detail }: RequestError): void {
-    // Inside an unfinished event, the failure would become part of that event. The client gets the error when it
-    // reconnects.
+    // In the middle of an event, the failure would become part of that event, so omit it. The client gets the error
+    // when it reconnects.
     if (this.isOpen && !this.isWithinEvent)
       this.#response.write(eventFrame('failure', errorBody(code, message, detail), null));
     this.end();

@@ -9,7 +9,7 @@ export async function events(exchange: Exchange): Promise<void> {
   const { member, clusterView, memberEvents } = exchange.api;
   const stops: (() => void)[] = [];
   const stream = new EventStream(exchange, {
-    // The view from a member without a leader is exactly what is needed for troubleshooting.
+    // Keep streaming without a leader, because that is when the view is most useful for troubleshooting.
     needsLeader: false,
     ended: () => {
       for (const stop of stops) stop();

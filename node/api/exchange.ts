@@ -1,6 +1,6 @@
 /**
- * One request and its response. Every response goes through this class, which releases the request's admission and
- * records its metrics.
+ * One request and its response. Every response goes through this class, which releases the request's admission control
+ * slot and records its metrics.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';

@@ -1,6 +1,7 @@
 /**
- * The routes that `quorate follow` uses. `GET /v1/follow` returns the replication state, `POST /v1/replication` changes it, and
- * `POST /v1/replay` applies revisions of the source. `POST /v1/follow` is the low-level change of data format 5.
+ * The routes that `quorate follow` uses. `GET /v1/follow` returns the replication state, `POST /v1/replication` changes
+ * it, and `POST /v1/replay` applies revisions of the source. `POST /v1/follow` is the older way to change the state,
+ * from data format 5.
  */
 import { z } from 'zod';
 import type { ApiFollow, ApiFollowed, ApiReplayAnswer, ApiReplicationChange } from '../../client/types.ts';
@@ -18,7 +19,10 @@ import { followedToJson, replicateCommand } from './replication-json.ts';
 import { requestOptions, requestParameters } from './request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
-/** The share of the request buffer that one body may use. Followers of earlier releases send a revision in one piece. */
+/**
+ * One body may use up to 1/N of the request buffer. The limit is high because earlier releases of `quorate follow` send
+ * a whole revision in one request.
+ */
 const SHARE_OF_BUFFER = 4;
 
 const permission = z.strictObject({
@@ -92,7 +96,7 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
   const body = await readBodyAs(exchange, changeSchema, undefined, api.limits.maxBufferedBytes / SHARE_OF_BUFFER);
   const other = body.kind === 'Attach' ? body.source : body.kind === 'Fence' ? body.successor : null;
   if (other === member.position().clusterId) throw invalid('a cluster cannot follow itself');
-  // A misdirected fence must not even raise the data format of an unrelated cluster.
+  // Check the cluster ID first, so that a fence sent to the wrong cluster does not raise that cluster's data format.
   if (body.kind === 'Fence' && body.cluster !== member.position().clusterId) {
     throw new RequestError('follower', `this is not cluster ${body.cluster}: it was not fenced`);
   }

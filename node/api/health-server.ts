@@ -31,7 +31,7 @@ export type HealthServerOptions = {
 export type HealthServer = {
   readonly address: AddressInfo;
   watch(watched: Watched): void;
-  /** Closes the port without finishing pending responses. For a probe, the connection error is informative enough. */
+  /** Closes the port without finishing pending responses. A probe then gets a connection error, which is sufficient. */
   close(): Promise<void>;
 };
 

@@ -52,7 +52,8 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
   app.use(onError);
   return {
     listener: (request, response) => {
-      // Like etcd, accept OPTIONS on every path. Load balancers use it as a health check, HAProxy by default.
+      // Like etcd, accept OPTIONS on every path. Load balancers use it as a health check, and HAProxy does so by
+      // default.
       if (request.method === 'OPTIONS') return new Exchange(api, request, response, unknownRoute).send(200, [], '');
       // Single-key requests bypass Express, which would raise their CPU time from 40 us to 58 us.
       if (request.url!.startsWith(keyPathPrefix)) void serveKeyInPath(new Exchange(api, request, response, keyRoute));
@@ -109,8 +110,8 @@ async function assertAdministrator(exchange: Exchange): Promise<void> {
 }
 
 /**
- * A caller that may take a snapshot may also list keys and leases, which `quorate follow` needs. User tokens are
- * recognized without reading the token file.
+ * Treats a caller with the admin token as an administrator. Such a caller can already take a snapshot, so it may also
+ * list keys and leases, which `quorate follow` needs. User tokens are recognized without reading the token file.
  */
 async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;

@@ -67,7 +67,8 @@ const settings = {
   headersTimeout: 20_000,
   // The key is part of the path, so it counts toward the header size limit.
   maxHeaderSize: 64 * 1024,
-  // A request without body headers has no body, so skip the stream that would have to be drained.
+  // A request without Content-Length or Transfer-Encoding has no body, so skip the body stream, which would have to be
+  // drained.
   optimizeEmptyRequests: true,
 } as const satisfies ServerOptions;
 

@@ -70,7 +70,7 @@ export async function serveKeyInPath(exchange: Exchange): Promise<void> {
   }
 }
 
-/** @param query may contain the parameters in `inQuery` */
+/** @param query the request's query, which may contain the parameters in `inQuery` */
 export async function getKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
   const { api } = exchange;
   const revision = query.integer('revision', 1) ?? 0;

@@ -15,8 +15,8 @@ export async function log(exchange: Exchange): Promise<void> {
   const ended = new AbortController();
   const end = (): void => ended.abort();
   response.once('close', end);
-  // The log exposes every key. A reader must not see further writes if authentication was enabled, or its user deleted,
-  // after it started.
+  // The log exposes every key. Stop sending it if the reader loses access, because authentication was enabled or its
+  // user was deleted.
   const endIfRefused = (): void => {
     try {
       exchange.assertRoot();

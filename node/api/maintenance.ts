@@ -46,7 +46,8 @@ export async function snapshot(exchange: Exchange): Promise<void> {
   const { admission } = exchange.api;
   admission.enterSnapshot();
   try {
-    // Without a quorum, the backup would be only as recent as the member's last contact, with no sign that it is stale.
+    // Require a quorum. Otherwise the backup would miss all writes since the member lost contact with the leader, with
+    // no sign that it is stale.
     if (options.consistency === 'linearizable') {
       exchange.member.assertLed();
       await exchange.member.readBarrier(options);

@@ -15,8 +15,8 @@ export class MemberEvents {
   }
 
   /**
-   * Returns the events, oldest first. When a listener that was registered later is called, its event is already in the
-   * list.
+   * Returns the events, oldest first. This object's listener is registered first, so when a later listener is called,
+   * its event is already in the list.
    */
   all(): readonly ApiMemberEvent[] {
     return this.#events;

@@ -14,7 +14,10 @@ export type OpenStream = {
 
 /** Heartbeats are staggered over this many groups, because thousands of writes at once would block the event loop. */
 const heartbeatTurns = 16;
-/** Streams ended per batch. A batch takes a few milliseconds. Ending thousands at once would delay the election. */
+/**
+ * The number of streams to end per batch, which takes a few milliseconds. Ending thousands at once would delay the
+ * election.
+ */
 const endedAtOnce = 100;
 
 export class OpenStreams {
@@ -28,7 +31,7 @@ export class OpenStreams {
   /** Set during shutdown, so that responses close their connections. */
   isClosing = false;
 
-  /** @param assertLed throws a `RequestError` while the member has lost its leader */
+  /** @param assertLed a function that throws a `RequestError` if the member has lost its leader */
   constructor(heartbeatIntervalMs: number, assertLed: () => void) {
     this.#heartbeatIntervalMs = heartbeatIntervalMs;
     this.#assertLed = assertLed;

@@ -17,11 +17,14 @@ export type PrestopOptions = {
 
 export type PrestopResponse = { readonly waited_ms: number; readonly quorum_critical: boolean };
 
-/** The member becomes ready again after this time, because the shutdown follows the hook immediately or not at all. */
+/**
+ * How long after the hook returns the member becomes ready again. A shutdown follows the hook immediately or not at
+ * all.
+ */
 const takeBackAfterMs = 10_000;
 const lookEveryMs = 100;
 
-/** @param signal aborts the wait when the caller disconnects */
+/** @param signal a signal that aborts the wait when the caller disconnects */
 export async function prestop(options: PrestopOptions, signal: AbortSignal): Promise<PrestopResponse> {
   const { drain, timeoutMs, status } = options;
   const startedMs = performance.now();

@@ -37,8 +37,8 @@ export async function propose(
 }
 
 /**
- * An administrator need not be a user. With authentication enabled, however, the store rejects an entry that lacks the
- * auth revision at which it was authorized.
+ * The write options for an administrator, who need not be a user. With authentication enabled, the store rejects an
+ * entry unless it carries the auth revision at which it was authorized.
  */
 export function adminPrivilege({ api, member }: Exchange): Pick<WriteOptions, 'authRevision'> {
   const { isEnabled, revision } = member.auth();

@@ -1,4 +1,4 @@
-/** Converts between the store's replication types and their JSON in the HTTP API. Pure. */
+/** Pure functions that convert between the store's replication types and their JSON in the HTTP API. */
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../client/types.ts';
 import { isIncomplete, type Replication, sourceOf } from '../store/replication/state.ts';
 import type { Store } from '../store/store.ts';
@@ -6,7 +6,7 @@ import type { Replicate } from '../store/types.ts';
 
 export function replicateCommand(body: ApiReplicationChange, wallMs: number): Replicate {
   if (body.kind !== 'Synced') return { kind: 'Replicate', change: body, wallMs };
-  // The follower sends an age, so that its clock does not matter.
+  // The follower sends an age instead of a timestamp, so that clock skew does not matter.
   const { age_ms: ageMs, ...change } = body;
   return { kind: 'Replicate', change, wallMs: Math.max(0, wallMs - ageMs) };
 }
@@ -24,7 +24,7 @@ export function followedToJson(
   };
 }
 
-/** Returns no field if data format 5 can represent the replication state. */
+/** Returns the `replication` field of a response. It is omitted if data format 5 can represent the state. */
 export function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
   const { role, follower } = replication;
   const { epoch, activeMs, problem } = follower;

@@ -7,8 +7,8 @@ import type { ApiStatus } from '../../client/types.ts';
 const maxStatusBytes = 1024 * 1024;
 
 /**
- * @param tls returns the CA and client certificate if the client ports use TLS; called per request, because the files
- * can change
+ * @param tls a function that returns the CA and client certificate if the client ports use TLS. It is called for each
+ * request, because the files can change.
  */
 export function statusOverHttp(
   tls: () => SecureContextOptions | null,

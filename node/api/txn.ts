@@ -40,8 +40,8 @@ async function proposeOrRead(
   body: Buffer,
 ): Promise<Exclude<Result, Failed>> {
   const { api, request, response } = exchange;
-  // `decodeTxn` enforces the configured limit with this API's own counting. A lower limit must not also tighten the
-  // etcd-style count.
+  // `decodeTxn` has already enforced the configured limit, using this API's way of counting operations. `validate`
+  // counts them as etcd does, so never give it a limit below the default.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {

@@ -17,8 +17,8 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /**
- * Restricts the page to this member's own origin, so that a stored value injected into the page still could not
- * execute.
+ * Restricts the page to this member's own origin, so that a script in a stored value cannot run even if it is injected
+ * into the page.
  */
 const contentSecurityPolicy = [
   "default-src 'none'",

@@ -37,14 +37,14 @@ export async function watch(exchange: Exchange): Promise<void> {
   next.catch(() => undefined);
   let stream: EventStream;
   try {
-    // A compacted start revision fails in the first step, without I/O. Wait for that step, so that the error is an HTTP
-    // status instead of an event.
+    // A compacted start revision fails the first read, without I/O. Wait for that read, so that the error is sent as an
+    // HTTP status instead of an event.
     if (startRevision <= source.revision) await Promise.race([next, setImmediate()]);
     stream = new EventStream(exchange, {
       needsLeader: true,
       ended: () => source.close(),
-      // Prefer a progress event to a plain heartbeat, because it advances the client's resume revision. Skip it without
-      // a leader, when this member cannot know that nothing has changed.
+      // Prefer a progress event to a plain heartbeat, because it advances the client's resume revision. Skip it if
+      // there is no leader, because this member then cannot know that nothing has changed.
       quiet: () => {
         if (exchange.api.member.position().leader !== 0) source.requestProgress();
       },

@@ -52,7 +52,10 @@ export async function downloadSnapshot(options: DownloadOptions): Promise<void> 
   }
 }
 
-/** The bytes received, and their version. A range of a different version must not be appended. */
+/**
+ * The number of bytes received, and the version (ETag or Last-Modified) that they belong to. Bytes of a different
+ * version must not be appended.
+ */
 type Progress = { sizeBytes: number; version: string | null };
 
 /** Makes one download attempt. Returns null if the download is complete, or else the reason why not. */

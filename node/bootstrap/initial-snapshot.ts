@@ -24,9 +24,8 @@ export type InitialSnapshotOptions = {
 };
 
 /**
- * An etcd snapshot is converted next to the download. The SHA-256 is that of the converted file, because members of
- * different versions could convert it differently.
- *
+ * Fetches the snapshot, and converts it if it is an etcd snapshot. The SHA-256 is that of the converted file, because
+ * members of different versions could convert it differently.
  * @throws RequestError `invalid_request` if the snapshot is missing, corrupt or unreadable, or `not_ready` if a retry
  * may succeed
  */
@@ -40,7 +39,7 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
     for (const path of [converted, decompressed]) await rm(path, { force: true });
   };
   try {
-    // Remove temporary files left by a process that was killed here.
+    // Remove temporary files left by an earlier attempt that was killed.
     for (const path of [decompressed, converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
     const compression = await reading(() => compressionOf(fetched.path));

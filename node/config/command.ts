@@ -11,7 +11,9 @@ export function addSettings(command: Command): Command {
   return command.configureOutput({ outputError: (message, write) => write(explainEtcdFlag(message)) });
 }
 
-/** Replaces commander's suggestion of a similar flag, which misleads for etcd's flags. */
+/**
+ * For an etcd flag, replaces commander's suggestion of a similar flag, which would be misleading, with specific advice.
+ */
 function explainEtcdFlag(message: string): string {
   const flag = /^error: unknown option '--([\w-]+)/.exec(message)?.[1];
   const advice = flag === undefined ? null : etcdSettingAdvice(flag);

@@ -1,4 +1,7 @@
-/** Durations in all settings and flags use Go's `time.ParseDuration` syntax, without negatives and with `d` for days. */
+/**
+ * Durations in all settings and flags use Go's `time.ParseDuration` syntax, except that negative values are invalid and
+ * `d` means days.
+ */
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,

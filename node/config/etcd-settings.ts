@@ -48,7 +48,7 @@ const replacements: ReadonlyMap<string, string> = new Map([
   ['log-outputs', LOGGING],
 ]);
 
-/** What to do about an etcd flag, named without its dashes. Null if the table does not list it. */
+/** Returns advice for an etcd flag, given without its dashes. Null if the flag is not in the table. */
 export function etcdSettingAdvice(flag: string): string | null {
   return replacements.get(flag) ?? null;
 }

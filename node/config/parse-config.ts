@@ -26,7 +26,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 type Found = { readonly text: string; readonly where: string };
 
 /**
- * @param readFile reads the file named by `--config` or `QUORATE_CONFIG`
+ * @param readFile a function that reads the file named by `--config` or `QUORATE_CONFIG`
  * @param isInUse whether a path that looks like a mistake is already in use, in which case it is accepted as is
  * @throws ConfigError that names each invalid setting, its value and the allowed values
  */
@@ -134,7 +134,10 @@ function readSettingsFile(
   return found;
 }
 
-/** In an etcd configuration file an unknown key is not a typo, and a similar name would mean something else. */
+/**
+ * Describes an unknown key. For an etcd configuration file, only very similar names are suggested, because the key is
+ * probably an etcd setting rather than a typo.
+ */
 function describeUnknownKey(key: string, known: readonly string[], isEtcdFile: boolean): string {
   const advice = etcdSettingAdvice(key);
   if (advice !== null) return `'${key}' is an etcd setting: ${advice}`;

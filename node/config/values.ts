@@ -4,7 +4,7 @@ import { parseDuration } from './duration.ts';
 
 export type TextType<T> = z.ZodType<T, string>;
 
-/** @param allowed describes the allowed values, completing the sentence "must be …" */
+/** @param allowed a description of the allowed values that completes the sentence "must be …" */
 function parsed<T>(allowed: string, parse: (text: string) => T | null): TextType<T> {
   return z.string().transform((text, context) => {
     const value = parse(text.trim());
@@ -48,7 +48,8 @@ export function durationOrHoursMs(min: string, max: string): TextType<number> {
 }
 
 /**
- * Returns milliseconds, or null if the duration is invalid or not a whole number of them. Durations are never rounded.
+ * Returns the duration in milliseconds, or null if it is invalid or not a whole number of milliseconds. Durations are
+ * never rounded.
  */
 function readDuration(text: string): number | null {
   const exactMs = parseDuration(text);

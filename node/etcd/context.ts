@@ -95,9 +95,8 @@ export class EtcdContext {
 
   /**
    * Rejects callers that are not administrators. With authentication enabled, `memberOf` requires the root role, and
-   * the admin token counts as root so that a lost root password is recoverable. Otherwise the admin token or a client
-   * certificate is required if configured, so that gRPC cannot bypass the protection of `/v1`.
-   *
+   * the admin token counts as root so that a lost root password can be reset. With authentication disabled, the admin
+   * token or a client certificate is required if one is configured, so that gRPC cannot bypass the protection of `/v1`.
    * @throws GrpcError, RequestError
    */
   async assertAdministrator(call: Call): Promise<void> {

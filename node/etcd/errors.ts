@@ -126,7 +126,10 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
   return new GrpcError(code === 'invalid_request' ? Code.InvalidArgument : Code.Unknown, `etcdserver: ${message}`);
 }
 
-/** If the client's certificate was rejected, includes the reason. etcd would have refused the connection instead. */
+/**
+ * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended, because etcd
+ * would have refused the connection instead.
+ */
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');
   const text = `${etcdText('userEmpty')}: the client certificate was rejected (${why})`;
@@ -139,7 +142,7 @@ export function requestErrorOf({ code, message }: RequestError, call: Call): Grp
   return gaveUp && call.isPastDeadline ? deadlineExceeded() : errorOfCode(code, message);
 }
 
-/** @param log receives internal errors; the caller gets only a generic message */
+/** @param log a function that logs internal errors, for which the client gets only a generic message */
 export function errorOf(error: unknown, call: Call, log: (error: unknown, path: string) => void): GrpcError {
   if (error instanceof GrpcError) return error;
   if (error instanceof RequestError) return requestErrorOf(error, call);

@@ -60,7 +60,9 @@ function ofVoters(method: Method, etcd: EtcdContext): Method {
   }
 }
 
-/** Rejects the call on a learner. Avoids allocating a promise, because it is on the path of every write. */
+/**
+ * Wraps a method so that a learner rejects it. The wrapper allocates no extra promise, because it runs for every write.
+ */
 function unlessLearner<Args extends unknown[], Answer>(
   etcd: EtcdContext,
   run: (...args: Args) => Promise<Answer>,

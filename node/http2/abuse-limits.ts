@@ -1,4 +1,7 @@
-/** Closes connections that flood the server with frames that cost it more than the sender (ENHANCE_YOUR_CALM). */
+/**
+ * Closes a connection with ENHANCE_YOUR_CALM if it floods the server with frames that are cheap to send but expensive
+ * to process.
+ */
 
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
@@ -12,8 +15,9 @@ const RESETS = { burst: 10_000, perSecond: 1000 };
  */
 const CONTROL = { burst: 10_000, perSecond: 1000 };
 /**
- * Extra control frames allowed per new stream and per piece of data sent. A well-behaved client may respond to a piece
- * with a ping and two window updates, and also sends some when it opens a stream.
+ * Extra control frames allowed per new stream and per block of data sent (see `PIECE_BYTES` in sender.ts). A
+ * well-behaved client may respond to each block with a ping and two window updates, and also sends control frames when
+ * it opens a stream.
  */
 const EARNED = 4;
 

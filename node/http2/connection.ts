@@ -459,8 +459,8 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Resumes reading once the client has read some output. It may send requests again, even if the rest of a large
-   * response immediately refills the socket.
+   * Resumes reading once the client has read some output. The client can then send requests again, even if the rest of
+   * a large response immediately refills the socket.
    */
   #drained(): void {
     this.#sender.flush();

@@ -23,7 +23,7 @@ export class Http1Bridge implements Receiver {
   #connection: Duplex | null = null;
   #request: ClientRequest | null = null;
 
-  /** @param isDraining whether the member is shutting down and sending its clients elsewhere */
+  /** @param isDraining whether the member is shutting down, so that clients should move to another member */
   constructor(stream: Stream, serve: Http1Server, isDraining: () => boolean, onClose: () => void) {
     // Programs such as curl do not acknowledge pings while they are blocked on their output.
     stream.session.mustAnswerPings = false;

@@ -10,14 +10,14 @@ const MAX_SLAB_BYTES = 64 * 1024;
 
 export class Output {
   #slab: Buffer = Buffer.alloc(0);
-  /** The bounds of the current piece in the slab. */
+  /** The bounds of the bytes in the slab that are not yet in `#pieces`. */
   #start = 0;
   #end = 0;
   #pieces: Buffer[] = [];
   #bytes = 0;
   /**
-   * The next slab's size adapts, so that an idle connection holds little and a busy one does not allocate every
-   * iteration.
+   * The size of the next slab. It adapts to the load, so that an idle connection holds little memory and a busy one
+   * does not allocate in every iteration.
    */
   #nextSlabBytes = MIN_SLAB_BYTES;
 

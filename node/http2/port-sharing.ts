@@ -13,7 +13,7 @@ import type { Http1Server } from './http1-bridge.ts';
 export type Http2Acceptor = {
   /**
    * Takes over a connection. None of its bytes have been consumed yet.
-   * @param http1 serves HTTP/1.1 on a connection, which may be in-memory
+   * @param http1 a function that serves HTTP/1.1 on a connection, which may be in-memory
    */
   accept(socket: Socket, http1: Http1Server): void;
   /** Stops accepting connections. Existing ones close after their accepted requests complete. */

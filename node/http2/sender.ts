@@ -21,7 +21,10 @@ import { NO_TRAILERS, type Stream } from './stream.ts';
 
 /** Maximum size of one write. Further data waits until the socket has accepted it. */
 const MAX_WRITE_BYTES = 256 * 1024;
-/** Assume that clients read in pieces of this size, as Go's does, and may send control frames after each. */
+/**
+ * Clients are assumed to read data in blocks of this size, as Go's client does, and may send control frames after each
+ * block.
+ */
 const PIECE_BYTES = 4096;
 
 export class Sender {
@@ -64,7 +67,7 @@ export class Sender {
     return this.#waitingBytes;
   }
 
-  /** Total pieces of data sent. Each DATA frame counts as at least one. */
+  /** The total number of `PIECE_BYTES` blocks of data sent. Each DATA frame counts as at least one. */
   get dataPieces(): number {
     return this.#dataPieces;
   }

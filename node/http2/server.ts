@@ -20,7 +20,7 @@ import type { Receiver, Stream } from './stream.ts';
 export type Http2Limits = {
   /**
    * Maximum concurrent requests passed to the HTTP/1.1 server. That server should have a lower limit of its own,
-   * because it can return a reason.
+   * because its rejection can tell the client the reason.
    */
   readonly maxHttp1Requests: number;
   /** Interval between pings. A connection that has not acknowledged a ping when the next is due is considered dead. */
@@ -43,7 +43,10 @@ export type Http2ServerOptions = {
   readonly service: Http2Service;
   /** The budget for responses that clients have not read yet. */
   readonly responseBudget: ResponseBudget;
-  /** Whether the member is shutting down. HTTP/1.1 responses then send their clients elsewhere. */
+  /**
+   * Whether the member is shutting down. Responses from the HTTP/1.1 server then close their connection, so that
+   * clients move to another member.
+   */
   readonly isDraining: () => boolean;
   readonly limits: Http2Limits;
 };

@@ -6,7 +6,7 @@ import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
 import type { Stream } from './stream.ts';
 
-/** Enough to recognize the frames that were in flight when their streams were reset. */
+/** How many reset stream IDs to remember. This is enough to recognize frames that were in flight during the reset. */
 const MAX_RESET_IDS = 1024;
 
 export class StreamTable {

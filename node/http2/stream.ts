@@ -45,8 +45,8 @@ export class Stream {
   readonly head: RequestHead;
   readonly session: StreamOwner;
   /**
-   * The trailers that report an aborted response. If null, the protocol's trailers carry no status, so the stream is
-   * reset instead; a truncated response would otherwise look complete.
+   * The trailers to send if the response is aborted. Null if the protocol has no status in its trailers. The stream is
+   * then reset, because a truncated response would otherwise look complete.
    */
   brokenOff: Buffer | null = null;
 

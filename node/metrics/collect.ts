@@ -1,6 +1,6 @@
 /**
- * Copies a member's current state into the metrics on each scrape, so nothing must be updated in between. Gauges are
- * set directly, and totals counted elsewhere go through `setTotals`.
+ * Copies a member's current state into the metrics on each scrape, so that nothing needs updating between scrapes.
+ * Gauges are set directly, and totals counted elsewhere go through `setTotals`.
  */
 import type { Counter, LabelValues } from 'prom-client';
 import type { ParkedReason } from '../../client/types.ts';

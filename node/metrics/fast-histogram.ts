@@ -22,7 +22,10 @@ export class FastHistogram<L extends string = never> {
   readonly #series: TimingSeries[] = [];
   readonly #unlabelled: TimingSeries | null;
 
-  /** @param labelNames empty for a single series, which is exported even before the first observation */
+  /**
+   * @param labelNames the label names; if empty, the histogram has one series, which is exported even before the first
+   * observation
+   */
   constructor(registry: Registry, name: string, help: string, labelNames: readonly L[]) {
     this.name = name;
     this.help = help;

@@ -1,10 +1,11 @@
 /**
  * Avoids frequent full garbage collections during a stream of large entries or snapshot chunks.
  *
- * Buffers live outside V8's heap and barely fill the young generation, but V8 counts them toward the heap's growth
- * allowance, which is 8 MiB for a member's small heap. Every third large value would trigger a full marking, which is
- * half of the value's total cost. So this module gives the heap more headroom, and frees chunks while they are young.
- * Members with small entries keep V8's default policy and its smaller footprint.
+ * Buffers live outside V8's heap and barely fill the young generation. However, V8 counts them toward the amount by
+ * which the heap may grow between full collections, which is 8 MiB for a member's small heap. Every third large value
+ * would trigger a full collection, which accounts for half of the cost of handling those values. This module therefore
+ * gives the heap more headroom, and frees chunks while they are still in the young generation. Members with small
+ * entries keep V8's default policy and its smaller footprint.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '../server/clock.ts';
@@ -15,12 +16,18 @@ const HEADROOM_BYTES = 64 << 20;
 /** A smaller container cannot spare the headroom. */
 const MIN_CONTAINER_BYTES = 512 << 20;
 const LARGE_ENTRY_BYTES = 16 << 10;
-/** Headroom is granted once a period sees this many bytes of buffers, until a period sees fewer. */
+/**
+ * The heap gets headroom once this many bytes of buffers are seen within one period. It loses the headroom after a
+ * period with fewer bytes.
+ */
 const BUSY_BYTES = 4 << 20;
 const PERIOD_MS = 5000;
-/** The most that V8 lets a member's heap grow by default. A large heap therefore has enough headroom already. */
+/** V8's maximum default growth for a member's heap. On a large heap, this already gives enough headroom. */
 const OWN_GROWTH_PERCENT = 60;
-/** More than the chunks in flight, so that no chunk survives two collections and is promoted to the old generation. */
+/**
+ * How many bytes of chunks trigger a young-generation collection. This exceeds the size of the chunks in flight, so
+ * that no chunk survives two collections and is promoted to the old generation.
+ */
 const BYTES_PER_COLLECTION = 4 << 20;
 
 /** The parts of V8 that this module uses. */

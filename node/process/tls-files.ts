@@ -9,7 +9,10 @@ type Log = Observer['log'];
 
 type CertificateFiles = { readonly certFile: string; readonly keyFile: string; readonly caFile: string | null };
 
-/** @throws ConfigError if the files are unusable at startup. Later versions are loaded only if they are usable. */
+/**
+ * @throws ConfigError if the files are unusable at startup. After that, changed files are loaded only if they are
+ * usable.
+ */
 export function reloadingTls(
   use: 'peer' | 'client',
   { certFile, keyFile, caFile }: CertificateFiles,

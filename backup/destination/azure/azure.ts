@@ -104,8 +104,8 @@ export class AzureDestination implements Destination {
   }
 
   async #stage(blob: BlockBlobClient, part: Buffer, number: number): Promise<string> {
-    // All block IDs of a blob must have the same length. They are random because another process may upload the same
-    // name.
+    // All block IDs of a blob must have the same length. They are random because another process may be uploading a
+    // blob with the same name.
     const id = Buffer.from(`${randomUUID()}-${String(number).padStart(5, '0')}`).toString('base64');
     const transactionalContentMD5 = createHash('md5').update(part).digest();
     await storeBackoff(this.#retryPolicy).until(() =>

@@ -35,7 +35,7 @@ export class IdleTimeout {
     }, this.#timeoutMs);
     this.#timer = timer;
     try {
-      // The race also ends a wait that ignores the signal, such as one for a credential.
+      // `Promise.race` also ends an operation that ignores the abort signal, such as fetching a credential.
       return await Promise.race([expired.promise, pending]);
     } finally {
       clearTimeout(timer);

@@ -26,11 +26,12 @@ export function openClient(address: string, endpoint: string | null, idleTimeout
     requestHandler: {
       connectionTimeout: CONNECT_WITHIN_MS,
       socketTimeout: idleTimeoutMs,
-      // The SDK's agents ignore proxy variables without this. Credential providers use the same agents.
+      // Without `proxyEnv`, the SDK's agents ignore the proxy variables. Credential providers use the same agents.
       httpAgent: { proxyEnv: process.env },
       httpsAgent: { proxyEnv: process.env },
     },
-    // The SDK sends large bodies with `Expect: 100-continue`, but on a connection that bypasses the proxy.
+    // The SDK sends large bodies with `Expect: 100-continue` on a connection that bypasses the proxy, so disable that
+    // header.
     ...(isBehindProxy && { expectContinueHeader: false }),
   });
   client.middlewareStack.add(

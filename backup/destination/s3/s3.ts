@@ -50,7 +50,7 @@ export class S3Destination implements Destination {
       );
       for (const { Key } of page.Contents ?? []) found.push(Key!);
       for (const common of page.CommonPrefixes ?? []) found.push(common.Prefix!);
-      // Some stores end with an empty token, which would restart the listing.
+      // Some stores return an empty token on the last page. Using it would restart the listing.
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
       if (page.IsTruncated === true && !ContinuationToken) {
         // A partial listing would silently hide the newest backups and the end of the log.

@@ -89,7 +89,8 @@ export class S3Uploader {
 
   /**
    * Sends the request that creates an object, with retries.
-   * @param uploadTag stored in the object's metadata, so that a retry after a lost response recognizes its own object
+   * @param uploadTag a tag stored in the object's metadata, so that a retry after a lost response recognizes its own
+   * object
    * @throws ObjectExists
    */
   async #createExclusive(

@@ -13,8 +13,9 @@ type Answer = {
 };
 
 /**
- * `lost`: the request is executed, and the connection closes before the response. `cut`: it closes within the response.
- * `silent`: no response is sent. `stuck`: the response stops halfway, and the connection stays open.
+ * `lost`: the request is executed, and the connection closes before the response. `cut`: the connection closes partway
+ * through the response. `silent`: no response is sent. `stuck`: the response stops halfway, and the connection stays
+ * open.
  */
 export type AzureFault =
   | { readonly status: number; readonly code: string }

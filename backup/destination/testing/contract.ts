@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Destination, ObjectExists, ObjectMissing } from '../types.ts';
 
-/** @param open opens an empty destination */
+/** @param open a function that opens an empty destination */
 export function testContract(open: () => Promise<Destination>): void {
   test('objects of any size are read back unchanged', async () => {
     const destination = await open();

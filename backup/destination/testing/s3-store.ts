@@ -15,15 +15,16 @@ export type S3Call = {
 };
 
 /**
- * `lost`: the request is executed, and the connection closes before the response. `cut`: it closes within the response.
- * `stuck`: the response stops halfway, and the connection stays open. `silent`: no response is sent.
+ * `lost`: the request is executed, and the connection closes before the response. `cut`: the connection closes partway
+ * through the response. `stuck`: the response stops halfway, and the connection stays open. `silent`: no response is
+ * sent.
  */
 export type Fault = { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'stuck' | 'silent' | null;
 
 export type Quirks = {
   /** Called for each request to choose a fault. */
   readonly fault?: (call: S3Call) => Fault;
-  /** Google Cloud Storage: "you will get a 404 Not Found status code". */
+  /** Google Cloud Storage returns 404 when asked to delete a missing object. */
   readonly missesWhatIsDeleted?: true;
   /** Amazon S3 rejects a request without reading its body, and closes the connection. */
   readonly refusesUnread?: true;

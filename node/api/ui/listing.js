@@ -50,7 +50,10 @@ export async function listFolder(
 
 /**
  * Adds consecutive keys to the rows, with one row per directory.
- * @param {Row[]} rows @param {KeyValue[]} items @param {string} prefix @param {number} position of the first item
+ * @param {Row[]} rows
+ * @param {KeyValue[]} items
+ * @param {string} prefix
+ * @param {number} position the position of the first item
  */
 export function addRows(rows, items, prefix, position) {
   for (const [at, item] of items.entries()) {

@@ -91,7 +91,7 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
   for (const gone of earlier.values()) changes.push({ kind: 'membership', text: `${gone.name} is no longer a member` });
   const [oldLeader, newLeader] = [leaderOf(before), leaderOf(after)];
   const isSame = oldLeader?.id === newLeader?.id && oldLeader?.status?.term === newLeader?.status?.term;
-  // If the leader's previous state is unknown, it may have been the leader for a long time.
+  // If the leader's previous state is unknown, report no change, because it may have been the leader for a long time.
   const isNews = before.members.some((member) => member.id === newLeader?.id && roleOf(member) !== 'unknown');
   if (newLeader !== null && !isSame && isNews) {
     changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.status?.term}` });

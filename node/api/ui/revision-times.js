@@ -1,6 +1,7 @@
 /**
- * Finds when a revision was written, by the members' clock. Members record the time every ten seconds and map only from
- * time to revision, so this module runs a binary search over times to that precision.
+ * Finds when a revision was written, according to the members' clock. Members record the time every ten seconds, and
+ * the API maps only from time to revision. This module therefore runs a binary search over times, to a precision of ten
+ * seconds.
  */
 import { element, setText } from './dom.js';
 import { call, Refusal } from './keys-api.js';
@@ -47,7 +48,7 @@ async function search(/** @type {number} */ revision) {
   /** @type {number | null} */
   let earlierMs = null;
   let compactedRevision = 0;
-  // Step back exponentially until before the revision, then bisect.
+  // Step back exponentially to a time before the revision, then bisect.
   for (let stepMs = precisionMs; earlierMs === null || laterMs - earlierMs > precisionMs; stepMs *= 4) {
     /** @type {number} */
     const atMs = earlierMs === null ? laterMs - stepMs : (earlierMs + laterMs) / 2;

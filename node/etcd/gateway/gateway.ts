@@ -33,7 +33,7 @@ export type GatewayOptions = {
 
 /** Size of the gRPC prefix in the frames that methods return. */
 const FRAME_HEAD_BYTES = 5;
-/** Size factor of JSON over protobuf, due to base64, field names and quotes. */
+/** How many times larger JSON is than protobuf, because of base64, field names and quotes. */
 const JSON_OVERHEAD = 2;
 /** Maximum size of the events that a watch combines into one message. */
 const MAX_JOINED_BYTES = 4 << 20;
@@ -231,7 +231,7 @@ function errorBody({ code, message }: GrpcError): object {
   return { error: message, code, message, details: [] };
 }
 
-/** The last document of a failed stream, again with the fields of both etcd 3.5 and 3.6. */
+/** The last document of a failed stream. Like `errorBody`, it has the fields of both etcd 3.5 and 3.6. */
 function streamErrorBody({ code, message }: GrpcError): object {
   const status = httpStatusOf(code);
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };

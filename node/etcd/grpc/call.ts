@@ -146,5 +146,8 @@ export class Call {
   }
 }
 
-/** Shared by all streams, because every closing stream needs one and its stack trace is useless. */
+/**
+ * The abort reason when a stream closes. One instance is shared, because every closing stream needs it and its stack
+ * trace is useless.
+ */
 const GONE = new GrpcError(Code.Canceled, 'context canceled');

@@ -16,7 +16,7 @@ export class Inbox implements AsyncIterable<Buffer> {
   #failure: Error | null = null;
   #wake: (() => void) | null = null;
 
-  /** @param onEmpty called when the queue is drained, to resume reading */
+  /** @param onEmpty a callback that resumes reading when the queue is drained */
   constructor(onEmpty: () => void) {
     this.#onEmpty = onEmpty;
   }

@@ -82,7 +82,8 @@ export class MessageReader {
 
   /**
    * Copies the remaining bytes to a private buffer and charges them to the budget. Call this after consuming all
-   * complete messages: a chunk also holds frames of other streams, and a few leftover bytes would retain all of it.
+   * complete messages. A chunk also holds frames of other streams, so a few leftover bytes would otherwise keep the
+   * whole chunk in memory.
    * @throws GrpcError if the budget is exceeded
    */
   charge(): void {

@@ -1,9 +1,9 @@
 /**
- * Defines gRPC methods. The method table (../methods.ts) maps each path to one:
+ * Defines gRPC methods. The method table (../methods.ts) maps each path to a method:
  *
  *     '/etcdserverpb.KV/Put': unary(decodePutRequest, encodePutResponse, (request, call) => …),
  *
- * Message types end here: a `Method` takes and returns bytes.
+ * The server never sees message types: a `Method` takes and returns bytes.
  */
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Call } from './call.ts';

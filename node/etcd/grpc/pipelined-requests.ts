@@ -10,7 +10,7 @@ import type { StreamReply } from './reply.ts';
 export type PipelinedRequestHandler = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;
-  /** @param error null if every message got a response or the client disconnected */
+  /** @param error the failure; null if every message got a response or the client disconnected */
   ended(call: Call, reply: StreamReply, error: unknown): void;
   closed(): void;
 };

@@ -45,7 +45,7 @@ export class StreamReply {
     return hasRoom;
   };
 
-  /** @param error null for success */
+  /** @param error the failure; null on success */
   end(error: GrpcError | null): void {
     const stream = this.#stream;
     if (this.#isEnded) return;

@@ -41,7 +41,7 @@ export type GrpcServerOptions = {
   /** The error that ends streaming calls at shutdown. */
   readonly stopped: GrpcError;
   readonly tooMany: GrpcError;
-  /** Replaces `tooMany` for streams and aborted responses, because clients retry after this error. */
+  /** The error used instead of `tooMany` for streams and aborted responses, because clients retry after it. */
   readonly overloaded: GrpcError;
 };
 
@@ -191,7 +191,7 @@ export class GrpcServer implements Http2Service {
     );
   }
 
-  /** @param error null for success */
+  /** @param error the failure; null on success */
   #endReply(reply: StreamReply, call: Call, error: unknown): void {
     const failure = error === null ? null : this.#streamErrorOf(error, call);
     reply.end(failure);

@@ -10,11 +10,11 @@
  */
 
 const INITIAL_BYTES = 16 * 1024;
-/** Extra space on top of the previous large message's size, because similar messages vary slightly. */
+/** Extra space that is added to the previous large message's size, because similar messages vary slightly in size. */
 const SLACK_BYTES = 1024;
 /**
- * Maximum preallocation based on the previous large message. The next message may be much smaller, and would retain the
- * whole buffer.
+ * The maximum size to preallocate based on the previous large message. The next message may be much smaller, and would
+ * keep the whole buffer in memory.
  */
 const MOST_EXPECTED_BYTES = 64 * 1024;
 const FRAME_HEAD_BYTES = 5;
@@ -38,7 +38,7 @@ export class ProtoWriter {
     return this.#buffer.length - this.#start;
   }
 
-  /** Closes a nested message that was written since `position` was `end`. */
+  /** Finishes a nested message. `end` is the value of `position` before its fields were written. */
   message(field: number, end: number): void {
     this.#varint(this.position - end);
     this.#varint(field * 8 + LENGTH_DELIMITED);
@@ -92,7 +92,7 @@ export class ProtoWriter {
     this.#buffer.set(bytes, this.#start);
   }
 
-  /** Copies everything that was written since `position` was `end`. */
+  /** Copies everything written since `end`, an earlier value of `position`. */
   copySince(end: number): Buffer {
     return Buffer.from(this.#buffer.subarray(this.#start, this.#buffer.length - end));
   }

@@ -13,7 +13,9 @@ const response = reflected<HealthResponse>('grpc.health.v1.HealthCheckResponse')
 const SERVING = 1;
 const NOT_SERVING = 2;
 const SERVICE_UNKNOWN = 3;
-/** Watches poll readiness, because it can change without an event, as time passes without a leader. */
+/**
+ * Health watches poll the readiness, because it can change without an event, such as after some time without a leader.
+ */
 const LOOK_EVERY_MS = 500;
 
 /** @param services the valid service names, which all report the server's health */

@@ -37,7 +37,7 @@ export function leaseMethods(etcd: EtcdContext): Methods {
       if (ID < 0n) {
         throw refusal(etcd, call, new GrpcError(Code.InvalidArgument, 'etcdserver: a lease ID must not be negative'));
       }
-      // The member chooses an ID if none is given, and raises the TTL to outlast an election.
+      // The member chooses an ID if none is given, and raises a short TTL so that the lease outlasts an election.
       const ttlSeconds = TTL < 1n ? 1 : Number(TTL);
       const lease = await write(etcd, { kind: 'LeaseGrant', id: ID, ttlSeconds }, 'Lease', call);
       return { header: headerMessage(etcd.header(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
@@ -63,7 +63,7 @@ export function leaseMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * Returns the error for authenticated callers. Other callers get an authentication error and learn nothing about the
+ * Returns `error` if the caller is authenticated. Other callers get an authentication error and learn nothing about the
  * lease.
  */
 function refusal(etcd: EtcdContext, call: Call, error: GrpcError): GrpcError {

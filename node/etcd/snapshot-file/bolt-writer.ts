@@ -2,9 +2,9 @@
  * Writes a bbolt file sequentially, so that it can be streamed. The second meta page refers to the last pages, so the
  * buckets are read twice: once to count pages and once to send them. Only one page per tree level is held in memory.
  *
- * Counting can take minutes, and clients and proxies time out on an idle response. So the first page is sent during the
- * count. It is the meta page of an earlier, empty state, as in every new bbolt file, and its padding is sent one byte
- * at a time.
+ * Counting can take minutes, and clients and proxies time out on an idle response. To keep the response active, the
+ * first page is sent during the count, with its padding sent one byte at a time. That page does not depend on the
+ * count: as in every new bbolt file, it is the meta page of an earlier, empty state.
  */
 import {
   BRANCH,
@@ -29,7 +29,7 @@ export type Bucket = {
 };
 
 const PAGE_BYTES = 4096;
-/** Follows the two meta pages and the empty freelist. */
+/** The first data page, which follows the two meta pages and the empty freelist. */
 const FIRST_PAGE = 3;
 const FREE_LIST_PAGE = 2;
 /** bbolt stores the meta of even transactions in page 0 and of odd ones in page 1, and uses the later one. */
@@ -37,15 +37,19 @@ const EARLIER_STATE: State = { transaction: 2n, rootPage: FIRST_PAGE, pageCount:
 const TRANSACTION = 3n;
 /** Pages are batched into chunks, because each chunk has a fixed cost to send. */
 const PIECE_BYTES = 256 * 1024;
-/** Chunks counted per padding byte sent. This yields a few bytes per second and lasts for 60 GB. */
+/**
+ * During the count, one padding byte is sent per this many chunks. That is a few bytes per second, and the padding
+ * lasts for a 60 GB file.
+ */
 const PIECES_A_BYTE = 64;
 const MIN_BRANCH_CHILDREN = 2;
 const IS_BUCKET = 1;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * @param buckets the first bucket must be empty, because its page also serves as the root of the earlier state
- * @returns chunks, mostly empty during the count, which let the caller stop early if the client has disconnected
+ * @param buckets the buckets to write. The first must be empty, because its page is also the root of the earlier state.
+ * @returns the file's chunks. Most chunks during the count are empty; they let the caller stop early if the client has
+ * disconnected.
  */
 export async function* boltFile(buckets: readonly Bucket[]): AsyncGenerator<Buffer, void, undefined> {
   const first = metaPage(0, EARLIER_STATE);
@@ -118,7 +122,7 @@ type Level = { elements: Element[]; bytes: number };
 class Tree {
   readonly #pages: Pages;
   readonly #flags: number;
-  /** Leaves first. */
+  /** The open page of each level, starting with the leaves. */
   readonly #levels: Level[] = [{ elements: [], bytes: PAGE_HEAD_BYTES }];
 
   constructor(pages: Pages, flags: number = 0) {

@@ -20,9 +20,9 @@ export async function compressionOf(path: string): Promise<Compression | null> {
 }
 
 /**
- * Decompresses a file as a stream. The CRC of a zip entry is not checked, because the caller verifies the snapshot's own hash.
- *
- * @param to must not exist; the caller removes it, also after a failure
+ * Decompresses a file as a stream. The CRC of a zip entry is not checked, because the caller verifies the snapshot's
+ * own hash.
+ * @param to the file to create, which must not exist. The caller removes it, even after a failure.
  * @throws SnapshotDamaged
  */
 export async function decompress(
@@ -48,7 +48,7 @@ export async function decompress(
   }
 }
 
-/** @param entry null for gzip */
+/** @param entry the zip entry; null for gzip */
 function decoderOf(entry: ZipEntry | null): Transform {
   if (entry === null) return createGunzip(ZLIB_OPTIONS);
   return entry.isDeflated ? createInflateRaw(ZLIB_OPTIONS) : new PassThrough();

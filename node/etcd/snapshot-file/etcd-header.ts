@@ -24,7 +24,8 @@ export async function readHeader(
 }
 
 /**
- * Reads the compacted revision. An unfinished compaction counts, because a member, like etcd, completes it at startup.
+ * Reads the compacted revision. An unfinished compaction counts as done, because a member completes it at startup, as
+ * etcd does.
  */
 export async function readCompacted(buckets: BoltReader): Promise<number> {
   let compacted = 0;

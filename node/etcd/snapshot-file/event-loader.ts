@@ -1,7 +1,7 @@
 /**
- * Converts etcd's history to store rows. Each row refers to the version that it replaced. etcd keeps that index in
- * memory, but here the latest versions are kept on disk to bound memory. History rows omit their values, which are most
- * of the data and are written only once, into the snapshot.
+ * Converts etcd's history to store rows. Each row refers to the version that it replaced. etcd finds those versions in
+ * an in-memory index; this loader keeps the latest versions on disk instead, to bound memory. History rows omit their
+ * values, which are most of the data and are written only once, into the snapshot.
  */
 import type { Engine, EngineOperation } from '../../store/engine.ts';
 import { isIndexed } from '../../store/rows/indexed-events.ts';
@@ -56,8 +56,8 @@ export class EventLoader {
       this.lastRevision = item.modRevision;
       // `etcdutl snapshot restore --bump-revision` writes an event without a key, which only advances the revision.
       if (item.key.length === 0) continue;
-      // The previous version may have been compacted. Reads never go back past such a put, but watches look up every
-      // delete.
+      // If the previous version was compacted, a put needs no index row, because reads never look further back. A
+      // delete always needs one, because watches look up every delete.
       if ((replaced !== null || kind === 'Delete') && isIndexed(event, this.#format)) {
         const key = indexKey(item.key, item.modRevision);
         operations.push({ kind: 'Put', key, value: encodeIndex(event, replaced) });

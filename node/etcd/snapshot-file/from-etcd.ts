@@ -2,7 +2,7 @@
  * Converts an etcd snapshot to a Quorate snapshot, preserving keys, revisions, versions, history, leases, users and
  * roles. The output is deterministic, because the initial members compare their starting state.
  *
- * The conversion scans etcd's history twice, which has the same order as Quorate's. The first scan builds all rows
+ * etcd's history is in the same order as Quorate's, and the conversion scans it twice. The first scan builds all rows
  * without values in a temporary store. The second fills in the values while writing the snapshot. Memory use is
  * therefore constant, and the disk holds only one extra copy of the values.
  */
@@ -42,7 +42,7 @@ export type MovedIn = {
 export type MoveOptions = {
   /** Whether the new cluster keeps etcd's revisions and history, without a revision bump. */
   readonly goesOn: boolean;
-  /** Must not exist. It is removed afterward. */
+  /** A temporary directory, which must not exist. It is removed afterward. */
   readonly scratchDirectory: string;
   /** Cancels the conversion, which can take minutes for a large snapshot. */
   readonly signal?: AbortSignal;
@@ -61,7 +61,7 @@ const END = Buffer.from([0xff]);
 
 /**
  * @param from a file created by `etcdctl snapshot save`
- * @param to must not exist; valid only if the conversion succeeds
+ * @param to the file to create, which must not exist. It is valid only if the conversion succeeds.
  * @throws SnapshotDamaged
  */
 export function convertEtcdSnapshot(from: string, to: string, options: MoveOptions): Promise<MovedIn> {

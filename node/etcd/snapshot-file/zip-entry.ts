@@ -16,7 +16,7 @@ const ZIP64_LOCATOR_SIGNATURE = 0x0706_4b50;
 const ZIP64_LOCATOR_BYTES = 20;
 const ZIP64_END_BYTES = 56;
 const ZIP64_EXTRA_ID = 1;
-/** A 32-bit field with this value continues in the zip64 extra field. */
+/** A 32-bit field with this value has its real value in the zip64 extra field. */
 const IN_ZIP64 = 0xffff_ffff;
 const CENTRAL_HEADER_BYTES = 46;
 const LOCAL_HEADER_BYTES = 30;
@@ -29,7 +29,7 @@ const DEFLATED = 8;
 export async function onlyZipEntry(archive: DiskFile): Promise<ZipEntry> {
   try {
     const headers = [...centralHeaders(await readCentralDirectory(archive))];
-    // The archiver of macOS adds a metadata entry for each file.
+    // The macOS archiver adds a metadata entry for each file.
     const files = headers.filter((header) => !/\/$|^__MACOSX\//.test(nameOf(header)));
     if (files.length !== 1) {
       throw new SnapshotDamaged(

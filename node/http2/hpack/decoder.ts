@@ -90,7 +90,7 @@ export class HpackDecoder {
 
   /**
    * Reads an integer (section 5.1).
-   * @param mask the bits of its prefix
+   * @param mask the bit mask of the integer's prefix
    */
   #integer(mask: number): number {
     let value = this.#byte() & mask;

@@ -11,7 +11,7 @@ export class DynamicTable {
     this.#maxBytes = maxBytes;
   }
 
-  /** @param index 0 for the newest field */
+  /** @param index the field's position, where 0 is the newest */
   at(index: number): HeaderField | undefined {
     return this.#fields[this.#fields.length - 1 - index];
   }

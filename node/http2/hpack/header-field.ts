@@ -18,7 +18,7 @@ export class HeaderField {
   /** Whether the field is valid in a request, considered in isolation. */
   readonly isValid: boolean;
 
-  /** @param value each character is one byte */
+  /** @param value the field's value, with one character per byte */
   constructor(name: string, value: string) {
     this.name = name;
     this.value = value;

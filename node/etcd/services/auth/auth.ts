@@ -115,8 +115,9 @@ export function authMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * An external token issuer reads the auth revision before it enables authentication, because etcd reports it only to
- * users afterwards. Its tokens stay valid only if the cluster records when authentication was enabled.
+ * Builds the change that enables authentication. An external token issuer must read the auth revision beforehand,
+ * because afterward etcd reports it only to authenticated users. Tokens with that revision stay valid only if the
+ * cluster records when authentication was enabled, which requires a newer data format.
  */
 async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthChange> {
   if (!etcd.tokens.canIssue) {
@@ -151,7 +152,8 @@ function change<Request extends object>(
 
 /**
  * Defines a method that reads users or roles.
- * @param look receives a null `caller` while authentication is disabled and reads are unrestricted
+ * @param look a function that builds the response. Its `caller` is null while authentication is disabled and reads are
+ * unrestricted.
  */
 function read<Request extends object>(
   etcd: EtcdContext,

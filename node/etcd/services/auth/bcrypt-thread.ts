@@ -1,4 +1,4 @@
-/** The worker thread of bcrypt.ts. It runs one task and exits. */
+/** The worker thread for bcrypt.ts. It runs one task and exits. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
 import type { BcryptTask } from './bcrypt.ts';

@@ -16,7 +16,9 @@ const derive = promisify(scrypt) as (
 /** The scrypt cost: 16 MiB and tens of milliseconds, off the event loop. */
 const COST = { N: 16_384, r: 8, p: 1 };
 const BYTES = 32;
-/** Hashing uses at most this many of libuv's four threads, because the log needs them too when the disk is slow. */
+/**
+ * Hashing uses at most this many of libuv's four threads, because Raft log writes need them too when the disk is slow.
+ */
 const MAX_AT_ONCE = 2;
 
 /** Returns both hashes with their salts and parameters. Members of the previous release read only the first. */
@@ -30,7 +32,8 @@ export async function hashPassword(password: string): Promise<string> {
 /**
  * Verifies a password.
  * @param stored the stored hash; with null, verification fails but takes the usual time
- * @param isWanted checked when the task leaves the queue; if false, hashing is skipped and the result is false
+ * @param isWanted whether the result is still needed when the task leaves the queue; if not, hashing is skipped and the
+ * result is false
  */
 export async function isPassword(
   password: string,

@@ -15,7 +15,7 @@ export const snapshotResponse = reflected<SnapshotResponse>('etcdserverpb.Snapsh
 
 type SnapshotResponse = {
   readonly header: HeaderMessage;
-  /** At least this many bytes follow. */
+  /** A lower bound on the number of bytes that follow. */
   readonly remaining_bytes: number;
   readonly blob: Buffer;
   readonly version: string;

@@ -25,8 +25,8 @@ type StatusResponse = {
 const ALARMS_TIMEOUT_MS = 500;
 
 export async function status(etcd: EtcdContext): Promise<StatusResponse> {
-  // Wait to catch up, because clients compare this response with those from before a restart. If catching up is slow,
-  // report the current position before the client times out.
+  // Wait for the member to catch up, because clients compare this response with those from before a restart. If
+  // catching up is slow, report the current position before the client times out.
   await etcd.member.caughtUp({ timeoutMs: etcd.limits.requestTimeoutMs / 2 }).catch(() => undefined);
   const own = await etcd.member.status();
   const running = own.state === 'Parked' ? null : own;

@@ -27,7 +27,7 @@ export class JoinedEvents {
   readonly #chunks: Buffer[] = [];
   #bytes = 0;
 
-  /** @param breakOff ends the watch when the response budget needs the memory back */
+  /** @param breakOff a callback that ends the watch when the response budget must reclaim the memory */
   constructor(revision: number, responseBudget: ResponseBudget, maxBytes: number, breakOff: () => void) {
     this.#revision = revision;
     this.#responseBudget = responseBudget;
@@ -47,7 +47,7 @@ export class JoinedEvents {
     this.#held.took(chunk.length, 0);
   }
 
-  /** Hands over the events. From here on, the sender accounts for them. */
+  /** Returns the events and releases them from the response budget. The sender then accounts for them. */
   take(): readonly Buffer[] {
     this.#held.end();
     return this.#chunks;

@@ -25,7 +25,7 @@ type Watching = {
   readonly wantsProgress: boolean;
   /** Whether nothing was sent for this watch since the last progress interval. */
   isQuiet: boolean;
-  /** Whether to send a progress notification when this watch's next progress mark arrives. */
+  /** Whether to send a progress notification when the store next reports this watch's progress (a progress mark). */
   isNotified: boolean;
   /** The events collected so far of a revision that spans several batches. Null if the client accepts fragments. */
   joined: JoinedEvents | null;
@@ -43,7 +43,10 @@ export class WatchStream {
   readonly #watching = new Map<number, Watching>();
   /** IDs of watches ended by compaction. As in etcd, they remain in use until the client cancels them. */
   readonly #compacted = new Set<number>();
-  /** The watches whose progress marks a progress request is still waiting for. Null if no request is pending. */
+  /**
+   * The watches that have not yet delivered a progress mark for the pending progress request. Null if no request is
+   * pending.
+   */
   #unmarked: Set<Watching> | null = null;
   #lowestMark = 0;
   #nextId = 0;

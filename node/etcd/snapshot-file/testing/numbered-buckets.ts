@@ -1,4 +1,4 @@
-/** Input for the bbolt writer whose tree shape a test controls through the size of keys and entries. */
+/** Test input for the bbolt writer. A test controls the shape of the tree through the sizes of keys and entries. */
 import type { Bucket } from '../bolt-writer.ts';
 
 export type TreeShape = {
