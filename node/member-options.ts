@@ -1,4 +1,4 @@
-/** Builds the driver's options from the configuration. */
+/** Builds a member's options from the user's configuration. */
 import type { Addresses } from './addresses.ts';
 import type { Config } from './config/config.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
@@ -37,7 +37,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
       electionTimeoutMs: config.electionTimeoutMs,
     },
     limits: {
-      // Options have the same names as their settings, so a new driver limit needs no change here.
+      // Each limit has the same name in `Config` and `MemberOptions`, so a new limit needs no change here.
       ...config,
       maxBufferedResponseBytes: Math.min(
         MAX_BUFFERED_RESPONSE_BYTES,

@@ -1,6 +1,6 @@
 /**
- * A histogram of seconds that is cheap to update and does not allocate. For every value, prom-client's own histogram
- * looks up the bucket and the series by string keys.
+ * A histogram of seconds that is cheap to update and does not allocate. It replaces prom-client's histogram, which
+ * looks up the bucket and the series by string keys for every observation.
  */
 import type { Metric, Registry } from 'prom-client';
 

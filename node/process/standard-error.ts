@@ -24,7 +24,7 @@ export class StandardError {
     this.#wait(Buffer.from(lines));
     if (this.#isWriting) return;
     this.#isWriting = true;
-    // Batch the lines of one event loop iteration. Until the write starts, `flushSync` can still write all of them.
+    // Batch the lines of one event loop iteration. If the process exits first, `flushSync` writes them.
     setImmediate(() => this.#writeWaiting());
   }
 

@@ -26,7 +26,8 @@ export function stateAtStart(
     membership,
     raft: {
       hardState: {
-        // An initial member, or one that has just installed a snapshot, may have no hard state for the base's term yet.
+        // After a bootstrap or a snapshot installation, the stored term may be older than the term at which the log
+        // starts (`base.term`).
         term: Math.max(hardState.term, base.term),
         vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,
         commit: mustReapplyThrough,

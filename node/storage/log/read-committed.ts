@@ -54,7 +54,7 @@ class CommittedEntries {
   /** Adds the next batch. Returns the entries that it shows to be committed. */
   add({ batch, sequence }: StreamedBatch): readonly Entry[] {
     const { entries, hardState, kept } = batch;
-    // A missing batch may have overwritten the pending entries.
+    // After a gap in the sequence, drop the uncommitted entries: a batch in the gap may have replaced them.
     if (this.#lastSequence !== null && sequence !== this.#lastSequence + 1) this.#open = [];
     this.#lastSequence = sequence;
     if (entries.length > 0 && this.#open.length > 0) {

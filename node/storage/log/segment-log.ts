@@ -37,7 +37,8 @@ export class SegmentLog implements RaftLog {
   #lastWrite: Promise<void> = Promise.resolve();
   readonly #archive: LogArchive;
   /**
-   * The index at which the current state was installed. Any entries through this index belong to a different history.
+   * The index of the last bootstrap, snapshot installation or recovery. Entries up to this index may belong to a
+   * different history.
    */
   #beganAfter: number;
 
@@ -170,7 +171,7 @@ export class SegmentLog implements RaftLog {
   }
 }
 
-/** Larger entry data is written in place, because copying megabytes costs more than an extra write vector element. */
+/** Entry data below this size is copied into the batch buffer. Larger data is cheaper to write from its own buffer. */
 const COPY_BELOW_BYTES = 16 * 1024;
 /** The largest scratch buffer that is retained between batches. */
 const MAX_SCRATCH_BYTES = 2 * 1024 * 1024;

@@ -1,5 +1,5 @@
 /**
- * Deletes keys that need not be contiguous, such as those of a lease, when their events are too many to hold in memory.
+ * Deletes a set of keys, such as those of a lease, whose delete events do not fit in memory. The keys may be scattered.
  * The events are written to the engine in chunks while the entry executes (prewritten-rows.ts). The keys themselves are
  * deleted with the entry's batch.
  */
@@ -21,7 +21,7 @@ import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } fr
 import type { Authorship, Keys } from '../types.ts';
 
 export class PrewrittenDeletes {
-  /** The number of deleted keys per block. */
+  /** The number of deleted keys in each block of consecutive keys (block-counts.ts). */
   readonly removal: RemovalCounts;
   readonly #reader: EngineReader;
   readonly #authorship: Authorship | null;

@@ -36,8 +36,8 @@ export function cachedRange(recent: Recent, range: Range): RangeResult | null {
 }
 
 /**
- * @returns the result, or null if the engine must be read. That includes a result that is too large, because only the
- * engine read path computes its exact size.
+ * @returns the result, or null if the engine must be read. An oversized result also returns null, because only
+ * the engine read path computes the exact size.
  */
 export function cachedTxn(recent: Recent, txn: Txn): TxnResult | null {
   return runTxn(recent, txn, { leftBytes: MAX_WRITE_RESULT_BYTES });

@@ -113,7 +113,7 @@ function placeOf(leader: LeaderKey | null | undefined): Held {
   if (!leader) throw new GrpcError(Code.Unknown, '"leader" field must be provided');
   if (leader.key.length === 0) throw etcdError('emptyKey');
   const revision = Number(leader.rev);
-  // This cannot be a queue entry, because no key is created at revision 0.
+  // No candidate's key can have such a revision or lease, so the caller cannot be the leader.
   if (!Number.isSafeInteger(revision) || revision < 1 || leader.lease < 0n) {
     throw new GrpcError(Code.Unknown, 'election: not leader');
   }
