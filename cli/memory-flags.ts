@@ -1,7 +1,7 @@
 /**
  * Runtime flags that keep a member's memory small. V8 sizes its heap generations by the machine's memory, and glibc
- * keeps an arena for each of RocksDB's threads. On a large machine that doubles a member's memory without benefit. V8's
- * parallel GC threads are kept, because otherwise their work moves to the main thread.
+ * keeps an arena for each of RocksDB's threads. On a large machine, these defaults double a member's memory without
+ * benefit. V8's parallel GC threads stay enabled, because otherwise their work moves to the main thread.
  */
 import { containerMemoryBytes } from '../node/process/container-memory.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
@@ -12,9 +12,9 @@ export const memberNodeFlags: readonly string[] = [
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
-  // By default, glibc raises these two thresholds to match the largest block ever freed (a log segment), and then never
-  // returns that memory. Both values exceed the default request limit, so that copying a value does not map new pages
-  // each time.
+  // By default, glibc raises these two thresholds to match the largest allocation ever freed, which is a log segment.
+  // It then never returns that memory to the system, so set fixed values. Both exceed the default request size limit,
+  // so that copying a value does not map new pages each time.
   MALLOC_MMAP_THRESHOLD_: String(2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
   // Enable the compile cache before the first file loads. Node's type stripper takes 15 MiB, and is not loaded if all
@@ -62,8 +62,9 @@ export function applyMemoryFlags(command: string | undefined): void {
 const MAX_HEAP_SHARE = 0.75;
 
 /**
- * Returns the flags that the process lacks. An oversized heap flag counts as missing, because the kernel would kill the
- * member before V8 collects. This happens when a vertical autoscaler lowers the pod's memory limit.
+ * Returns the flags that the process lacks. A heap size flag that is too large for the container counts as missing,
+ * because the kernel would kill the member before V8 collects garbage. A flag becomes too large when a vertical
+ * autoscaler lowers the pod's memory limit.
  */
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
   const isTooMuch = (flag: string): boolean =>

@@ -21,8 +21,8 @@ export class AuthApi {
   }
 
   /**
-   * Makes a change. It is not retried after an unknown outcome, because a repeat would fail as a duplicate. The single
-   * attempt therefore gets the call's whole timeout, because password hashing can be slow on a busy member.
+   * Changes a user or role. The call is not retried after an unknown outcome, because a repeat would fail as a
+   * duplicate. Its single attempt gets the whole call timeout, because password hashing can be slow on a busy member.
    */
   async change(call: string, body: object): Promise<void> {
     await this.#post(call, { body, isRepeatable: false, attemptTimeoutMs: this.#changeTimeoutMs });

@@ -29,8 +29,9 @@ export type Request = {
   /** The request body. An object is sent as JSON. */
   readonly body?: string | Uint8Array<ArrayBuffer> | object;
   /**
-   * Whether the request can be retried after an unknown outcome. Attempts must not overlap: only requests from
-   * `readRequest` would be safe to hedge, because watch, snapshot and log requests would open two streams.
+   * Whether the request can be retried after an unknown outcome. This does not allow concurrent attempts (hedging): a
+   * watch, snapshot or log request would then open two streams. Only requests from `readRequest` would be safe to
+   * hedge.
    */
   readonly isRepeatable: boolean;
   /**
@@ -85,8 +86,8 @@ export class Caller {
   readonly endpoints: readonly string[];
   readonly #options: CallerOptions;
   /**
-   * The index of the endpoint that new calls try first: the last one that responded or, if that member is stopping, the
-   * next one.
+   * The index of the endpoint that new calls try first. This is the last endpoint that responded. If that member is
+   * stopping, it is the next endpoint.
    */
   #preferred = 0;
   /** The time and result of each endpoint's last liveness probe. */
@@ -174,7 +175,7 @@ export class Caller {
       if (isVerdict(result.error)) findings.mayHaveHappened = false;
       else if (result.certainty === 'Unknown' && isWrite) findings.mayHaveHappened = true;
       const mayRetry = result.certainty === 'Refused' || (result.certainty === 'Unknown' && request.isRepeatable);
-      // The next call must not start at a hung member, where it would also fail or have an unknown outcome.
+      // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
       if (result.certainty === 'Unknown') this.leave(endpoint);
       if (!mayRetry) throw result.error;
       const delayMs = delayBeforeRetryMs(result, attempts, this.endpoints.length, Math.random());

@@ -262,7 +262,8 @@ export class Client {
     let sentAtMs = performance.now();
     const granted = await this.grantLease(ttlSeconds, options);
     if (performance.now() - sentAtMs > granted.ttlSeconds * 500) {
-      // The first attempt may have granted the lease before an outage delayed the response, so it may expire soon.
+      // The lease may be about to expire: the first attempt may have granted it, and an outage then delayed the
+      // response. So renew it now.
       sentAtMs = performance.now();
       await this.keepAlive(granted.id, options);
     }
@@ -314,7 +315,10 @@ export class Client {
     return cluster.bootstrap(this.#caller, record, options);
   }
 
-  /** Tells a member without data which cluster has added it. Idempotent. See also `joinCluster`. */
+  /**
+   * Sends the join record to a member without data. The record names the cluster that has added the member. Idempotent.
+   * See also `joinCluster`.
+   */
   join(record: ApiJoin, options: CallOptions = {}): Promise<void> {
     return cluster.join(this.#caller, record, options);
   }

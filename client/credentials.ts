@@ -39,8 +39,8 @@ export class Credentials {
       try {
         return await call(shown);
       } catch (error) {
-        // Without a token, the client certificate authorizes an administrative call. If it is not an administrator's
-        // certificate, a token may still succeed.
+        // A call without a token is authorized by the client certificate. If the member denies it because the
+        // certificate is not an administrator's, a retry with a token may still succeed.
         const isOfCertificate = shown === null && error instanceof QuorateError && error.code === 'permission_denied';
         if (isAgain || !(isTokenRefused(error) || isOfCertificate)) throw error;
         this.#forget(token);

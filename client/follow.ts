@@ -94,8 +94,8 @@ function successorOf(key: Bytes): Bytes {
 }
 
 /**
- * Returns the key as text. The name of a binary key starts with an unpaired surrogate, so it cannot collide with a text
- * key.
+ * Returns the key as text, for use as a map key. The text of a binary key starts with an unpaired surrogate, so it
+ * cannot collide with a text key.
  */
 function nameOf({ keyBytes }: KeyValue): string {
   const { key, key_base64 } = jsonField('key', keyBytes);

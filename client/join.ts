@@ -148,8 +148,8 @@ export function nextJoinStep(
   if (cluster_id !== undefined)
     return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data directory`);
   const holder = cluster.members.find((member) => member.name === name || member.peer_address === peer_address);
-  // A member without an incarnation was added by address only (etcd's MemberAdd). The process that joins from that
-  // address claims the member ID.
+  // The incarnation is the random ID of a member's data directory. A member without one was added by address only
+  // (etcd's MemberAdd). The process that joins from that address claims the member ID.
   if (holder === undefined || holder.incarnation === '') return { kind: 'Add' };
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;
@@ -193,8 +193,9 @@ function invitation(newcomer: ApiStatus, cluster: ApiCluster, id: number): Param
 }
 
 /**
- * Attempts one change. After a transient failure, such as a concurrent change or a lagging learner, or after an unknown
- * outcome, it waits briefly and returns so that the caller reads the state again. It throws other errors.
+ * Attempts one membership change. After a transient failure or an unknown outcome, it waits briefly and returns, so
+ * that the caller reads the state again. Examples of transient failures are a concurrent change and a lagging learner.
+ * Other errors are thrown.
  */
 async function attempt(change: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
   try {

@@ -55,7 +55,8 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
  */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
   checkOptions(options, lockOptions);
-  // Check first, so that a failed attempt leaves no queue entry that would make the next attempt fail.
+  // Check before joining the queue. A failed attempt could otherwise leave a queue entry behind, which would make the
+  // next attempt fail too.
   if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
   return joinQueue(client, name, options, isFirst);
 }

@@ -4,8 +4,10 @@ import { describeConnectionFailure } from './connection-errors.ts';
 import { QuorateError, type QuorateErrorCode } from './errors.ts';
 
 /**
- * What a failure implies about the request. `Refused`: it had no effect, so any request can be retried. `Unknown`: it
- * may have been applied, so only a repeatable request can be retried. `Final`: retrying would not help.
+ * What a failure implies about the request:
+ * - `Refused`: the request had no effect, so any request can be retried.
+ * - `Unknown`: the request may have been applied, so only a repeatable request can be retried.
+ * - `Final`: retrying would not help.
  */
 export type Certainty = 'Refused' | 'Unknown' | 'Final';
 
@@ -65,8 +67,8 @@ export function isTransientError(error: QuorateError): boolean {
 
 /**
  * Errors that prove that no attempt of a write was applied, because a member returns them only after checking the
- * idempotency key. Other errors say nothing about an earlier attempt whose response was lost: that attempt may have
- * filled the disk, or reached a member with different settings.
+ * idempotency key. Any other error says nothing about an earlier attempt whose response was lost. For example, the
+ * earlier attempt may have succeeded and filled the disk, or it may have reached a member with different settings.
  */
 const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'precondition_failed',

@@ -206,7 +206,10 @@ export type ApiStatus = {
    */
   cluster_format?: number;
   state: ApiMemberState;
-  /** Why the member is parked. `message` says what to do. */
+  /**
+   * Why the member is parked, which means that it is alive but does not participate in a cluster. `message` says what
+   * to do.
+   */
   reason?: ParkedReason;
   message?: string;
   /** The cluster ID from the accepted bootstrap record, available even before the bootstrap completes. */
@@ -294,10 +297,12 @@ export type ApiTransfer = { to?: number };
 export type ApiTransferAnswer = { leader: number };
 export type ApiRecover = { cluster_id: string; nonce: string };
 /**
- * The body of `POST /v1/follow`. `source` is the ID of the cluster to replicate, or null to stop. The request has no
- * effect unless the store is at `revision`; null matches any revision. With `may_lack`, a cluster that stops
- * replicating raises its revision by 10^12. `auth` replaces all users and roles. If `revision` is null, `auth` applies
- * only if the cluster already replicates this source.
+ * The body of `POST /v1/follow`.
+ * - `source`: the ID of the cluster to replicate, or null to stop replicating.
+ * - `revision`: the request has no effect unless the store is at this revision. Null matches any revision.
+ * - `may_lack`: if set, a cluster that stops replicating raises its revision by 10^12.
+ * - `auth`: replaces all users and roles. If `revision` is null, this applies only if the cluster already replicates
+ *   this source.
  */
 export type ApiFollow = {
   source: string | null;
@@ -329,13 +334,13 @@ export type ApiFollowed = {
 /** A cluster's role in replication between clusters. Absent if `quorate follow` 0.2 or later has never changed it. */
 export type ApiReplication = {
   state: 'Primary' | 'AwaitingSource' | 'Copying' | 'Following' | 'Unverified' | 'Diverged' | 'Promoted' | 'Fenced';
-  /** False while the standby's keys may not match any state that the source has had. */
+  /** False while the standby's copy is incomplete: its keys may not match any state that the source has had. */
   complete: boolean;
   /** The sequence number of the current `quorate follow` session. */
   epoch: number;
-  /** When the follower (the `quorate follow` process) last reported, in RFC 3339. */
+  /** When the `quorate follow` process last reported, in RFC 3339. */
   active_at?: string;
-  /** The follower's last error. It is cleared when replication makes progress again. */
+  /** The last error of the `quorate follow` process. It is cleared when replication makes progress again. */
   problem?: string;
   /** The revision and the time at which the standby was last in sync with its source. */
   synced?: { revision: number; time: string };

@@ -61,8 +61,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   /**
-   * Connects and resolves with the start revision, once no later event can be missed. Iterating connects automatically.
-   * Call this explicitly before an action whose event you must not miss.
+   * Connects, and resolves with the start revision. From then on, no event can be missed. Iterating connects
+   * automatically, so you need this call only before an action whose event you must not miss.
    */
   start(): Promise<number> {
     this.#started ??= this.#begin();

@@ -13,7 +13,10 @@ export function replicationOf({ source, replication }: ApiFollowed): ApiReplicat
   return replication ?? { state: source === null ? 'Primary' : 'Unverified', complete: true, epoch: 0 };
 }
 
-/** Returns null if a member runs a release without data format 6. The caller then falls back to `followCluster`. */
+/**
+ * Changes the replication state. Returns null if a member runs a release that does not support data format 6. The
+ * caller then falls back to `followCluster`.
+ */
 export async function changeIfSupported(
   cluster: ClusterAdmin,
   change: ApiReplicationChange,

@@ -55,8 +55,8 @@ function matching({ key, standby, source }: KeyPair, revision: number): KeyValue
 }
 
 /**
- * Whether the standby's copy of this key may have no lease. Negative lease IDs are not replicated, and earlier releases
- * dropped leases that had already ended.
+ * Whether it is acceptable that the standby's copy of this key has no lease. There are two such cases: negative lease
+ * IDs are not replicated, and earlier releases dropped leases that had already ended.
  */
 async function mayLackLease({ connection }: Session, { lease }: KeyValue): Promise<boolean> {
   return lease < 0n || (await connection.ttlSecondsOf(lease)) === null;

@@ -20,7 +20,8 @@ export function copy(session: Session): Promise<void> {
     for await (const leases of snapshot.leases()) for (const { id, ttlSeconds } of leases) ttls.set(id, ttlSeconds);
     const writer = new RevisionWriter(session, async () => ttls, compactedRevision);
     if (!isFirst && revision < compactedRevision) {
-      // The real revisions of these deletes are lost, so they all become part of the next revision.
+      // The source has compacted these deletes, so their real revisions are unknown. Apply them all in the standby's
+      // next revision.
       for await (const keys of vanishedKeys(context.standby, connection, revision, compactedRevision)) {
         await writer.add(keys.map((key) => deletionOf(key, revision + 1)));
       }

@@ -28,8 +28,8 @@ export function isRefusal(error: unknown): boolean {
 }
 
 /**
- * Whether the standby rejected a request because its replication state changed during the session. This also checks the
- * cause of an unknown outcome.
+ * Whether the standby rejected a request because its replication state changed during the session. For an
+ * `outcome_unknown` error, this checks the error's `cause`.
  */
 export function isSessionOver(error: unknown): error is QuorateError {
   if (!(error instanceof QuorateError)) return false;
@@ -46,7 +46,10 @@ export function isTransient(error: unknown): boolean {
   );
 }
 
-/** Adds the cause and the remedy if the standby has rejected the follower's certificate. Returns other errors unchanged. */
+/**
+ * If the standby has rejected the client certificate of `quorate follow`, adds the cause and the remedy to the error.
+ * Returns other errors unchanged.
+ */
 export function explainLockout(error: unknown): unknown {
   const isLockout =
     error instanceof QuorateError &&

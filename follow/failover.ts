@@ -1,6 +1,6 @@
 /**
- * Promotes a standby whose source is lost. If the source comes back, nothing else tells it that it was replaced, so the
- * command keeps trying to fence it.
+ * Promotes a standby whose source is lost. A source that comes back does not know that it was replaced, and would
+ * accept writes. The command therefore keeps trying to fence the source, which stops its writes.
  */
 import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
@@ -53,7 +53,8 @@ function promotedEarlier(followed: ApiFollowed): Promoted {
   const { promotion } = replicationOf(followed);
   if (promotion !== undefined)
     return { sourceId: promotion.source, lastRevision: promotion.last_revision, attempt: promotion.epoch };
-  // In data format 5, the only evidence of a failover is the gap in the revisions.
+  // Data format 5 does not record a failover. The only evidence is that a failover raises the revision by
+  // `REVISION_GAP`.
   if (followed.revision > REVISION_GAP) return { sourceId: null, lastRevision: null, attempt: 0 };
   throw new FollowError('the cluster is not a standby: it already accepts writes');
 }

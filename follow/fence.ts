@@ -18,7 +18,7 @@ export type FenceOptions = {
   readonly sourceId: string;
   /** The ID of the cluster that takes over. */
   readonly successor: string;
-  /** The successor's epoch. */
+  /** The number of the switchover attempt, which is the successor's epoch (see session.ts). */
   readonly attempt: number;
 };
 
@@ -38,7 +38,8 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
   };
   const unfence = async (): Promise<void> => {
     const after = (await changeIfSupported(admin, { kind: 'Unfence', successor, attempt })) ?? (await admin.followed());
-    // If the source stays `Fenced`, a later attempt has fenced it, and the user must not be told to lift that fence.
+    // A format 5 fence shows as `Unverified`, and the user must lift it. The state `Fenced` is not an error here: it
+    // means that a later attempt has fenced the source, and that fence must stay.
     if (after.source === successor && replicationOf(after).state === 'Unverified') {
       throw new FollowError('an earlier switchover left a fence of data format 5, which is not lifted automatically');
     }
@@ -66,9 +67,10 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
 }
 
 /**
- * Fences etcd with a CORRUPT alarm, which makes it refuse writes. etcd accepts any member ID for an alarm, so that
- * field identifies the fence: 32 bits derived from the successor's ID, and 32 bits for the attempt.
- * @param isExclusive whether a CORRUPT alarm that this standby did not raise is an error
+ * Fences etcd with a CORRUPT alarm, which makes etcd refuse writes. etcd accepts any member ID for an alarm, so this
+ * function uses the member ID to identify the fence: 32 bits are derived from the successor's ID, and 32 bits hold the
+ * attempt number.
+ * @param isExclusive whether to fail if etcd has a CORRUPT alarm that this standby did not raise
  */
 export function etcdFence(
   source: Source,

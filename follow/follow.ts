@@ -1,6 +1,7 @@
 /**
- * Makes a cluster follow an etcd or another Quorate cluster, and optionally switches over to it. All state is stored in the standby
- * (node/store/replication/), so the process can be stopped and restarted at any time.
+ * Makes a cluster (the standby) replicate an etcd or another Quorate cluster (the source), and optionally switches over
+ * to the standby. All state is stored in the standby (node/store/replication/), so the process can be stopped and
+ * restarted at any time.
  */
 import type { ApiFollowed } from '../client/types.ts';
 import type { Clock } from './clock.ts';
@@ -41,7 +42,7 @@ export type FollowOptions = {
 export type FollowResult = Switched & { readonly isSourceQuorate: boolean };
 
 const RETRY_MS = 1000;
-/** Another follower counts as gone after this long without a heartbeat. */
+/** Another `quorate follow` process counts as gone after this long without a heartbeat. */
 const IDLE_MS = 20_000;
 const IDLE_POLL_MS = 2_000;
 const MAX_REPORTED_CHARACTERS = 500;
@@ -59,7 +60,7 @@ export function follow(options: FollowOptions): Promise<FollowResult | null> {
 class Follower {
   readonly #options: FollowOptions;
   readonly #context: SessionContext;
-  /** The epoch that this process last requested. Null before its first session. */
+  /** The epoch (session number) that this process last requested. Null before its first session. */
   #epoch: number | null = null;
   #hasConnected = false;
   /** Whether the cluster is known to be a standby. Errors are recorded only in a standby. */
@@ -163,7 +164,8 @@ class Follower {
     if (isQuorate) warnings.quotas((await source.admin.limits().catch(() => [])).length);
     const { state } = replicationOf(own);
     if (state !== 'Fenced' && state !== 'Unverified') return;
-    // Resuming must work without the source's admin token. The check then uses only the revisions, which is stricter.
+    // Resuming must work without the source's admin token. If the source denies access to its replication state,
+    // `assertNoUnreplicatedWrites` compares only the revisions, which is a stricter check.
     const withoutAccess = (error: unknown): null => {
       if (isRefusal(error)) return null;
       throw error;

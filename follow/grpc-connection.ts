@@ -22,8 +22,8 @@ const MAX_MESSAGE_BYTES = 1 << 30;
 const WINDOW_BYTES = 8 << 20;
 const CONNECT_TIMEOUT_MS = 5_000;
 /**
- * Pings detect a server that has died without closing the connection. etcd closes a connection that sends them more often than every
- * five seconds, or while it has no open stream.
+ * Pings detect a server that has died without closing the connection. etcd closes a connection that sends pings more
+ * often than every five seconds, or that sends them without an open stream.
  */
 const PING_INTERVAL_MS = 10_000;
 

@@ -1,11 +1,11 @@
-/** Replicates leases. They have no revisions and no watch reports them, so the follower polls the source. */
+/** Replicates leases. They have no revisions and no watch reports them, so `quorate follow` polls the source. */
 import type { LeaseId } from '../node/store/types.ts';
 import type { Session } from './session.ts';
 import type { GrantedLease, SourceConnection } from './source.ts';
 
 /**
- * The TTL given to a lease that had already ended when the follower looked it up. Its keys keep their lease ID, so
- * after a failover they expire even if their deletion was never replicated.
+ * The TTL that the standby gives to a lease that had already ended on the source when it was looked up. The keys stay
+ * attached to that lease, so after a failover they expire even if their deletion was never replicated.
  */
 export const ENDED_LEASE_TTL_SECONDS = 1;
 const CONCURRENT_LOOKUPS = 64;
@@ -49,7 +49,8 @@ export class LeaseTtls {
 /** Grants the source's leases on the standby, and ends the standby's other leases. Returns the number of leases. */
 export async function syncLeases(session: Session, ttls: LeaseTtls): Promise<number> {
   const { connection, context } = session;
-  // The standby is read first: a lease that is granted in between must not look as if it had ended.
+  // Read the standby before the source. In the opposite order, a lease granted between the two reads could appear only
+  // on the standby, and would look as if it had ended.
   const present = new Map((await context.standby.leases()).map(({ id, ttl_seconds }) => [BigInt(id), ttl_seconds]));
   const living = new Set((await connection.leases()).filter((id) => id > 0n));
   ttls.retain(living);

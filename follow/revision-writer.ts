@@ -1,6 +1,6 @@
 /**
  * Groups the source's events into revisions and sends them to the standby in requests of bounded size. The deletes of a
- * large revision are staged in batches, and take effect together when the revision is complete.
+ * large revision are "staged": they are sent ahead in batches, and take effect together when the revision is complete.
  */
 import type { KeyEvent, LeaseId, Replay } from '../node/store/types.ts';
 import { ENDED_LEASE_TTL_SECONDS } from './leases.ts';

@@ -1,6 +1,7 @@
 /**
- * A follower session: one connection to the source and one epoch on the standby. Any failure ends the session, and the next one verifies
- * the source's history again before it replays anything.
+ * A session of `quorate follow`. It has one connection to the source and one epoch, which is the session's sequence
+ * number on the standby. Any failure ends the session. The next session verifies the source's history again before it
+ * replays anything.
  */
 import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/types.ts';
 import { withoutRootRequirement } from '../node/store/auth/token-key.ts';
@@ -125,7 +126,8 @@ export class Session {
   async replay(replays: readonly Replay[]): Promise<void> {
     this.signal.throwIfAborted();
     const { revision } = await this.context.standby.replay(encodeReplays(replays)).catch((error: unknown) => {
-      // Data format 5 cannot record divergence, so a new session would fail on the same revision again.
+      // Data format 5 cannot record that the standby has diverged, so a new session would fail on the same revision
+      // again. Report a permanent error instead.
       const isDiverged = this.epoch === null && isSessionOver(error) && error.code === 'revision_mismatch';
       throw isDiverged ? new FollowError(`the standby refused a revision of the source: ${error.message}`) : error;
     });
@@ -146,14 +148,18 @@ export class Session {
   async setUsers(auth: ApiUsers): Promise<void> {
     const { standby, warnings, source } = this.context;
     warnings.users(auth, source.usesClientCertificate);
-    // The format 5 command stores the token key unchanged. A root requirement in the key would change the certificate
-    // policy once the members are upgraded, so remove it.
+    // A prefix of the token key marks that a client certificate needs the root role for administrative calls. The
+    // format 5 command would store that prefix unchanged, and the certificate policy would then change when the members
+    // are upgraded. So remove the prefix.
     const tokenKey = this.epoch === null ? withoutRootRequirement(auth.tokenKey) : auth.tokenKey;
     const previous = (await standby.followed()).auth_revision;
     await this.change({ kind: 'SetUsers', previous, auth: { ...auth, tokenKey } });
   }
 
-  /** Shows other followers and the operator that this session is alive, even during a long copy. Resolves when the session ends. */
+  /**
+   * Shows the operator and other `quorate follow` processes that this session is alive, even during a long copy.
+   * Resolves when the session ends.
+   */
   async sendHeartbeats(): Promise<void> {
     for (;;) {
       await this.context.clock.sleep(HEARTBEAT_INTERVAL_MS, this.signal);

@@ -20,7 +20,8 @@ const CATCH_UP_TIMEOUT_MS = 10_000;
 export async function switchOver(replicator: Replicator, fence: Fence | null): Promise<Switched> {
   const { session } = replicator;
   const { clock, onMessage } = session.context;
-  // In data format 5, a promoted cluster at revision 1 would look like one that has never followed.
+  // Refuse an empty source. In data format 5, a promoted cluster at revision 1 would look like one that has never been
+  // a standby.
   if ((await replicator.catchUp()) === 1) throw new FollowError('the source is empty: there is nothing to take over');
   onMessage(`both clusters hold the same keys at revision ${await replicator.compare()}`);
   await replicator.sync();
@@ -79,7 +80,8 @@ async function promote(session: Session, fence: Fence | null, revision: number):
 }
 
 /**
- * Determines the outcome of a failed promotion request. Starting a new epoch cancels a request that is still in flight.
+ * Determines the outcome of a failed promotion request. It starts a new epoch (session number) on the standby, which
+ * cancels the request if it is still in flight.
  */
 async function settle(session: Session, error: unknown): Promise<'Promoted' | 'Canceled' | 'Unknown'> {
   const { epoch, sourceId: source } = session;

@@ -1,6 +1,6 @@
 /**
- * Verifies that the standby's history is a prefix of the source's. The cluster ID is not enough: an etcd keeps it when it is restored
- * from a snapshot, and so does any cluster whose volumes are rolled back.
+ * Verifies that the standby's history is a prefix of the source's. Comparing cluster IDs is not enough: etcd keeps its
+ * cluster ID when it is restored from a snapshot, and so does any cluster whose volumes are rolled back.
  */
 import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
@@ -22,8 +22,8 @@ const RECENT_TIMEOUT_MS = 10_000;
  */
 export async function verifyHistory(session: Session): Promise<void> {
   const { revision } = session;
-  // The quick check suffices only for a standby that was verified before. Any other standby may hold a mix of
-  // histories.
+  // Comparing only recent writes is enough for a standby that was verified before. Any other standby may hold a mix of
+  // histories, so all of its keys are compared.
   const recent = replicationOf(session.initial).state === 'Following' ? await recentPuts(session) : [];
   if (recent.length === 0) return compareAt(session, revision);
   const check = async (item: KeyValue): Promise<void> => {
@@ -75,8 +75,8 @@ export type FormerPrimary = {
 };
 
 /**
- * Checks that a possible former primary can follow its successor without erasing writes that the successor lacks. Does
- * no I/O.
+ * Checks a cluster that may be a former primary, before it follows the cluster that replaced it. Following must not
+ * erase writes that exist only on the former primary. Does no I/O.
  * @throws FollowError
  */
 export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: FormerPrimary): void {
@@ -88,15 +88,15 @@ export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: 
   const promotion = source?.replication?.promotion;
   const advice = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
   if (promotion?.source !== id) {
-    // Without a record of the promotion, the only evidence of a failover is the gap in the revisions. Each unreplicated
-    // write narrows the gap by one.
+    // Without a record of the promotion, the only evidence of a failover is that it raised the source's revision by
+    // `REVISION_GAP`. Each unreplicated write narrows that gap by one, so the threshold is half of the gap.
     if (sourceRevision - own.revision < REVISION_GAP / 2) return;
     throw new FollowError(
       `the source was promoted by a failover, so this cluster may have writes that exist nowhere else. ${advice}`,
     );
   }
-  // Data format 5 cannot distinguish a fenced primary from a standby that has already replayed revisions of its
-  // successor, so compare the revisions.
+  // In data format 5, two cases have the same state: a fenced primary, and a standby that has already replayed
+  // revisions of its successor. Only the standby can have reached the successor's first own revision.
   const firstOwn = (promotion.last_revision ?? 0) + (promotion.forced ? REVISION_GAP : 1);
   if (replicationOf(own).state === 'Unverified' && own.revision >= firstOwn) return;
   if (promotion.last_revision !== own.revision) {

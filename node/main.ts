@@ -63,8 +63,8 @@ const FATAL = 70;
  * Runs until SIGTERM or SIGINT, then shuts down gracefully. A second signal terminates the process immediately.
  *
  * @returns the exit code
- * @throws DataDirectoryInUse, or ConfigError, which includes an unusable address or data directory. Nothing is left
- * running.
+ * @throws DataDirectoryInUse; ConfigError for invalid settings, including an unusable address or data directory. In
+ * both cases, nothing is left running.
  */
 export async function runMember(flags: Flags, env: Environment): Promise<number> {
   const config = parseConfig(flags, env, (file) => documentText(readFileSync(file), 'it'), isInUse);
@@ -155,8 +155,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
 }
 
 /**
- * Whether a path is an existing file or a member's data directory. Even a path that was created by mistake now holds
- * data, so the member must keep using it.
+ * Whether a path is an existing file or a member's data directory. Such a path holds data, so the member must keep
+ * using it, even if it was originally created by mistake.
  */
 function isInUse(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true || existsSync(join(path, 'identity'));

@@ -39,7 +39,9 @@ export async function* pack(content: AsyncIterable<Uint8Array>, keys: ArchiveKey
   }
 }
 
-/** @throws BackupError if the object is corrupt, foreign or of a newer format, or if its key is missing */
+/**
+ * @throws BackupError if the object is corrupt, was not written by Quorate, has a newer format, or needs a missing key
+ */
 export async function* unpack(object: AsyncIterable<Uint8Array>, keys: ArchiveKeys): AsyncGenerator<Uint8Array, void> {
   const pieces = object[Symbol.asyncIterator]();
   let compressed: AsyncIterable<Uint8Array>;

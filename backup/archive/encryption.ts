@@ -1,7 +1,7 @@
 /**
  * Encrypts objects with AES-256-GCM in chunks, so that data is authenticated before it is used, however large the
- * object. Each object has its own key, derived from the user's. The nonce holds the chunk number and a last-chunk flag,
- * so missing, modified and reordered chunks are detected.
+ * object. Each object has its own key, derived from the user's key. The nonce holds the chunk number and a last-chunk
+ * flag, so missing, modified and reordered chunks are detected.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { z } from 'zod';

@@ -1,7 +1,7 @@
 /**
- * The backups of one cluster at a destination:
- * - `CLUSTER_ID/snapshots/ID.snapshot`: the packed snapshot (see archive/)
- * - `CLUSTER_ID/snapshots/ID.json`: its record, written after verification
+ * The backups of one cluster at a destination. Each backup consists of two objects:
+ * - `CLUSTER_ID/snapshots/ID.snapshot`: the snapshot, compressed and optionally encrypted (see archive/)
+ * - `CLUSTER_ID/snapshots/ID.json`: the backup record, which holds the metadata and is written after verification
  * A snapshot without a record is not a backup: it is in progress or was interrupted.
  */
 import { Readable } from 'node:stream';

@@ -27,8 +27,9 @@ export function withId(records: readonly BackupRecord[], id: string): BackupReco
 }
 
 /**
- * The backups to prune. The newest `keep` backups (at least one) are retained, as is the newest backup that was
- * compared with the members.
+ * Returns the backups to prune. These backups are retained:
+ * - the newest `keep` backups, and at least one
+ * - the newest backup whose keys were compared with the members' keys
  */
 export function outdated(records: readonly BackupRecord[], keep: number): readonly BackupRecord[] {
   const compared = records.findLast(({ proof }) => proof.kind === 'compared');

@@ -18,7 +18,9 @@ const LEFT_BEHIND_MS = 3_600_000;
 
 export class DirectoryDestination implements Destination {
   readonly #root: string;
-  /** When each directory was last scanned for abandoned files. Scanning a log directory is expensive. */
+  /**
+   * When each directory was last scanned for abandoned files. Scanning the directory of the archived log is expensive.
+   */
   readonly #scannedAtMs = new Map<string, number>();
   /**
    * The directories seen so far. A directory disappears while its volume is unmounted. Recreating it would write data

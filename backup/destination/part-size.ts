@@ -3,8 +3,8 @@ import { totalmem } from 'node:os';
 const MIB = 1 << 20;
 const MIN_PART_BYTES = 16 * MIB;
 /**
- * S3 allows 10,000 parts, and Azure allows more. This limit and the next leave a margin, because the object size is an
- * estimate.
+ * S3 allows 10,000 parts, and Azure allows more. This limit and `PREFERRED_PARTS` leave a margin, because the object
+ * size is an estimate.
  */
 const MAX_PARTS = 9_000;
 /** Scaleway allows only 1,000 parts. */
@@ -16,7 +16,10 @@ const PREFERRED_PARTS = 900;
 const MEMORY_PER_PART = 8;
 const MAX_PREFERRED_BYTES = 1024 * MIB;
 
-/** The part size for a multipart upload: large enough for every store's limit on parts, as far as memory allows. */
+/**
+ * The part size for a multipart upload. If memory allows, the parts are large enough that their number stays within the
+ * limit of every object store.
+ */
 export function partBytesFor(sizeBytes: number, memoryBytes: number = memoryLimitBytes()): number {
   const preferred = Math.min(sizeBytes / PREFERRED_PARTS, memoryBytes / MEMORY_PER_PART, MAX_PREFERRED_BYTES);
   return Math.ceil(Math.max(MIN_PART_BYTES, sizeBytes / MAX_PARTS, preferred) / MIB) * MIB;

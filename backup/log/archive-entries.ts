@@ -1,7 +1,10 @@
 /** Buffers log entries from a member and archives them every few seconds. */
 import type { Entry } from '../../node/raft/types.ts';
 
-/** A member sends a batch, possibly empty, at least every 5 s. So every entry is archived within 10 s. */
+/**
+ * A member sends a batch, possibly empty, at least every 5 s. With this buffering time added, every entry is archived
+ * within 10 s.
+ */
 const GATHER_MS = 4000;
 const GATHER_BYTES = 16 * 1024 * 1024;
 /** A member that sends nothing for this long is considered unavailable, even if the connection is open. */

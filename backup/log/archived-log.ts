@@ -1,7 +1,7 @@
 /**
- * The archived log of one cluster at a destination. The object `CLUSTER_ID/log/FIRST-LAST.entries` holds the packed
- * entries with these indexes (see archive/).
- * Committed entries are the same on every member, so concurrent archivers may write overlapping objects.
+ * The archived log of one cluster at a destination. The object `CLUSTER_ID/log/FIRST-LAST.entries` holds the entries
+ * from index FIRST to LAST, compressed and optionally encrypted (see archive/).
+ * Committed entries are the same on every member, so it is safe for concurrent archivers to write overlapping objects.
  */
 import type { Entry } from '../../node/raft/types.ts';
 import { encodePiece, readPieces } from '../../node/storage/log/piece-codec.ts';

@@ -84,14 +84,16 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
   const archiving = backoffFor('log', 'log archiving has been failing', 'log archiving has resumed');
   const baseBackup = new BaseBackup({
     take: () => {
-      // A backup can take an hour. Report readiness meanwhile, so that a supervisor does not kill every attempt.
+      // A backup can take an hour. Clear the previous failure now, so that this process reports ready during the
+      // backup. Otherwise a supervisor could kill every attempt before it finishes.
       options.onProblem?.('backup', null);
       return takeBackup();
     },
     backoff: backoffFor('backup', 'base backups have been failing', 'base backups work again'),
     onMessage,
   });
-  // Keep reading the log during the backup. Otherwise, under load, the next entry would be truncated again.
+  // Keep reading the log during the backup. Otherwise busy members would truncate the next entry before it is archived,
+  // which would cause another gap.
   const beginBackup = (after: number): void => {
     baseBackup.cover(after).catch((error: unknown) => {
       if (!signal.aborted) failing.abort(error);
@@ -114,7 +116,7 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
  * permissions, are retried because they can be fixed while this process runs.
  */
 function isRetryable(error: unknown): boolean {
-  // `follower`: a standby refuses snapshots until its copy is complete.
+  // A standby cluster rejects snapshot requests with the error code `follower`, but only until its copy is complete.
   if (error instanceof QuorateError) return isTransientError(error) || error.code === 'follower';
   return !(error instanceof PermanentError || error instanceof NewerFormat);
 }
@@ -141,8 +143,8 @@ async function archiveFromMember(
   const restorable = lastAfter(spans, newest);
   if (restorable < log.after) {
     onMessage(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
-    // Any backup after the gap is enough. If it had to contain the latest archived entry, every stream that ends during
-    // the backup would trigger another one.
+    // Any backup after the gap is enough, so require only the index at which the gap ends. If the backup had to contain
+    // the latest archived entry, each reconnect during the backup would raise that index and trigger another backup.
     beginBackup(firstBefore(spans, log.after) - 1);
   }
   await archiveEntries(readPieces(log.chunks), {
@@ -158,8 +160,8 @@ async function archiveFromMember(
 }
 
 /**
- * Opens the log after the first index in `positions` that some member can serve. If there is none, opens it after a
- * member's last applied entry.
+ * Tries each index in `positions` in turn, and opens the log after the first one that some member can serve. If no
+ * member can serve any of them, opens the log after a member's last applied entry.
  */
 async function openLog(
   client: ArchivedCluster,

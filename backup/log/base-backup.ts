@@ -34,7 +34,8 @@ export class BaseBackup {
         const backup = await take();
         backoff.succeeded();
         onMessage(`base backup ${backup.id} is complete`);
-        // The backup may come from a member that lags behind the one that sends the log.
+        // The backup may come from a member that lags behind the one that sends the log. If the backup is too old, take
+        // another one.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {
         // The failed attempt may have made a member send its whole store, so pause for at least as long as the attempt

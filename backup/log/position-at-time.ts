@@ -1,14 +1,20 @@
 /**
- * Pure functions that map a wall-clock time to a log position. Entries carry leader time, a clock that pauses while
- * there is no leader. A note (a `NoteTime` entry) pairs a leader time with the leader's wall clock. An entry's
- * wall-clock time is derived from the next note of the same leader, or from the previous note if none follows.
+ * Pure functions that map a wall-clock time to a log position.
+ *
+ * Log entries do not carry the wall-clock time. They carry the "leader time", from a clock that pauses while there is
+ * no leader. A "note" is a `NoteTime` entry, which pairs a leader time with the leader's wall-clock time. To derive an
+ * entry's wall-clock time, these functions use the next note of the same leader. If no such note follows, they use the
+ * previous note.
  */
 import type { CommittedEntry } from '../../node/store/types.ts';
 
 /** A leader time and the corresponding wall-clock time. */
 export type Note = { readonly timeMs: number; readonly wallMs: number };
 
-/** The position after all entries through `index`, and after any further entries with a leader time before `timeMs`. */
+/**
+ * A position in the log. The entries up to `index` come before it. A later entry also comes before it if the entry's
+ * leader time is less than `timeMs`.
+ */
 export type Position = { readonly index: number; readonly timeMs: number };
 
 export type PositionsAtTime = {

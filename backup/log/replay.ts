@@ -36,8 +36,8 @@ export async function replay(
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
     for (let from = 0; from < wanted.length && store.revision < last; ) {
-      // Except for those that `mayLeap` detects, each entry adds at most one revision, so a batch of this size cannot
-      // pass the target.
+      // An entry normally adds at most one revision, so a batch of this size cannot pass the target. `mayLeap` detects
+      // the exceptions.
       const next = wanted.slice(from, from + Math.min(BATCH_ENTRIES, last - store.revision));
       const leap = next.findIndex(mayLeap);
       from += (await store.apply(leap === -1 ? next : next.slice(0, leap + 1))).length;
@@ -45,14 +45,17 @@ export async function replay(
     }
     if (end !== -1 || store.revision >= last) break;
   }
-  // Finish large deletes, so that the copied rows contain no deleted keys.
+  // Finish large deletes, so that deleted keys are no longer in the storage engine when its contents are copied.
   await store.settle();
   await store.writeBack();
   store.close();
   return store.revision;
 }
 
-/** Whether the entry skips the target revision. A standby has gaps where its source was compacted. */
+/**
+ * Whether the entry jumps past the target revision. A standby cluster skips the revisions that its source had
+ * compacted.
+ */
 function leadsBeyond({ proposal }: CommittedEntry, last: number): boolean {
   return proposal?.command.kind === 'Replay' && proposal.command.revision > last;
 }

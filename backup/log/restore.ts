@@ -72,8 +72,8 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
         );
       }
       if (isOfTime || Number.isFinite(to)) {
-        // Clients have seen later revisions, which must not be reused. Each log entry after the newest backup adds at
-        // most one revision.
+        // Clients have seen revisions after the restored one. Raise the revision above them, so that none is reused.
+        // The upper bound assumes that each log entry after the newest backup adds at most one revision.
         await engine.write(await raisedRevision(engine, newest.revision + Math.max(0, last - newest.index)));
       }
       await writeSnapshot(engine, file, record.size_bytes);
@@ -118,8 +118,8 @@ async function replayToTime(
       `${why}; it occurred first at revision ${first} and last at ${last}: specify a revision instead`,
     );
   }
-  // If nothing was written between the requested time and the next backup, the log has no later entry, but the state is
-  // still the requested one.
+  // If nothing was written between the requested time and the next backup, the log has no entry after that time. The
+  // restored state is nevertheless the requested one.
   return { revision: first, isTarget: isReached || (await archive.lastAfter(applied.index)) >= next };
 }
 

@@ -1,4 +1,4 @@
-/** Verifies the archived log: replayed onto one backup, it must produce the keys of the next. */
+/** Verifies the archived log. Replaying it onto one backup must produce the keys of the next backup. */
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';

@@ -7,8 +7,8 @@ import { BackupError } from '../error.ts';
 export type MembersHash = { readonly hash: string; readonly tookMs: number } | { readonly unknownBecause: string };
 
 /**
- * Each member reads its whole store to compute a hash. The cooldown after a comparison is this multiple of its
- * duration.
+ * Each member reads its whole store to compute a hash, so every comparison is followed by a cooldown. The cooldown
+ * lasts this many times as long as the comparison took.
  */
 const COOLDOWN_FACTOR = 10;
 /** A comparison this fast needs no cooldown. */

@@ -11,7 +11,7 @@ const ABANDONED_AFTER_MS = 7 * 24 * 3_600_000;
  */
 export async function pruneBackups(catalog: Catalog, keep: number): Promise<readonly string[]> {
   const records = await catalog.records((error) => {
-    // The record may come from a newer version, and its backup may need the log.
+    // Do not prune if a record is unreadable. A newer version may have written it, and that backup may need the log.
     throw error;
   });
   const ids = outdated(records, keep).map(({ id }) => id);

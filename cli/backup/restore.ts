@@ -41,7 +41,8 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     const restored = await inScratchDirectory((scratchDirectory) =>
       restoreTo({ catalog, records, to, scratchDirectory, file }),
     );
-    // With --serve, nobody reads the output, so a cluster would silently bootstrap from the wrong revision.
+    // With --serve, nobody reads the warning that the target was missed. Fail instead, or a cluster would silently
+    // bootstrap from the wrong revision.
     if (options.serve !== undefined && typeof options.to === 'number' && !restored.isTarget) {
       throw new UserError(
         `the backups cannot restore revision ${options.to}: the closest earlier revision is ${restored.revision}`,
@@ -67,8 +68,8 @@ export async function restoreAndServe(options: RestoreOptions, port: number): Pr
   if (tokenFile === undefined)
     throw new UserError("--serve requires --token-file, because the snapshot contains all of the cluster's data", 2);
   const token = await readToken(tokenFile);
-  // After a restart, serve the same file. A new restore could reach a later state than some members have already
-  // fetched.
+  // After a restart, serve the same file again. A second restore could produce a later state, which would differ from
+  // the snapshot that some members have already fetched.
   const about = `${out}.json`;
   if (!existsSync(out)) await writeFile(about, JSON.stringify(await restore(options)));
   const server = await serveSnapshot(out, token, port, await readFile(about, 'utf8').catch(() => undefined));

@@ -1,4 +1,7 @@
-/** The events and the final report of a drill, as JSON and as text. */
+/**
+ * The events and the final report of a drill, as JSON and as text. A "gap" is an interval without an acknowledged
+ * write.
+ */
 import { type Gap, gapLength, isNotable } from './gaps.ts';
 
 export type DrillEvent =
@@ -24,7 +27,7 @@ export type Report = {
   /** The numbers of acknowledged writes and of completed reads. */
   readonly writes: number;
   readonly reads: number;
-  /** The longest gap and the notable ones, longest first. */
+  /** The longest gap and the gaps that the cluster caused (see `isNotable`), longest first. */
   readonly gaps: readonly Gap[];
   /** The quorum's hash of all keys; absent if the drill ended early. */
   readonly keys?: { readonly revision: number; readonly hash: string };

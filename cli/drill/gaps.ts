@@ -16,7 +16,10 @@ export type Gap = {
 
 /** The shortest gap that is reported. Shorter gaps are normal on a small machine. */
 const REPORTED_GAP_MS = 50;
-/** A shorter gap without errors is attributed to a busy machine, because losing a leader causes errors. */
+/**
+ * A gap that is shorter than this and has no errors is attributed to a busy machine. The loss of a leader would have
+ * caused errors.
+ */
 const NOTABLE_GAP_MS = 250;
 /** An ongoing gap is reported after this long, and again whenever its length doubles. */
 const LASTING_GAP_MS = 1_000;
@@ -50,7 +53,7 @@ export class Gaps {
   #toldErrors = 0;
   readonly #errors = new Set<string>();
 
-  /** The longest gap and the notable ones, longest first. */
+  /** The longest gap and the gaps that the cluster caused (see `isNotable`), longest first. */
   get longest(): readonly Gap[] {
     return this.#kept;
   }
@@ -88,7 +91,8 @@ export class Gaps {
    * @returns the gap that ends now, if it is long enough to report
    */
   end(nowMs: number, timeMs: number): Gap | null {
-    // After a stall, responses may be processed before the timer fires.
+    // After a stall, responses may be processed before the timer calls `look`. Call it here, so that the stall is
+    // recorded.
     this.look(nowMs);
     const gap = this.#until(nowMs, timeMs);
     this.#endedMs = nowMs;

@@ -3,8 +3,11 @@ import type { KeyValue } from '../../client/key-value.ts';
 
 export type Change = {
   /**
-   * `Restore`: the key has since been deleted. `Revert`: it has been modified. `Delete`: it has been created.
-   * `Expired`: its lease has ended, so it is left unchanged.
+   * What happened to the key since the past state determines the kind:
+   * - `Restore`: the key was deleted.
+   * - `Revert`: the key was modified.
+   * - `Delete`: the key was created.
+   * - `Expired`: the key's lease has ended, so the rewind leaves the key unchanged.
    */
   readonly kind: 'Restore' | 'Revert' | 'Delete' | 'Expired';
   readonly key: Uint8Array;
@@ -33,8 +36,8 @@ export async function* changesBetween(
 }
 
 /**
- * Yields the changes that free space before those that need it. Usage then never exceeds the larger of the present and
- * the past state, so a quota that allows the result also allows every step.
+ * Yields the changes that free space before those that need space. In this order, usage never exceeds both the present
+ * usage and the past usage. A quota that allows the result therefore also allows every step.
  * @param changes a function that returns the changes; it is called twice
  */
 export async function* shrinkingFirst(changes: () => AsyncIterable<Change>): AsyncGenerator<Change, void, void> {

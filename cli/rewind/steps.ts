@@ -1,4 +1,7 @@
-/** Groups changes into transactions. Each step is one revision, unless the cluster's limits force it to be split. */
+/**
+ * Groups changes into steps. A step is one transaction and creates one revision, unless the cluster's limits force it
+ * to be split.
+ */
 import { jsonField } from '../../client/bytes.ts';
 import { compare, operation } from '../../client/transaction.ts';
 import type { ApiTxn } from '../../client/types.ts';
@@ -40,7 +43,7 @@ export function putsIn(step: Step): number {
   return step.filter(({ past }) => past !== null).length;
 }
 
-/** Whether the step fits into a transaction. A step that does not has exactly one change. */
+/** Whether the step fits into a transaction. Only a step with a single change can be too large. */
 export function fitsTransaction(step: Step): boolean {
   return transactionBytes(step) <= MAX_BYTES;
 }

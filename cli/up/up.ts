@@ -22,7 +22,8 @@ export async function up(options: UpOptions): Promise<number> {
   if (etcdProblem !== null) throw new UserError(etcdProblem);
   const plan = decidePlan(options, recorded, dataDir);
   const members = plannedMembers(plan);
-  // An earlier version of Quorate left an interrupted restore in this directory, so some members would start empty.
+  // Members without `cluster.json` mean that a restore by an earlier version of Quorate was interrupted. Refuse to
+  // start, because some members would be empty.
   if (recorded === null && members.some(({ directory }) => existsSync(join(dataDir, directory, 'identity')))) {
     throw new UserError(
       `${dataDir} has members and no cluster.json, as a restore leaves it that was broken off: remove it and restore again, or choose another --data-dir`,
@@ -41,7 +42,10 @@ export async function up(options: UpOptions): Promise<number> {
   }
 }
 
-/** Writes a file atomically. A partial record, after a crash or on a full disk, would prevent every later start. */
+/**
+ * Writes a file atomically. A partially written `cluster.json`, after a crash or on a full disk, would prevent every
+ * later start.
+ */
 function writeAtomically(file: string, text: string): void {
   writeFileSync(`${file}.new`, text, { flush: true });
   renameSync(`${file}.new`, file);
@@ -62,8 +66,9 @@ async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
 const LOOK_FOR_PARENT_MS = 500;
 
 /**
- * Stops the cluster when its parent exits. This is used only under npm, which forwards no signal when it is killed, and
- * whose shell swallows signals. In all other cases, a background cluster should outlive its shell.
+ * Stops the cluster when the parent process exits. This is used only under npm, because npm forwards no signal when it
+ * is killed, and the shell that npm starts swallows signals. Without npm, a cluster in the background should outlive
+ * its shell.
  */
 function stopWithParent(cluster: LocalCluster): void {
   const parent = process.ppid;

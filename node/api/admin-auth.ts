@@ -132,8 +132,8 @@ function hasAcceptedName(certificate: PeerCertificate, names: AdminAuth['certifi
 }
 
 /**
- * Whether the certificate needs the root role and lacks it. A certificate that names no existing user lacks it too.
- * Otherwise, deleting a restricted user would make its certificate an administrator's.
+ * Whether the certificate needs the root role and lacks it. A certificate that names no existing user counts as lacking
+ * the role. Otherwise, deleting a restricted user would give that user's certificate administrative access.
  */
 function lacksRequiredRole(
   certificate: PeerCertificate,

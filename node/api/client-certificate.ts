@@ -20,9 +20,9 @@ export function commonNames({ subject }: PeerCertificate): readonly string[] {
 }
 
 /**
- * The organizational unit that marks a user certificate, which only authenticates the user in its common name. The
- * marker is in the certificate because a certificate outlives its user, and must not become an administrator's when the
- * user is deleted.
+ * The organizational unit that marks a user certificate. Such a certificate only authenticates the user in its common
+ * name. The marker is stored in the certificate because a certificate stays valid after its user is deleted, and must
+ * not gain administrative access then.
  */
 const USERS_UNIT = 'quorate-user';
 

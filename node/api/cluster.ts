@@ -131,7 +131,10 @@ export async function recover(exchange: Exchange): Promise<void> {
   exchange.json(200, ok);
 }
 
-/** Prepares for a shutdown of all members. Works in every state, because parked members are stopped too. */
+/**
+ * Prepares for a shutdown of all members. Works in every state, because parked (non-participating) members are stopped
+ * too.
+ */
 export async function stopTogether(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   await readBodyAs(exchange, bodies.nothing, {});

@@ -34,7 +34,7 @@ export type HttpApiOptions = {
   readonly disk: () => { readonly freeBytes: number; readonly sizeBytes: number } | null;
   /** Fetches another member's status from its client port, for the console. */
   readonly statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
-  /** Converts the store's rows to an etcd snapshot file, for `GET /v1/snapshot?format=etcd`. */
+  /** Converts the contents of the storage engine to an etcd snapshot file, for `GET /v1/snapshot?format=etcd`. */
   readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;
 };
 

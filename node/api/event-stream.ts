@@ -8,7 +8,7 @@ import type { OpenStream } from './open-streams.ts';
 const headers: readonly string[] = [
   'Content-Type',
   'text/event-stream; charset=utf-8',
-  // A compressing proxy would buffer events until it has a full block.
+  // Disable compression in proxies, which would buffer events until they have enough data to compress.
   'Cache-Control',
   'no-store, no-transform',
   'X-Content-Type-Options',

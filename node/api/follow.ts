@@ -20,8 +20,8 @@ import { requestOptions, requestParameters } from './request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
 /**
- * One body may use up to 1/N of the request buffer. The limit is high because earlier releases of `quorate follow` send
- * a whole revision in one request.
+ * One body may use up to 1/N of the request buffer, where N is this number. The limit is high because earlier releases
+ * of `quorate follow` send a whole revision in one request.
  */
 const SHARE_OF_BUFFER = 4;
 

@@ -103,8 +103,8 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
 }
 
 /**
- * Readiness without the standby check, which concerns the whole cluster. A supervisor must still be able to restart or
- * replace members one at a time while the standby's copy is incomplete.
+ * The member's readiness without the check that a standby cluster has a complete copy. That check concerns the whole
+ * cluster, and a supervisor must be able to restart or replace members one at a time while the copy is incomplete.
  */
 function ownReadiness(member: Member): ApiReadiness {
   const readiness = member.readiness();

@@ -37,8 +37,9 @@ export type ServerTls = {
 };
 
 /**
- * The client certificate policy. `Request`: a certificate is optional, and a valid one grants more permissions.
- * `Require`: connections without a valid certificate are rejected.
+ * The client certificate policy:
+ * - `Request`: a certificate is optional, and a valid one grants more permissions.
+ * - `Require`: connections without a valid certificate are rejected.
  */
 export type ClientCertificates = 'None' | 'Request' | 'Require';
 

@@ -56,8 +56,8 @@ export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put
 }
 
 /**
- * Returns the result of a conditional write or, if the conditions failed, the key's revision (0 if the key does not
- * exist).
+ * Returns the result of a conditional write. If the conditions failed, returns the key's revision instead, or 0 if the
+ * key does not exist.
  */
 export function outcomeOf(result: TxnResult): PutResult | DeleteRangeResult | number {
   const [first] = result.results;

@@ -41,7 +41,7 @@ export async function removeLimit(exchange: Exchange): Promise<void> {
   const query = exchange.query(changeParameters);
   const prefix = prefixOf(query);
   await exchange.member.readBarrier(requestOptions(query, exchange.api));
-  // If no quota exists, removing one must not raise the data format, which is irreversible.
+  // A quota change raises the data format, which is irreversible. So skip the change if there is no quota to remove.
   if (exchange.member.limits().length > 0)
     return change(exchange, query, { prefix, keys: null, bytes: null, writesPerSecond: null });
   const answer: ApiLimitAnswer = { had_limit: false };

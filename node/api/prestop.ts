@@ -18,8 +18,8 @@ export type PrestopOptions = {
 export type PrestopResponse = { readonly waited_ms: number; readonly quorum_critical: boolean };
 
 /**
- * How long after the hook returns the member becomes ready again. A shutdown follows the hook immediately or not at
- * all.
+ * If the member is still running this long after the hook has returned, it becomes ready again. A real shutdown would
+ * have followed the hook immediately.
  */
 const takeBackAfterMs = 10_000;
 const lookEveryMs = 100;

@@ -6,7 +6,7 @@ import type { Replicate } from '../store/types.ts';
 
 export function replicateCommand(body: ApiReplicationChange, wallMs: number): Replicate {
   if (body.kind !== 'Synced') return { kind: 'Replicate', change: body, wallMs };
-  // The follower sends an age instead of a timestamp, so that clock skew does not matter.
+  // `quorate follow` sends an age instead of a timestamp, so that clock skew does not matter.
   const { age_ms: ageMs, ...change } = body;
   return { kind: 'Replicate', change, wallMs: Math.max(0, wallMs - ageMs) };
 }

@@ -37,8 +37,10 @@ export type Route = {
   /** Handlers by method. HEAD uses the GET handler. */
   readonly methods: Readonly<Partial<Record<Method, Handler>>>;
   /**
-   * `Open`: any caller that can reach the port. `Administrator`: requires administrator credentials, if any are
-   * configured. `Probe`: open, and exempt from the request limit so that an overloaded member can still be monitored.
+   * Who may call the route:
+   * - `Open`: any caller that can reach the port.
+   * - `Administrator`: requires administrator credentials, if any are configured.
+   * - `Probe`: like `Open`, and exempt from the request limit so that an overloaded member can still be monitored.
    */
   readonly access: 'Open' | 'Administrator' | 'Probe';
 };

@@ -40,8 +40,8 @@ async function proposeOrRead(
   body: Buffer,
 ): Promise<Exclude<Result, Failed>> {
   const { api, request, response } = exchange;
-  // `decodeTxn` has already enforced the configured limit, using this API's way of counting operations. `validate`
-  // counts them as etcd does, so never give it a limit below the default.
+  // `decodeTxn` has already enforced the configured limit. `validate` counts operations differently, as etcd does, so a
+  // low limit could make it reject a transaction that `decodeTxn` accepted. Give it at least the default limit.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {

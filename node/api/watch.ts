@@ -86,9 +86,9 @@ function failureOf(exchange: Exchange, error: unknown): RequestError {
 }
 
 /**
- * Formats a batch as Server-Sent Events, with one event per revision even if a large revision spans several batches. A
- * reader joins the `data:` lines and dispatches the event only when it ends, so a client that disconnects midway requests
- * the whole revision again. The id is the last line, because some clients record it before the event ends.
+ * Formats a batch as Server-Sent Events. Each revision is one event, even if a large revision spans several batches. A
+ * client joins the `data:` lines and dispatches the event only when it ends. So a client that disconnects midway
+ * requests the whole revision again. The id is the last line, because some clients record it before the event ends.
  *
  * @param isBegun whether the previous batch has started the event
  */

@@ -27,8 +27,8 @@ export type AutoBootstrapOptions = {
  * Resolves when the member is part of its cluster. Waits for members that are unavailable.
  *
  * @throws {ConfigError} if the settings are inconsistent
- * @throws {QuorateError} if the member cannot bootstrap or join. The message says what to do, and the member stays
- * parked.
+ * @throws {QuorateError} if the member cannot bootstrap or join. The message says what to do. The member stays parked:
+ * it keeps running, but does not participate in a cluster.
  */
 export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<void> {
   const { formation, self, signal, log } = options;

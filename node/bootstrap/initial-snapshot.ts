@@ -1,6 +1,7 @@
 /**
- * Prepares the snapshot that a new cluster starts from, given as a local file or a URL. Its SHA-256 goes into the
- * bootstrap record, because initial members with different content would otherwise diverge permanently and silently.
+ * Prepares the snapshot that a new cluster starts from, given as a local file or a URL. The snapshot's SHA-256 goes
+ * into the bootstrap record, on which all initial members must agree. Otherwise, members that start from different
+ * snapshots would diverge permanently and silently.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';

@@ -94,9 +94,11 @@ export class EtcdContext {
   }
 
   /**
-   * Rejects callers that are not administrators. With authentication enabled, `memberOf` requires the root role, and
-   * the admin token counts as root so that a lost root password can be reset. With authentication disabled, the admin
-   * token or a client certificate is required if one is configured, so that gRPC cannot bypass the protection of `/v1`.
+   * Rejects callers that are not administrators.
+   * - With authentication enabled, `memberOf` requires the root role. The admin token counts as root, so that a lost
+   *   root password can be reset.
+   * - With authentication disabled, the admin token or a client certificate is required, if one is configured.
+   *   Otherwise gRPC would bypass the protection of `/v1`.
    * @throws GrpcError, RequestError
    */
   async assertAdministrator(call: Call): Promise<void> {
@@ -108,8 +110,8 @@ export class EtcdContext {
     try {
       await this.#assertAdmin({ headers: { authorization }, socket: call.socket });
     } catch (error) {
-      // Avoid etcd's "user name is empty" error, because there are no users. Also avoid "invalid auth token": clients
-      // treat it as an expired token, and etcdctl would retry a snapshot forever.
+      // Use neither of etcd's usual messages. "user name is empty" would mislead, because there are no users. Clients
+      // treat "invalid auth token" as an expired token, so etcdctl would retry a snapshot forever.
       if (error instanceof RequestError && error.code === 'unauthenticated') {
         throw new GrpcError(Code.Unauthenticated, `etcdserver: ${error.message}`);
       }
@@ -123,8 +125,8 @@ export class EtcdContext {
   }
 
   /**
-   * The member's health: the readiness checks of `/readyz`, plus a failed check while the CORRUPT alarm is active, even
-   * though the member still serves reads.
+   * The member's health. It consists of the readiness checks of `/readyz`, plus one check that fails while the CORRUPT
+   * alarm is active. That check fails even though the member still serves reads.
    *
    * @param ignored names of checks to skip
    */

@@ -127,8 +127,8 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
 }
 
 /**
- * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended, because etcd
- * would have refused the connection instead.
+ * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended. etcd would have
+ * refused such a connection, so its message alone does not point to the certificate.
  */
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');

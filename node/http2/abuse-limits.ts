@@ -15,9 +15,9 @@ const RESETS = { burst: 10_000, perSecond: 1000 };
  */
 const CONTROL = { burst: 10_000, perSecond: 1000 };
 /**
- * Extra control frames allowed per new stream and per block of data sent (see `PIECE_BYTES` in sender.ts). A
- * well-behaved client may respond to each block with a ping and two window updates, and also sends control frames when
- * it opens a stream.
+ * Extra control frames allowed for each new stream, and for each `PIECE_BYTES` of data sent (see sender.ts). A
+ * well-behaved client may respond to that much data with a ping and two window updates. It also sends control frames
+ * when it opens a stream.
  */
 const EARNED = 4;
 

@@ -112,7 +112,7 @@ export class Connection implements StreamOwner {
 
   /**
    * Pings the client. With `mustAnswerPings`, a client that has not acknowledged the previous ping is disconnected.
-   * Otherwise TCP detects a dead client when the ping's bytes are never acknowledged.
+   * Without that setting, only TCP detects a dead client, when the ping's bytes are never acknowledged.
    */
   ping(): void {
     if (this.#isOver) return;
@@ -425,9 +425,9 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Aborts a stream whose client is not reading, because the response budget is exhausted. Trailers bypass flow control
-   * and, unlike a reset, can say that the client was not at fault and that the request may have been executed (section
-   * 8.7).
+   * Aborts a stream whose client is not reading, because the response budget is exhausted. It sends trailers if the
+   * stream has any, which is possible because trailers bypass flow control. Unlike a reset, trailers can say that the
+   * client was not at fault and that the request may have been executed (section 8.7).
    */
   #breakOff(stream: Stream): void {
     if (stream.brokenOff === null) return this.reset(stream);

@@ -1,5 +1,6 @@
 /**
- * Buffers outgoing frames until the end of the iteration. Small frames are coalesced; large payloads are not copied.
+ * Buffers outgoing frames until the end of the event loop iteration. Small frames are copied into one shared buffer,
+ * the "slab". Large payloads are not copied.
  */
 import { type ErrorCode, Flag, FRAME_HEAD_BYTES, FrameType } from './protocol.ts';
 

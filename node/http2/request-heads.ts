@@ -1,6 +1,7 @@
 /**
- * Decodes header blocks into request heads, with a cache. A client's blocks are mostly the same few bytes of table
- * references, so each is decoded once and its immutable head is reused.
+ * Decodes header blocks into request heads (method, target and headers), with a cache. Most of a client's header blocks
+ * are the same few bytes of HPACK table references. So each distinct block is decoded once, and its immutable head is
+ * reused.
  */
 import { HpackDecoder } from './hpack/decoder.ts';
 import { areValidTrailers, type RequestHead, requestHeadOf } from './request-head.ts';

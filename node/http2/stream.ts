@@ -45,8 +45,8 @@ export class Stream {
   readonly head: RequestHead;
   readonly session: StreamOwner;
   /**
-   * The trailers to send if the response is aborted. Null if the protocol has no status in its trailers. The stream is
-   * then reset, because a truncated response would otherwise look complete.
+   * The trailers to send if the response is aborted. Null if the protocol has no status in its trailers. In that case,
+   * an abort resets the stream, because a truncated response would otherwise look complete.
    */
   brokenOff: Buffer | null = null;
 

@@ -18,7 +18,7 @@ export type MetricSources = {
   disk(): Promise<{ readonly freeBytes: number; readonly sizeBytes: number }>;
   /** Expiry time of each certificate; empty without TLS. */
   certificates(): readonly { readonly use: 'peer' | 'client'; readonly notAfterMs: number }[];
-  /** The state of the links to other members; empty while parked. */
+  /** The state of the links to other members; empty while the member is parked (not participating in a cluster). */
   peers(): readonly PeerState[];
   /** The member's activity counters; all zero while parked. */
   counts(): MemberCounts;

@@ -1,6 +1,6 @@
 /**
- * Declares all of a member's Prometheus metrics. The driver updates them through `metricsObserver` and the API through
- * `observeRequest`. On each scrape, `collect` adds the member's current state.
+ * Declares all of a member's Prometheus metrics. The Raft loop updates them through `metricsObserver`, and the API
+ * through `observeRequest`. On each scrape, `collect` adds the member's current state.
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { FastCounter } from './fast-counter.ts';

@@ -1,4 +1,4 @@
-/** Records the driver's events as metrics. */
+/** Records the events of the member's Raft loop as metrics. */
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import type { Observer } from '../server/observer.ts';
 import type { Metrics } from './metrics.ts';

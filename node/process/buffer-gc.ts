@@ -1,11 +1,12 @@
 /**
  * Avoids frequent full garbage collections during a stream of large entries or snapshot chunks.
  *
- * Buffers live outside V8's heap and barely fill the young generation. However, V8 counts them toward the amount by
- * which the heap may grow between full collections, which is 8 MiB for a member's small heap. Every third large value
- * would trigger a full collection, which accounts for half of the cost of handling those values. This module therefore
- * gives the heap more headroom, and frees chunks while they are still in the young generation. Members with small
- * entries keep V8's default policy and its smaller footprint.
+ * Buffers live outside V8's heap, so they barely fill the young generation. However, V8 counts them as heap growth, and
+ * lets a member's small heap grow by only 8 MiB between full collections. Every third large value would therefore
+ * trigger a full collection. Those collections would be half of the cost of handling the values.
+ *
+ * This module gives the heap more headroom, and frees chunks while they are still in the young generation. Members with
+ * small entries keep V8's default policy and its smaller footprint.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '../server/clock.ts';

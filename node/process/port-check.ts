@@ -1,6 +1,7 @@
 /**
- * Checks at startup that a member can listen on its addresses. The peer port is otherwise opened only after joining a
- * cluster, so a member that cannot open it would be added and counted, but never respond.
+ * Checks at startup that a member can listen on its addresses. A member opens its peer port only after it has joined a
+ * cluster. Without this check, a member that cannot open that port would be added to the cluster, but would never
+ * respond.
  */
 import { createServer, type Server } from 'node:net';
 import type { Addresses } from '../addresses.ts';

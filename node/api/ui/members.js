@@ -1,4 +1,7 @@
-/** Derives each member's displayed state from the cluster view. Contains no rendering. */
+/**
+ * Derives each member's displayed state from the cluster view, a periodic report of all members' statuses. Contains no
+ * rendering.
+ */
 
 /** @typedef {import('../../../client/types.ts').ApiMemberView} MemberView */
 /** @typedef {import('../../../client/types.ts').ApiClusterView} ClusterView */
@@ -37,7 +40,10 @@ export function leaderOf(/** @type {ClusterView} */ view) {
   return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0] ?? null;
 }
 
-/** The range of log indexes shared by all strips, so that they line up. */
+/**
+ * The range of log indexes that each member's strip of recent entries shows. It is the same for all, so that the strips
+ * line up.
+ */
 export function stripWindow(/** @type {ClusterView} */ view, /** @type {number} */ cells) {
   const last = Math.max(0, ...view.members.map(({ status }) => status?.last_index ?? 0));
   return { first: Math.max(1, last - cells + 1), last };

@@ -143,7 +143,8 @@ export class Gateway {
     const { signal } = call;
     const sendOne = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
       if (call.isOver || response.writableEnded || signal.aborted) return undefined;
-      // `no-transform` disables compression in proxies, which would buffer lines until they have a full block.
+      // `no-transform` disables compression in proxies, which would buffer lines until they have enough data to
+      // compress.
       const headers = { 'content-type': 'application/json', 'cache-control': 'no-transform' };
       if (!response.headersSent) response.writeHead(200, headers);
       if (response.write(line({ result: toJson(more.length === 0 ? frame : Buffer.concat([frame, ...more])) })))

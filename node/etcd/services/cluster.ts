@@ -1,7 +1,8 @@
 /**
- * `etcdserverpb.Cluster`. In etcd, a member is added before it starts, so it has no incarnation yet and is added as
- * unclaimed. The member that later joins from that peer address claims the ID through a log entry. It starts as a
- * learner even if a voter was requested, and `quorate node --join` promotes it once it has caught up.
+ * `etcdserverpb.Cluster`. In etcd's API, a member is added before it starts. Its incarnation (the random ID of its data
+ * directory) is not known yet, so the new member ID is unclaimed. The process that later joins from that peer address
+ * claims the ID through a log entry. It starts as a learner even if a voter was requested, and `quorate node --join`
+ * promotes it once it has caught up.
  */
 import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';

@@ -109,8 +109,9 @@ function toCompare(request: CompareRequest): Compare {
   const comparison = comparisons[request.result];
   const target = compareTargets[request.target];
   if (comparison === undefined || target === undefined) {
-    // Match etcd for undefined enum values: an unknown comparison is true, except on the value of a missing key, and an
-    // unknown target compares as equal.
+    // Treat undefined enum values as etcd does:
+    // - An unknown comparison is true, unless it compares the value of a missing key.
+    // - An unknown target compares as equal.
     if (comparison === undefined && target === 'Value') {
       return { ...keys, comparison: 'Greater', target: 'Version', number: 0 };
     }
@@ -127,8 +128,8 @@ function toCompare(request: CompareRequest): Compare {
     case 'Value':
       return { ...keys, comparison, target, value: request.value };
     case 'Lease':
-      // Commands cannot encode a negative lease. Neither leases nor versions are ever negative, so compare the version
-      // with -1 instead.
+      // Commands cannot encode a negative lease ID. No key has a negative lease or a negative version, so comparing the
+      // version with -1 gives the same result.
       if (request.lease < 0n) return { ...keys, ...compareWith(comparison, -1), target: 'Version' };
       return { ...keys, comparison, target, lease: request.lease };
   }

@@ -3,8 +3,9 @@
  * buckets are read twice: once to count pages and once to send them. Only one page per tree level is held in memory.
  *
  * Counting can take minutes, and clients and proxies time out on an idle response. To keep the response active, the
- * first page is sent during the count, with its padding sent one byte at a time. That page does not depend on the
- * count: as in every new bbolt file, it is the meta page of an earlier, empty state.
+ * writer sends the first page during the count, and sends that page's padding one byte at a time. This is possible
+ * because the first page does not depend on the count: as in every new bbolt file, it is the meta page of an earlier,
+ * empty state.
  */
 import {
   BRANCH,
@@ -143,8 +144,9 @@ class Tree {
   #add(level: number, element: Element): void {
     this.#levels[level] ??= { elements: [], bytes: PAGE_HEAD_BYTES };
     const { elements, bytes } = this.#levels[level];
-    // bbolt panics when it rebalances the only child of a branch. So a full branch passes its last child on to the
-    // next page, which then starts with two. A page that cannot be closed yet grows into overflow pages.
+    // bbolt panics when it rebalances the only child of a branch page, so every branch page needs two children. A full
+    // branch page therefore moves its last child to the next page, which then starts with two. If a full page has too
+    // few elements to be closed, it grows into overflow pages.
     const minElements = level === 0 ? 1 : MIN_BRANCH_CHILDREN;
     const carried = minElements - 1;
     if (elements.length >= minElements + carried && bytes + sizeOf(element) > PAGE_BYTES) {

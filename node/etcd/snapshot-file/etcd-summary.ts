@@ -10,7 +10,8 @@ import { readUsers } from './etcd-users.ts';
 /**
  * Reads everything that a restore reads, so that it rejects the same files.
  *
- * @returns a summary whose rows are the events and leases, and whose hash is the file's trailing SHA-256
+ * @returns a summary, in which the row count is the number of events and leases, and the hash is the file's trailing
+ * SHA-256
  * @throws SnapshotDamaged
  */
 export function summarizeEtcdSnapshot(path: string): Promise<SnapshotSummary> {

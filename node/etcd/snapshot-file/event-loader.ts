@@ -1,7 +1,10 @@
 /**
- * Converts etcd's history to store rows. Each row refers to the version that it replaced. etcd finds those versions in
- * an in-memory index; this loader keeps the latest versions on disk instead, to bound memory. History rows omit their
- * values, which are most of the data and are written only once, into the snapshot.
+ * Converts etcd's history to rows, the key-value pairs in which the store keeps its data in RocksDB. The row of each
+ * event refers to the version of the key that the event replaced. etcd finds that version in an in-memory index. To
+ * bound memory, this loader keeps the latest version of each key on disk instead.
+ *
+ * The history rows that it writes omit their values. Values are most of the data, so they are written only once, into
+ * the final snapshot.
  */
 import type { Engine, EngineOperation } from '../../store/engine.ts';
 import { isIndexed } from '../../store/rows/indexed-events.ts';
@@ -56,8 +59,8 @@ export class EventLoader {
       this.lastRevision = item.modRevision;
       // `etcdutl snapshot restore --bump-revision` writes an event without a key, which only advances the revision.
       if (item.key.length === 0) continue;
-      // If the previous version was compacted, a put needs no index row, because reads never look further back. A
-      // delete always needs one, because watches look up every delete.
+      // An index row links an event to the key's previous version. If that version was compacted, a put needs no index
+      // row, because reads never look further back. A delete always needs one, because watches look up every delete.
       if ((replaced !== null || kind === 'Delete') && isIndexed(event, this.#format)) {
         const key = indexKey(item.key, item.modRevision);
         operations.push({ kind: 'Put', key, value: encodeIndex(event, replaced) });

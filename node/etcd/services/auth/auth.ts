@@ -115,9 +115,11 @@ export function authMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * Builds the change that enables authentication. An external token issuer must read the auth revision beforehand,
- * because afterward etcd reports it only to authenticated users. Tokens with that revision stay valid only if the
- * cluster records when authentication was enabled, which requires a newer data format.
+ * Builds the change that enables authentication.
+ *
+ * An external token issuer must read the auth revision before authentication is enabled, because afterward etcd reports
+ * it only to authenticated users. The issuer's tokens therefore carry that earlier revision. They stay valid only if
+ * the cluster records when authentication was enabled, which requires a newer data format.
  */
 async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthChange> {
   if (!etcd.tokens.canIssue) {
@@ -177,7 +179,8 @@ function authenticate(etcd: EtcdContext): Method {
     const state = await presentState(etcd, call);
     if (!state.isEnabled) throw etcdError('authNotEnabled');
     const user = state.users.find((one) => one.name === name);
-    // Look up the decoy for existing users too, so that timing does not differ.
+    // The decoy is the hash that is verified for an unknown user (see decoy-user.ts). Look it up for existing users
+    // too, so that timing does not differ.
     const decoy = decoyUserFor(name, state);
     const isWanted = (): boolean => !call.isOver && performance.now() - call.startedMs < call.timeoutMs;
     const isRight = await isPassword(password, user?.passwordHash ?? decoy, isWanted);

@@ -25,7 +25,10 @@ type Watching = {
   readonly wantsProgress: boolean;
   /** Whether nothing was sent for this watch since the last progress interval. */
   isQuiet: boolean;
-  /** Whether to send a progress notification when the store next reports this watch's progress (a progress mark). */
+  /**
+   * Whether to send a progress notification at the next progress mark. A progress mark is the store's report that this
+   * watch has delivered all events through a revision.
+   */
   isNotified: boolean;
   /** The events collected so far of a revision that spans several batches. Null if the client accepts fragments. */
   joined: JoinedEvents | null;
