@@ -60,7 +60,7 @@ const settings: { readonly [Name in keyof OperatorConfig]: Setting<OperatorConfi
     placeholder: 'true|false',
     type: bool,
     fallback: false,
-    help: 'Whether the Helm chart provides the member alerts; if true, only RaftClusters with prometheusRule: Enabled get their own',
+    help: 'Set to true if the Helm chart installs the member alerts for all clusters. To avoid duplicates, the operator then creates alert rules only for RaftClusters with spec.monitoring.prometheusRule: Enabled',
   },
   listen: {
     flag: 'listen',

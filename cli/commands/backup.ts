@@ -97,11 +97,11 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
         parseTarget,
         'latest',
       )
-      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist')
+      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist, unless you use --serve')
       .option(...KEY_FILE)
       .option(
         '--serve <PORT>',
-        'keep running and serve the file to quorate snapshot fetch; an existing file is reused',
+        'keep running and serve the --out file to quorate snapshot fetch; if that file exists, serve it without restoring again',
         parsePositive,
       )
       .option('--token-file <FILE>', 'with --serve: file with a shared secret that encrypts the transfer')

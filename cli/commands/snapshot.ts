@@ -37,8 +37,8 @@ type RestoreOptions = {
 type FetchOptions = { tokenFile?: string; reportFile?: string; goOn?: boolean };
 
 const GO_ON =
-  'continue the revisions of an etcd snapshot instead of raising them by 10^12, so that watches can resume; ' +
-  'use only if that etcd cluster is permanently stopped';
+  'for an etcd snapshot: keep its revision, so that clients can resume their watches (by default, the revision ' +
+  'jumps by 10^12); use only if the etcd cluster is permanently stopped';
 
 export function define(command: Command): void {
   command.addHelpText(

@@ -18,10 +18,12 @@ export function define(command: Command): void {
 The input is one JSON object. If all comparisons in "if" are true, the operations in "then" run; otherwise those in "else"
 run. The operations are applied atomically at one revision.
 
-  if     [{key, exists: true} | {key, comparison: "=" "!=" "<" ">", and one of
-          value, create_revision, mod_revision, version, lease}]       the default is "="; version 0 means absent
+  if     [{key, exists: true} | {key, FIELD: operand, comparison}]
   then,  [{put: {key, value, lease, prev}} | {delete: {key, prefix, prev}}
   else    | {get: {key, prefix, limit, keys_only, count_only}} | {txn: {if, then, else}}]
+
+FIELD is one of value, create_revision, mod_revision, version or lease. "comparison" is "=" (the default), "!=", "<" or ">".
+A key that does not exist has version 0.
 
 For binary data, use key_base64 and value_base64. The exit code is 0 for both branches; the first output line names the branch.
 "get" prints one line per key. Keys and values with newlines, tabs or other control characters are printed as JSON strings.

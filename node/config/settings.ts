@@ -147,14 +147,15 @@ const shape = {
   prestopTimeoutMs: always(durationMs('0', '10m'), 'Timing', 'prestop-timeout', '30s', {
     placeholder: 'TIME',
     help:
-      'Maximum time that /prestop on --listen-health waits until this member can stop without quorum loss. The ' +
-      'termination grace period of the pod must exceed this plus --stop-timeout.',
+      'Maximum time that the preStop hook (/prestop on --listen-health) waits while quorum depends on this member. ' +
+      'The termination grace period of the pod must be longer than this timeout plus --stop-timeout.',
   }),
   prestopKey: maybe(prestopKey, 'Timing', 'prestop-key', {
     placeholder: 'KEY',
     help:
-      'Secret key that changes the /prestop path on --listen-health to /prestop/KEY. Without it, any client that can reach that ' +
-      'port can remove this member from its Services.',
+      'Secret that protects the preStop hook on --listen-health by changing its path from /prestop to /prestop/KEY. ' +
+      'The hook marks the member unready, so without a key, any client that can reach the port can take the member ' +
+      'out of its Services.',
   }),
 
   maxRequestBytes: always(sizeBytes('1KiB', '64MiB'), 'Limits', 'max-request-size', '1.5MiB', {
@@ -255,7 +256,8 @@ const shape = {
     placeholder: 'FILE',
     help:
       'CA certificates (PEM) for verifying client certificates. A verified certificate grants administrative ' +
-      'access, unless it is marked as a user certificate.',
+      'access, unless its subject contains OU=quorate-user, which marks it as a user certificate. See also ' +
+      '--admin-certificates.',
   }),
   clientTlsRequireClientCert: always(bool, 'Security', 'client-tls-require-client-cert', 'false', {
     placeholder: null,
@@ -263,7 +265,11 @@ const shape = {
   }),
   adminCertificates: always(oneOf(['auto', 'root', 'any'] as const), 'Security', 'admin-certificates', 'auto', {
     placeholder: 'POLICY',
-    help: 'Client certificates that may make administrative HTTP calls while authentication is enabled. root: only those of users with the root role, as in etcd. any: all except OU=quorate-user. auto: same as root, or same as any if the cluster enabled authentication or imported its users under an earlier release.',
+    help:
+      'Which client certificates may make administrative HTTP calls while authentication is enabled. With root, the ' +
+      'common name must be a user with the root role, as in etcd. With any, every certificate without ' +
+      'OU=quorate-user is allowed. auto normally means root. It means any if the cluster enabled authentication or ' +
+      'imported its users before 0.2.0.',
   }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',
@@ -272,10 +278,11 @@ const shape = {
   authToken: always(authToken, 'Security', 'auth-token', 'simple', {
     placeholder: 'KIND',
     help:
-      'Type of user tokens. simple signs them with a key that the cluster manages. As in etcd, ' +
-      'jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=TIME uses your own keys: METHOD is for example ' +
-      'RS256, ES256, EdDSA or HS256, and TIME defaults to 5m. With only pub-key, the member verifies tokens but ' +
-      'does not issue them. Use the same type on all members.',
+      'Type of the tokens that users get when they log in: simple or jwt. Use the same type on all members. simple ' +
+      'tokens are signed with a key that the cluster manages. jwt tokens are signed with your own keys, configured ' +
+      'as in etcd: jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=TIME. METHOD is an algorithm such as ' +
+      'RS256, ES256, EdDSA or HS256. TIME is the token lifetime (default 5m). A member that has only pub-key ' +
+      'verifies tokens but does not issue them.',
   }),
 
   logLevel: always(oneOf(logLevels), 'Operation', 'log-level', 'info', {
@@ -285,8 +292,8 @@ const shape = {
   terminationLog: always(filePath, 'Operation', 'termination-log', '/dev/termination-log', {
     placeholder: 'FILE',
     help:
-      'If this file exists, the member writes the error to it when its data is damaged. Kubernetes shows it as the ' +
-      'termination message.',
+      'File in which the member reports damaged data, for Kubernetes to show as the termination message. The member ' +
+      'writes to the file only if it already exists.',
   }),
 };
 
