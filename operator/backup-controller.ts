@@ -185,8 +185,8 @@ export class BackupController {
   }
 
   /**
-   * Creates the Job. First makes the RaftCluster the owner of a user-created RaftBackup, so that both are deleted
-   * together.
+   * Creates the Job. If a user created the RaftBackup, first makes the RaftCluster its owner, so that the RaftBackup is
+   * deleted with the RaftCluster.
    */
   async #start(run: BackupRun, cluster: RaftCluster, fence: Fence): Promise<void> {
     const { api, image } = this.#parts;

@@ -193,7 +193,10 @@ export function onUserChange({ clusters, users, secrets }: OperatorCaches, chang
   });
 }
 
-/** The RaftCluster fields that RaftUsers depend on. The full status changes at every step of a rollout. */
+/**
+ * The RaftCluster fields that RaftUsers depend on. Only these are compared, because the full status changes at every
+ * step of a rollout.
+ */
 function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
   const { clusterID, conditions, plan, follow, members } = cluster?.status ?? {};
   const isAvailable = conditions?.find(({ type }) => type === 'Available')?.status === 'True';

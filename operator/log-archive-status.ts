@@ -30,7 +30,7 @@ export async function logArchiveStatus(
   if ((deployments?.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return { archived: true };
   const labelSelector = `${labels.instance}=${metadata.name},${labels.task}=archive-log`;
   const pods = (await api.list(podKind, { namespace, labelSelector })).items;
-  // A pod on a dead node stays terminating long after it was replaced.
+  // Skip terminating pods: a pod on a dead node stays terminating long after it was replaced.
   const pod = pods.find(({ metadata: { deletionTimestamp } }) => deletionTimestamp === undefined);
   if (pod === undefined) {
     const warnings = await warningsOf({ namespace, by: 'ReplicaSets' });

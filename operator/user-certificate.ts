@@ -23,8 +23,9 @@ export async function userCertificate(
 }
 
 /**
- * The name of a member that may treat every certificate as an administrator certificate; null if there is none. Support
- * for user certificates is detected from `auth_enabled` in the member status, which the same version introduced.
+ * The name of a member that may treat every certificate as an administrator certificate; null if there is none. A
+ * member supports user certificates if its status has the `auth_enabled` field, because the same version introduced
+ * both.
  */
 export async function memberWithoutUserAuth({ status }: RaftCluster, members: Members): Promise<string | null> {
   for (const { name } of status.members ?? []) {

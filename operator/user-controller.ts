@@ -1,9 +1,11 @@
 /**
- * Reconciles the RaftUsers and the root password of each RaftCluster. It has its own work queue, so that many users never delay the
- * reconciliation of members.
+ * Reconciles the RaftUsers and the root password of each RaftCluster. The controller has its own work queue, so that
+ * many users never delay the reconciliation of members.
  *
- * Revocation runs first, and whenever the members respond, even if the RaftCluster is paused or being deleted. RaftUsers have no
- * finalizer, so that a namespace can always be deleted: the controller finds leftover users by their names in the cluster.
+ * Revocation runs first. It runs whenever the members respond, even if the RaftCluster is paused or being deleted.
+ *
+ * RaftUsers have no finalizer, so that a namespace can always be deleted. The controller instead finds the users of
+ * deleted RaftUsers by their names in the Quorate cluster.
  */
 import { QuorateError } from '../client/errors.ts';
 import { type Fence, fenceOf } from './actions/fence.ts';

@@ -17,8 +17,8 @@ export type OperatorPods = {
 };
 
 /**
- * Finds the operator's pods. An operator that runs in the RaftCluster's namespace manages only that namespace, and
- * takes precedence over other operators.
+ * Finds the operator's pods. If an operator runs in the RaftCluster's namespace and manages that namespace, its pods
+ * take precedence over those of other operators.
  */
 export async function findOperatorPods(api: KubeApi, namespace: string): Promise<OperatorPods> {
   let found: readonly Stored<Pod>[] = [];

@@ -36,15 +36,15 @@ export async function* podLog(
     path: `${objectPath(podKind, pod, 'log')}?${query}`,
     lasting: true,
   };
-  // The signal closes the connection even if the caller simply breaks out of its loop.
+  // A separate signal, which `finally` aborts, closes the connection even if the caller only breaks out of its loop.
   const reading = new AbortController();
   const stop = (): void => reading.abort();
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
   try {
     const received = readLines(requests, ask, reading.signal);
-    // Following has no timeout: a log may have no output for hours, and the response headers arrive only with the first
-    // line.
+    // With `follow`, there is no timeout: a log may have no output for hours, and the response headers arrive only with
+    // the first line.
     if (options.follow === true) yield* received;
     else
       yield* prompt(received, deadlineMs, () =>

@@ -121,8 +121,8 @@ async function showAsWritten(reading: Reading, find: () => Promise<Pods>): Promi
 }
 
 /**
- * @param onRefused a callback that receives the API server's error. If it is given, the error is not thrown, so the
- * other logs continue.
+ * @param onRefused a callback that receives the API server's error. With this callback, the error is not thrown, so the
+ * caller can continue to read the other logs.
  */
 async function* readable(
   { kubernetes, key, options, signal }: Reading,

@@ -36,8 +36,8 @@ async function saveSnapshot(file: string, name: string | undefined, options: Com
   if (isStream && process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect the output, or specify a file', 2);
   const kubernetes = await openKubernetes(options);
-  // Set a failure exit code until everything is written, because the process exits immediately if the reader of
-  // standard output closes the pipe.
+  // The process exits immediately if the reader of standard output closes the pipe. To report that as a failure, keep
+  // the exit code at 1 until everything is written.
   process.exitCode = 1;
   try {
     const cluster = await chooseCluster(kubernetes, name);

@@ -16,7 +16,7 @@ export type ClusterReport = {
   /** The revision to which the latest backup was restored. Absent for a cluster without backups. */
   readonly restored_revision?: number;
   readonly faults: readonly FaultResult[];
-  /** Absent if the writers did not finish. */
+  /** The report of the writers, the drill's test clients. Absent if they did not finish. */
   readonly writers?: Report;
 };
 

@@ -1,6 +1,6 @@
 /**
- * Runs a drill on a RaftCluster: the writers run in a Job, and this process injects the faults. The Job is always
- * deleted at the end.
+ * Runs a drill on a RaftCluster. The writers (test clients that write and verify keys) run in a Job, and this process
+ * injects the faults. The Job is always deleted at the end.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../cli/drill/events.ts';

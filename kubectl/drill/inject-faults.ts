@@ -42,8 +42,8 @@ export async function injectFaults(run: FaultRun): Promise<void> {
     if (workload.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
     workload.takeLongestGap();
     await endure(fault, run);
-    // The writers have finished and report their own findings. The outcome of this fault is unknown, so it is not
-    // reported.
+    // The writers (the drill's test clients) finished during this fault, so its outcome is unknown and is not reported.
+    // The writers report their own findings.
     if (workload.isOver) return;
     const took_ms = Math.round(performance.now() - beganMs);
     tookMs.set(fault, took_ms);
@@ -64,7 +64,8 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
       trouble = await troubleNow(target, replaced);
     }
     trouble = 'no writes succeed';
-    // Wait for the next successful write. Gaps that are reported after it belong to the next fault.
+    // Wait for the next successful write. Gaps (pauses in writes) that are reported after that write belong to the next
+    // fault.
     for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {

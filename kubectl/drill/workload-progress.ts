@@ -1,4 +1,4 @@
-/** The progress that the writers in a drill's Job have reported so far. */
+/** The progress that the writers (the test clients in a drill's Job) have reported so far. */
 
 import type { DrillEvent, Report } from '../../cli/drill/events.ts';
 import type { Gap } from '../../cli/drill/gaps.ts';
@@ -35,8 +35,8 @@ export class WorkloadProgress {
   }
 
   /**
-   * The longest gap reported since the last call. Gaps are assigned by order of arrival, because the pod's clock may
-   * differ from the local one.
+   * The longest gap (pause in writes) reported since the last call. Gaps are assigned to faults by order of arrival,
+   * not by timestamp, because the pod's clock may differ from the local one.
    */
   takeLongestGap(): Gap | null {
     const gap = this.#longestGap;

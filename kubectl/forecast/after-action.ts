@@ -62,7 +62,10 @@ export function afterAction(now: Observed, action: Action): Observed | null {
   }
 }
 
-/** The slot after its volume has grown to this capacity. The member reports all added space as free. */
+/**
+ * The slot (a pod name with its pod and volume) after its volume has grown to this capacity. The member reports all
+ * added space as free.
+ */
 function withRoom(slot: Slot, capacityBytes: number | null = null): Slot {
   const { volume, report } = slot;
   if (capacityBytes === null || report?.kind !== 'Answered') return slot;

@@ -19,7 +19,10 @@ export type Manifest = {
   readonly name: string;
   readonly namespace: string | null;
   readonly spec: Fields;
-  /** Any other fields of the manifest. There should be none, so they are passed to the API server for validation. */
+  /**
+   * Any other top-level fields of the manifest. A valid manifest has none. They are sent to the API server so that it
+   * reports them as errors.
+   */
   readonly rest: Fields;
 };
 
@@ -93,8 +96,8 @@ export async function tryCreation(
 }
 
 /**
- * Applies the change locally if the user lacks permission for the dry run. The API server has then not validated the
- * result.
+ * Applies the change locally if the user lacks permission for the dry run. In that case, the API server has not
+ * validated the result.
  */
 async function orLocally(
   tried: Promise<unknown>,

@@ -40,8 +40,8 @@ export async function observeNow(
   const observed = await observe({ namespace, name }, sourceOf(kubernetes, wanted), {
     clock: { wallMs: Date.now },
     operatorImage,
-    // The operator does not publish its version. If the plugin's version differs, only a change of spec.version is
-    // mispredicted.
+    // The operator does not publish its version, so assume that it equals the plugin's. If the two differ, only the
+    // forecast for a change of spec.version is wrong.
     operatorVersion: VERSION.quorate,
     templateHashes: ownHashes,
     membersOf: async () => members,
@@ -64,7 +64,8 @@ export async function observeNow(
 /**
  * The template hashes as the operator would compute them. The operator's version may differ from the plugin's and
  * produce a different template from the same spec. The plugin therefore compares its own templates from before and
- * after the change. If they are equal, it keeps the operator's hash.
+ * after the change. If the two are equal, the change does not affect the pods, and the plugin keeps the operator's
+ * hash.
  */
 function hashesLikeOperators(own: TemplateHashes, current: RaftCluster | null, { sets }: Observed): TemplateHashes {
   if (current === null || current.status.observedGeneration !== current.metadata.generation) return own;

@@ -62,7 +62,10 @@ function apply(now: Observed, { desired }: Decision): Observed {
   return { ...now, slots, pdb, restorer, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
 }
 
-/** The member slots: one for each ordinal of the StatefulSet, and one for each volume that a former member left. */
+/**
+ * The slots of a StatefulSet. A slot is a pod name with its pod and volume. There is one for each ordinal, and one for
+ * each volume that a former member left.
+ */
 function slotsOf(now: Observed, set: SetName): Slot[] {
   const live = now.sets[set];
   const known = now.slots.filter((slot) => slot.set === set);
@@ -227,8 +230,8 @@ function anyMemberOf({ slots }: Observed): ApiStatus | undefined {
 }
 
 /**
- * The status fields that all members share. If no member is running, a bootstrapped cluster is assumed to match its
- * spec.
+ * The status fields that all members share. If no member is running and the cluster is already bootstrapped, the fields
+ * are assumed to match the spec.
  */
 function storeOf(
   said: ApiStatus | undefined,
@@ -275,8 +278,8 @@ function leaderOf({ slots, configuration }: Observed): { leader: number; term: n
 }
 
 /**
- * Adds the replication progress of the responding followers to the leader's status. Its entries for other members are
- * unchanged.
+ * Adds the replication progress of the responding followers to the leader's status. The progress that the leader
+ * reports for other members is unchanged.
  */
 function withPeers(now: Observed): readonly Slot[] {
   const statuses = now.slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));

@@ -55,7 +55,7 @@ function compare(a: string, b: string): number {
 }
 
 /**
- * Whether a line concerns a cluster. The operator manages many clusters, and a line that names none concerns all of
+ * Whether a line concerns a cluster. The operator manages many clusters. A line without a cluster name concerns all of
  * them.
  */
 export function concerns(line: LogLine, cluster: string): boolean {

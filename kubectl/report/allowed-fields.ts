@@ -7,8 +7,10 @@ import type { RaftClusterSpec } from '../../operator/api/types.ts';
 import type { Scrub } from './scrub.ts';
 
 /**
- * The parts of a value to keep. `true` keeps everything, with strings scrubbed, and `false` keeps nothing. An object
- * keeps the fields that it names, and applies to each element of a list.
+ * The parts of a value to keep:
+ * - `true` keeps everything, with secrets redacted from strings.
+ * - `false` keeps nothing.
+ * - An object keeps the fields that it names. If the value is a list, the object applies to each element.
  */
 type Allowed = boolean | { readonly [field: string]: Allowed };
 

@@ -1,7 +1,7 @@
 /**
- * Sanitizes log lines for a report. Quorate never logs keys or values, except possibly in the message of an unexpected
- * error, so quoted text is removed from members' messages. For lines that Quorate did not write, only code locations
- * are kept. Pure.
+ * Sanitizes log lines for a report. Quorate never logs keys or values on purpose, but the message of an unexpected
+ * error may quote one. Quoted text is therefore removed from members' messages. For lines that Quorate did not write,
+ * only code locations are kept. Pure.
  */
 import { parseLogLine } from '../logs/log-line.ts';
 import { scrubbed } from './allowed-fields.ts';

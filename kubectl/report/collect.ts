@@ -149,7 +149,7 @@ function byTime(a: Stored<KubeObject>, b: Stored<KubeObject>): number {
   return timeOf(a) < timeOf(b) ? -1 : 1;
 }
 
-/** The output of the other commands. */
+/** The parts of the report that hold the output of the `status` and `plan` commands. */
 function wordsOf({ kubernetes, cluster, access }: Collecting, scrub: Scrub): Part[] {
   const { namespace, name } = cluster.metadata;
   return [

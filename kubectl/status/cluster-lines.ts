@@ -41,8 +41,8 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
       `${metadata.name}: no operator has reconciled this cluster yet. Check that the operator is installed and running.`,
     ];
   const { plan } = status;
-  // If the cluster is not ready, the cause is whatever the operator is waiting for. An action in progress is not a
-  // cause.
+  // If the cluster is not ready and the operator is waiting, the reason for the wait is shown as the cause. An action
+  // in progress is not a cause.
   const waitsFor = ready.status !== 'True' && plan?.action === 'Wait' ? plan : null;
   // The Ready message may begin with the same cause, which the first line already shows.
   const message = ready.message.replace(`${wholeSentence(waitsFor?.reason ?? '')} `, '');

@@ -23,7 +23,7 @@ export type MemberView = {
 
 /**
  * @param reports the members' responses by name; a member without an entry was not queried
- * @param isStatusOld whether no operator maintains the status, in which case only the members' reports are used
+ * @param isStatusOld true if no operator is running to update the status; only the members' reports are then used
  */
 export function memberViews(
   members: readonly MemberStatus[],

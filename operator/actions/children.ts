@@ -1,7 +1,7 @@
 /**
  * Reconciles the child objects, and writes nothing if they are up to date. Each object carries a hash of the last
- * applied state, which detects changes to the desired state. A comparison with the live object detects external
- * changes.
+ * applied state. A different hash means that the desired state has changed. To detect external changes, the live object
+ * is also compared with the desired state.
  */
 
 import { annotations, labels } from '../api/names.ts';
@@ -76,7 +76,7 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
   }
   if (live === null) await refuseForeign(kind, object, api);
   // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
-  // Otherwise a late apply could undo scaling, or reset an existing cluster to its initial size.
+  // Otherwise a delayed apply request could undo scaling, or reset an existing cluster to its initial size.
   if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
   const asRead = isSized(kind) && live !== null ? versionOf(await upgradeManagedFields(kind, live, api, fence)) : {};
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });

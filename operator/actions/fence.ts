@@ -13,7 +13,10 @@ export type Fence = {
   check(what: string): void;
 };
 
-/** Creates the fence for one reconciliation. Regaining leadership later does not authorize earlier decisions. */
+/**
+ * Creates the fence for one reconciliation. Its deadline is fixed: if this process loses leadership and regains it,
+ * decisions from before the loss still cannot be written.
+ */
 export function fenceOf(leadership: Leadership, clock: Pick<Clock, 'nowMs'>): Fence {
   const notAfterMs = leadership.validUntilMs;
   return {

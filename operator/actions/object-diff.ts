@@ -39,7 +39,10 @@ function pathOf(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`;
 }
 
-/** A merge patch of the desired state, with null for each key that was added to a selector externally. */
+/**
+ * A merge patch that sets the desired state. It also removes (sets to null) each key that another client added to a
+ * selector.
+ */
 export function withoutAdditions(actual: unknown, wanted: unknown, isSelector = false): unknown {
   if (!isFields(wanted) || !isFields(actual)) return wanted;
   const kept = Object.entries(wanted).map(([key, value]) => [

@@ -1,6 +1,6 @@
 /**
- * Performs one action with its preconditions. The API server or member rejects an action based on a stale view. That is
- * not an error: the next reconciliation observes the cluster again.
+ * Performs one action with its preconditions. If the action is based on a stale view, the API server or the member
+ * rejects it. Such a rejection is not an error: the next reconciliation observes the cluster again.
  */
 
 import { QuorateError } from '../../client/errors.ts';
@@ -123,9 +123,9 @@ async function attempt(
       return;
     }
     case 'EvictPod': {
-      // The only precondition is the UID. The API server charges an eviction to the PodDisruptionBudget before it
-      // checks preconditions, and refunds it minutes later. A resourceVersion precondition would fail after any label
-      // change and block drains during that time.
+      // The only precondition is the UID. The API server deducts an eviction from the PodDisruptionBudget before it
+      // checks preconditions. If a precondition fails, the budget recovers only minutes later, and drains are blocked
+      // until then. A resourceVersion precondition would cause this after any label change.
       const { uid } = action.pod;
       const eviction = await api.evict({ namespace, name: action.pod.name }, { uid, ...fence.options });
       return eviction.outcome === 'Refused' ? { kind: 'Refused', why: eviction.message } : undefined;
@@ -153,16 +153,18 @@ async function attempt(
       return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
       await shieldWhereAllowed(action.toShield, observed, context);
-      // The StatefulSets are deleted with their owner, the RaftCluster, so notify the members first. Orphaned members
-      // must keep waiting for quorum when a drain stops one of them.
+      // The StatefulSets are deleted with their owner, the RaftCluster, so first tell the members that all of them are
+      // stopping. Skip this if the pods are orphaned and keep running: when a drain later stops one of them, that
+      // member must still wait until the others have a quorum.
       if (!action.podsStay) await letStop(running(observed), context);
       return setFinalizers(observed, context, (present) => present.filter(isOther));
   }
 }
 
 /**
- * Notifies the members that all of them are about to stop. Otherwise the last members of a quorum would wait for the
- * others to return. This is best effort: a member that misses the notification waits only for a bounded time.
+ * Notifies the members that all of them are about to stop. A member normally delays its shutdown while the quorum
+ * depends on it, so the last members would wait for the others to return. This is best effort: a member that misses the
+ * notification waits only for a bounded time.
  */
 async function letStop(slots: readonly string[], { members, fence }: ActionContext): Promise<void> {
   fence.check('let the members stop together');

@@ -40,7 +40,10 @@ export function leaderEvent(leader: string): ActionEvent {
   return normal('LeaderChanged', `${leader} is the leader`);
 }
 
-/** Reasons that need no event here, because the action that records them in the status emits one. */
+/**
+ * Reasons of the Stalled condition that need no event here. The action that records such a problem in the status
+ * already emits an event.
+ */
 const reportedByAction: readonly string[] = ['QuorumLost', 'MembersDiffer', 'NoQuorumAgrees'];
 
 /** The event for a cluster that needs user intervention; null unless the condition or its cause is new. */

@@ -17,7 +17,7 @@ export async function markVolume(
 ): Promise<undefined> {
   const marks = {
     [annotations.incarnation]: action.incarnation,
-    // Null removes an annotation left by an earlier incarnation.
+    // Null removes an annotation that describes data which the volume held before it was wiped.
     [annotations.clusterId]: action.clusterId,
     [annotations.memberId]: action.memberId === null ? null : String(action.memberId),
     [annotations.restoredFrom]: action.restoredFrom,
@@ -30,7 +30,10 @@ export async function markVolume(
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
 }
 
-/** Deletes a volume after rechecking that it still holds this incarnation and that no member has the incarnation. */
+/**
+ * Deletes a volume after rechecking that it still holds this incarnation (data directory ID) and that no current member
+ * uses that incarnation.
+ */
 export async function deleteVolume(
   action: Of<'DeleteVolume'>,
   observed: Observed,

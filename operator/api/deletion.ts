@@ -1,6 +1,6 @@
 /**
- * The deletion state of a RaftCluster. A deleted RaftCluster with deletion protection keeps running, although the
- * deletion cannot be undone.
+ * The deletion state of a RaftCluster. If a RaftCluster with deletion protection is deleted, its members keep running.
+ * The object stays terminating, because Kubernetes cannot undo a deletion.
  */
 
 /** A RaftCluster with a parsed or unparsed spec. */

@@ -39,7 +39,7 @@ export const annotations = {
   image: 'quorate.dev/image',
   /** On child objects: the hash of the last applied state. */
   appliedHash: 'quorate.dev/applied-hash',
-  /** On volumes: the incarnation of the member whose data they hold. */
+  /** On volumes: the incarnation, which is the unique ID of the data directory that they hold. */
   incarnation: 'quorate.dev/incarnation',
   clusterId: 'quorate.dev/cluster-id',
   memberId: 'quorate.dev/member-id',
@@ -50,16 +50,17 @@ export const annotations = {
   /** On volumes: NAMESPACE/NAME of the RaftCluster, which determines the members' addresses. */
   home: 'quorate.dev/home',
   /**
-   * On volumes: a digest of the cluster's `bootstrap.restore`, so that a RaftCluster with the same source adopts them.
+   * On volumes: a digest of the cluster's `bootstrap.restore`. A recreated RaftCluster that restores from the same
+   * source adopts these volumes.
    */
   restoredFrom: 'quorate.dev/restored-from',
-  /** On initial members' pods: the snapshot to restore. On the restorer pod: the archive to restore. */
+  /** On initial members' pods: the snapshot to restore. On the pod that restores a backup archive: that archive. */
   snapshot: 'quorate.dev/snapshot',
   /** On RaftBackups: their scheduled time. */
   backupDue: 'quorate.dev/backup-due',
   /** On pod templates and pods: the time of the last `kubectl rollout restart`. */
   kubectlRestartedAt: 'kubectl.kubernetes.io/restartedAt',
-  /** On pods: `spec.restartedAt`. Changing it makes them outdated. */
+  /** On pods: the value of `spec.restartedAt`. A change to that field makes the pods outdated. */
   restartedAt: 'quorate.dev/restarted-at',
   /** On generated Secrets: the label and annotation keys that come from a `secretTemplate`. */
   templateKeys: 'quorate.dev/template-keys',
@@ -67,9 +68,9 @@ export const annotations = {
 
 /**
  * On volumes: annotations that keep Argo CD from deleting them. Argo CD assigns any ownerless object with the
- * `instance` label to the Application of that name. Since the volumes are not in Git, it would prune them once the
- * StatefulSet is gone. Other tools are not affected: they track objects in their own inventory (Flux, Helm) or with
- * their own labels.
+ * `instance` label to the Application that the label names. The volumes are not in Git, so Argo CD would prune them
+ * once the StatefulSet is gone. Other tools are not affected: they track objects in their own inventory (Flux, Helm) or
+ * with their own labels.
  */
 export const argoCdProtection = {
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',

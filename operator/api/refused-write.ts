@@ -27,8 +27,8 @@ export function refusalWithAdvice(refused: RefusedWrite): string {
 }
 
 /**
- * Whether the refusal leaves the disruption budget out of date. A refused deletion does not count, because the budget
- * still protects the voters.
+ * Whether the refusal leaves the PodDisruptionBudget out of date. A refused deletion of the budget does not count,
+ * because the budget then still exists and protects the voters.
  */
 export function isOfBudget({ kind, task }: RefusedWrite): boolean {
   return kind === 'PodDisruptionBudget' && task !== 'delete';

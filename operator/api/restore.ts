@@ -36,7 +36,10 @@ export function archiveToRestore({ spec, status }: Pick<RaftCluster, 'spec' | 's
   return status.hasFormed === true ? null : (spec.bootstrap?.restore?.archive ?? null);
 }
 
-/** Identifies an archive in the restorer pod's annotation, so that a pod for an outdated spec is ignored. */
+/**
+ * Identifies an archive in the annotation of the pod that restores it. The operator ignores a pod whose annotation does
+ * not match the current spec.
+ */
 export function archiveText(archive: ArchiveToRestore): string {
   return JSON.stringify(archive);
 }

@@ -5,7 +5,7 @@ export type Schedule = { readonly schedule: string; readonly timeZone: string };
 
 /**
  * The result is `Never` for a schedule that never fires, such as February 31, or a time zone that this Node version
- * does not know. The CRD accepts both, and throwing an error would abort every reconciliation and leave the cluster
+ * does not know. The CRD accepts both. Throwing an error instead would abort every reconciliation and leave the cluster
  * unmanaged.
  */
 export type NextTime =

@@ -1,6 +1,7 @@
 /**
- * Formats errors for the status without parts that vary between attempts. A status that changes with every failure
- * triggers another failing reconciliation: https://github.com/kubernetes/community, api-conventions. Pure.
+ * Formats errors for the status without parts that vary between attempts. Otherwise each failure would change the
+ * status, and each status change would trigger another failing reconciliation. See api-conventions in
+ * https://github.com/kubernetes/community. Pure.
  */
 
 /** The message for the status. The reconciliation logs the full message. */

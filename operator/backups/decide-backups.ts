@@ -1,6 +1,7 @@
 /**
- * Decides on the backups of one RaftCluster: which run is due, which runs next, which status to report and which
- * objects to delete. Pure. This is separate from `decide`, so backups and member maintenance never block each other.
+ * Decides on the backups of one RaftCluster. A run is one RaftBackup and its Job. This module decides which run is due,
+ * which run starts next, which status to report and which objects to delete. Pure. It is separate from `decide`, so
+ * backups and member maintenance never block each other.
  *
  * Object names are deterministic, so repeating a step or running it on a stale view is harmless.
  */
@@ -19,7 +20,7 @@ export type BackupStep =
   /** Creates the Job of a run. */
   | { readonly kind: 'Start'; readonly run: BackupRun }
   | BackupEvent
-  /** Deletes the Job of a finished run if it never started or a sidecar keeps it running. */
+  /** Deletes the Job of a finished run if the Job never started or a sidecar keeps its pod running. */
   | { readonly kind: 'GiveUp'; readonly run: BackupRun }
   /** Deletes the RaftBackup of a finished run. The stored backup is not affected. */
   | { readonly kind: 'Forget'; readonly run: BackupRun };
@@ -128,8 +129,8 @@ function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus):
 }
 
 /**
- * The maximum clock skew between operators and the API server. A run that is dated further in the future is ignored: a
- * wrong clock created it, and it would suppress all backups until that date.
+ * The maximum clock skew between operators and the API server. A run that is dated further in the future must come from
+ * a wrong clock. Such a run is ignored, because it would suppress all backups until its date.
  */
 const CLOCKS_DIFFER_MS = 3_600_000;
 

@@ -6,7 +6,7 @@ import type { BackupJob, BackupRun } from '../observe/types.ts';
 /** A run and its next status. */
 export type EvaluatedRun = BackupRun & { readonly next: RaftBackupStatus };
 
-/** How long a run may wait for its Job to be admitted, or its pod for a node, an image or a Secret. */
+/** How long a run may wait for the API server to accept its Job, or for its pod to get a node, an image or a Secret. */
 const START_LIMIT_MS = 15 * 60_000;
 /** Within this time a pod either starts or has events that explain why not. */
 const QUIET_START_MS = 60_000;

@@ -1,5 +1,6 @@
 /**
- * Summarizes the runs of a RaftCluster for `status.backup`: the restorable time range, or why the latest backup failed.
+ * Summarizes the backup runs (RaftBackups) of a RaftCluster for `status.backup`: the restorable time range, or why the
+ * latest backup failed.
  */
 import type { BackupStatus } from '../api/types.ts';
 import type { BackupRun } from '../observe/types.ts';

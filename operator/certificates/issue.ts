@@ -99,7 +99,8 @@ async function issue(
 
 function alternativeName(host: string): { type: 'dns' | 'ip'; value: string } {
   if (isIP(host) === 0) return { type: 'dns', value: host };
-  // The library misparses IPv6 addresses with an IPv4 suffix, such as ::ffff:192.0.2.7. URL normalization removes it.
+  // The library misparses IPv6 addresses with an IPv4 suffix, such as ::ffff:192.0.2.7. URL normalization rewrites the
+  // suffix in hexadecimal.
   return { type: 'ip', value: isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host };
 }
 

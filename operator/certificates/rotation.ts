@@ -38,7 +38,7 @@ export type CertificateSecret = {
 
 const DAY_MS = 24 * 60 * 60_000;
 const CA_VALIDITY_MS = 5 * 365 * DAY_MS;
-/** How long before a CA expires its successor is issued. */
+/** The successor of a CA is issued this long before the CA expires. */
 const CA_RENEW_BEFORE_MS = 365 * DAY_MS;
 /**
  * How long a new CA must be trusted before it signs certificates. The kubelet takes minutes to update a Secret in
@@ -168,7 +168,8 @@ function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: strin
     const next = { 'next.crt': nextCertificate, 'next.key': nextKey };
     if (!trustedByMembers.includes(nextCertificate)) return keep({ ...kept, ...next });
     // The wait starts when the operator first sees the new CA in the members' Secret, not when the CA was issued. The
-    // operator may have been down for longer than the wait while no member trusted the new CA.
+    // operator may have crashed after issuing the CA and before adding it to that Secret. During that downtime, however
+    // long, no member trusted the new CA.
     const trustedSince = current['next.trusted-since'] ?? new Date(nowMs).toISOString();
     if (nowMs - Date.parse(trustedSince) < TRUST_FIRST_MS) {
       return keep({ ...kept, ...next, 'next.trusted-since': trustedSince });

@@ -30,7 +30,7 @@ export type Effect =
       readonly kind: 'MembersChanged';
       readonly after: (members: readonly ApiMember[], newId: number) => readonly ApiMember[];
     }
-  /** The member in this slot has joined the cluster and receives the leader's data. */
+  /** The member in this slot (pod name) has joined the cluster and receives the leader's data. */
   | { readonly kind: 'Joined'; readonly slot: string; readonly record: ApiJoin }
   | { readonly kind: 'LeaderChanged'; readonly to: number }
   | { readonly kind: 'AuthenticationSet'; readonly isEnabled: boolean }

@@ -1,7 +1,8 @@
 /**
- * Adds an empty member as a learner once its volume is marked. Learners are added one at a time, or two at a time when
- * scaling from one voter to three. If the configuration has a member with the same name and another incarnation, that
- * member must be replaced first.
+ * Adds an empty member as a learner once its volume is marked (annotated) with its incarnation, the ID of its data
+ * directory. Learners are added one at a time, or two at a time when scaling from one voter to three. If the Raft
+ * configuration already has a member with the same name but a different incarnation, the old member must be replaced
+ * first.
  */
 import {
   type ClusterView,

@@ -1,7 +1,10 @@
 /**
- * Records the cluster ID as soon as a pod or volume reveals it. This happens after the first initial member accepts the
- * bootstrap record, after the status was lost, or when a deleted RaftCluster of the same name left volumes. Once the ID
- * is recorded, the cluster is never bootstrapped again, even if its data is lost.
+ * Records the cluster ID as soon as a pod or volume reveals it. This happens in three cases:
+ * - The first initial member has accepted the bootstrap record.
+ * - The status was lost.
+ * - A deleted RaftCluster of the same name left volumes.
+ *
+ * Once the ID is recorded, the cluster is never bootstrapped again, even if its data is lost.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { clusterIdClaims } from './cluster-id.ts';

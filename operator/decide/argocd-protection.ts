@@ -1,6 +1,7 @@
 /**
- * Protects data volumes from Argo CD, which would delete them once their StatefulSet is gone. This covers volumes that
- * an older operator marked or whose annotations were removed. All others are protected when they are marked.
+ * Protects data volumes from Argo CD, which would delete them once their StatefulSet is gone. A volume normally gets
+ * the protective annotations together with its identity annotations (`markVolumes`). This rule covers volumes that an
+ * older operator annotated, and volumes whose protective annotations were removed.
  */
 import type { VolumeView } from '../observe/types.ts';
 import { type ClusterView, ref } from './cluster-view.ts';

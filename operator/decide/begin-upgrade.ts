@@ -1,10 +1,12 @@
 /**
  * Selects the members' image. An image in the spec applies immediately. Otherwise a cluster adopts the operator's image
- * only in a maintenance window, with healthy members, and while no other cluster is upgrading, so that a bad image
- * never reaches a second cluster. A rollback skips these checks.
+ * when all of these conditions hold:
+ * - A maintenance window is open.
+ * - The members are healthy.
+ * - No other cluster is upgrading, so that a bad image never reaches a second cluster.
  *
- * A rollout continues after the window closes. Stopping it would block all other clusters and leave mixed versions
- * running.
+ * A rollback skips these checks. A rollout continues after the window closes, because a stopped rollout would block all
+ * other clusters and leave mixed versions running.
  */
 import type { ClusterView, Instance } from './cluster-view.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
@@ -56,8 +58,8 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
 
 /**
  * Why the desired image is applied without waiting for a window or for other clusters; null if it must wait. In these
- * cases, an unhealthy cluster elsewhere would otherwise keep this cluster's members down, or prolong the rollout of a
- * withdrawn image.
+ * cases, waiting would do harm: another cluster that is unhealthy could keep this cluster's members down, or delay the
+ * rollback from a bad image.
  */
 function whyAtOnce(view: ClusterView): string | null {
   const { spec, status } = view;
@@ -76,7 +78,7 @@ function adviceMeanwhile(view: ClusterView): string {
 
 /**
  * Whether members are down because of `status.image`. If so, a new image is a repair and does not wait for a window. If
- * all members run the same image and some are healthy, the image is not the cause.
+ * all members run the same image and at least one is healthy, the image works and is not the cause.
  */
 function needsAnotherImage(view: ClusterView): boolean {
   const wanted = view.instances.filter(({ isWanted }) => isWanted);
@@ -104,8 +106,8 @@ function isReadyAndHealthy({ isHealthy, pod }: Instance): boolean {
 }
 
 /**
- * Whether a pod with `status.image` fails to start, or does not participate while other pods still run another image.
- * In that case `status.image` may be broken, and the operator's image may fix it.
+ * Whether `status.image` may be the reason why this member is down, so that the operator's image may fix it. This is
+ * the case if the pod has that image, and either the pod fails to start or other pods still run another image.
  */
 function isBrokenByCurrentImage(view: ClusterView, instance: Instance): boolean {
   const { pod } = instance;

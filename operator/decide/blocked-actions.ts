@@ -1,6 +1,7 @@
 /**
- * Keeps an action that cannot be carried out from starving the rules after it. The reconciler reports such actions in
- * `observed.blocked`. The rules then treat them as blockers of the plan, and the reconciler retries them with a backoff.
+ * Keeps an action that cannot be carried out from starving the later rules. The reconciler reports such actions in
+ * `observed.blocked` and retries them with a backoff. Meanwhile, the rules list them as blockers in the plan instead of
+ * returning them again.
  */
 import type { BlockedAction } from '../observe/types.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -25,7 +26,10 @@ export function skippable<View extends ClusterView>(rule: Rule<View>): Rule<View
   return (view) => unlessBlocked(view, rule(view));
 }
 
-/** Replaces a blocked action with the rule's next choice, or with a note if there is none. */
+/**
+ * Replaces a blocked action with the rule's next choice. If the rule has no other choice, returns a note, which reports
+ * the blocker and lets later rules run.
+ */
 export function unlessBlocked(view: ClusterView, outcome: Outcome): Outcome {
   const { blocked } = view.observed;
   if (outcome.kind !== 'Action' || blocked.length === 0) return outcome;

@@ -1,11 +1,13 @@
 /**
- * Bootstraps the cluster exactly once. The operator marks the volumes, saves the complete bootstrap record in the
- * status, and sends that record until it is accepted. The record is never replaced: an in-flight request from a stopped
- * operator could still arrive and create a second cluster. An initial member that is lost before it accepts the record
- * is replaced after the others have bootstrapped.
+ * Bootstraps the cluster exactly once. The operator annotates the volumes with their identity and saves the bootstrap
+ * record (the cluster ID and the initial members) in the status. It then sends the record to the initial members until
+ * they accept it.
  *
- * When restoring, each initial member reads the snapshot itself. The first one reports the SHA-256, and the others must
- * match it. Otherwise a file that changed in between would make the members diverge permanently.
+ * The record is never replaced: a delayed request with the old record could still arrive and create a second cluster.
+ * If an initial member is lost before it accepts the record, the others bootstrap, and that member is then replaced.
+ *
+ * When restoring, each initial member reads the snapshot itself. The first one reports the snapshot's SHA-256, and the
+ * others must match it. Otherwise a file that changed between the reads would make the members diverge permanently.
  */
 import type { ApiBootstrap, ApiFounder } from '../../client/types.ts';
 import { peerService } from '../api/names.ts';
@@ -93,8 +95,8 @@ function recordInitialMembers(view: ClusterView): Outcome {
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
   // Replace any pod that has the wrong snapshot: the spec may name another snapshot by now, and two restores of one
-  // archive can differ. The pod does not count as outdated, because the template hash excludes the snapshot to avoid
-  // later restarts.
+  // archive can differ. The rules for outdated pods do not catch this case. The template hash excludes the snapshot, so
+  // that removing the snapshot after bootstrap restarts no pods.
   const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
     return action(
@@ -166,8 +168,9 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
 }
 
 /**
- * Asks one initial member to read the snapshot before the others. The same member is asked every time, because a member
- * that became unavailable after an earlier request may already have read different data.
+ * Asks one initial member to read the snapshot before the others. The same member is asked every time, even while it is
+ * unavailable. It may have read the snapshot after an earlier request, and a different member could now read different
+ * data.
  */
 function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: readonly ApiFounder[]): Outcome {
   const first = record.founders.find(({ name, incarnation }) => {
@@ -226,8 +229,8 @@ function newBootstrapRecord(
     incarnation: incarnation ?? '',
   }));
   const snapshot_path = snapshotPath(cluster);
-  // An older image would reject the `standby` field. Without the field, the cluster accepts writes until the follower
-  // has connected.
+  // An older image would reject the `standby` field, so it is omitted for those. Without the field, the cluster accepts
+  // writes until the `quorate follow` process has connected to it.
   const isStandby =
     cluster.spec.bootstrap?.follow !== undefined &&
     instances.every(({ status }) => (status?.format ?? 0) >= STANDBY_FORMAT);

@@ -1,14 +1,17 @@
 /**
- * Interprets one observation: who is the leader, which volume holds which member's data, which pods are outdated, and
- * which members participate. The rules and the status share this view, so users see what the operator acts on. It keeps
- * no state between reconciliations.
+ * Interprets one observation: which member is the leader, which volume holds which member's data, which pods are
+ * outdated, and which members participate. The rules and the status share this view, so users see what the operator
+ * acts on. The view keeps no state between reconciliations.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import { parsePodName, podHost, ports, type SetName } from '../api/names.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../api/types.ts';
 import type { Observed, PodView, SetView, VolumeView } from '../observe/types.ts';
 
-/** A slot and the configuration member of the same name. */
+/**
+ * A slot and the member of the same name in the Raft configuration. A slot is one StatefulSet ordinal with its pod and
+ * volume.
+ */
 export type Instance = {
   readonly set: SetName;
   readonly ordinal: number;
@@ -28,9 +31,12 @@ export type Instance = {
   readonly warning: string | null;
   /** Whether the member is running and still opening its data. */
   readonly isOpening: boolean;
-  /** The incarnation of the slot's data, as reported by its member or else by the mark on its volume. */
+  /**
+   * The incarnation (data directory ID) of the slot's data. It comes from the member's report, or else from the
+   * annotation on the volume.
+   */
   readonly incarnation: string | null;
-  /** The configuration member with this slot's name. Its data may be elsewhere or lost. */
+  /** The member with this slot's name in the Raft configuration. That member's data may be elsewhere or lost. */
   readonly member: ApiMember | null;
   /** Whether this slot holds the data of `member`. */
   readonly isMember: boolean;
@@ -78,7 +84,10 @@ export const setNames: readonly SetName[] = ['Voters', 'Readers'];
 
 /** The maximum lag at which a learner counts as caught up. The leader rejects a promotion beyond it. */
 const MAX_LAG_ENTRIES = 1_000;
-/** A peer is unavailable once the leader has had no contact for this long and for several heartbeats. */
+/**
+ * A peer counts as unavailable once the leader has had no contact with it for this long or for `MAX_SILENT_HEARTBEATS`
+ * heartbeats, whichever is longer.
+ */
 const MAX_SILENCE_MS = 5_000;
 const MAX_SILENT_HEARTBEATS = 5;
 
@@ -199,7 +208,7 @@ export function isEmpty(instance: Instance): boolean {
   );
 }
 
-/** Whether the member is empty and its volume is marked with its incarnation, which identifies its data. */
+/** Whether the member is empty and its volume is marked (annotated) with the member's incarnation. */
 export function isMarkedEmpty(instance: Instance): boolean {
   return (
     isEmpty(instance) &&
@@ -219,14 +228,15 @@ export function bootstrapRecordOf({ status, instances }: ClusterView): ClusterVi
   return status.founding ?? told;
 }
 
-/** One past the highest ordinal of the set's configuration members. */
+/** One more than the highest ordinal in this StatefulSet that has a member in the Raft configuration. */
 export function endOfMembers(view: ClusterView, set: SetName): number {
   return Math.max(0, ...instancesOf(view, set).map(({ member, ordinal }) => (member === null ? 0 : ordinal + 1)));
 }
 
 /**
- * One past the highest ordinal of the set's pods and of volumes that may hold member data. This includes volumes
- * without a cluster ID, because the ID is marked some time after the member accepts the bootstrap record.
+ * One more than the highest ordinal in this StatefulSet that has a pod, or a volume that may hold member data. Volumes
+ * without a cluster ID count too, because the operator annotates a volume with the ID only some time after the member
+ * accepts the bootstrap record.
  */
 export function endOfData(view: ClusterView, set: SetName): number {
   const mayHoldData = ({ pod, volume }: Instance): boolean =>
@@ -296,7 +306,7 @@ function leaderOf(instances: readonly BareInstance[], configuration: ApiCluster 
 
 function isOutdated({ pod, set }: BareInstance, { templateHashes, sets }: Observed): boolean {
   if (pod === null || pod.deletionDueMs !== null) return false;
-  // `kubectl rollout restart` annotates the StatefulSet, which leaves pod restarts to the operator.
+  // `kubectl rollout restart` only annotates the StatefulSet's pod template. The operator must restart the pods.
   const restartedAt = sets[set]?.restartedAt ?? pod.restartedAt;
   return pod.templateHash !== templateHashes[set] || pod.restartedAt !== restartedAt;
 }

@@ -1,10 +1,10 @@
 /**
  * Handles members whose data differs (the CORRUPT alarm). Bad data must not spread, and evidence of the cause must be
- * preserved. New members copy their data from the leader, so the leader must belong to the majority. If no majority
- * agrees, no member joins or leaves.
+ * preserved. New members copy their data from the leader, so the leader's data must match the majority's. If no
+ * majority agrees, no member joins or leaves.
  *
- * Only the user replaces a divergent member, by deleting its volume. Until then it counts as unhealthy, so removals,
- * restarts and leadership transfers do not rely on it.
+ * The operator does not replace a divergent member until the user deletes its volume. Until then the member counts as
+ * unhealthy, so removals, restarts and leadership transfers do not rely on it.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Comparison } from '../observe/types.ts';

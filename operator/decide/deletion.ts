@@ -29,7 +29,8 @@ export const deletion: Rule = (view) => {
       const reason = 'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its pods';
       return action({ kind: 'StopCascade' }, metadata.name, reason);
     }
-    // Kubernetes removes the owner references one by one, and any write to a child would restore its reference.
+    // Kubernetes is removing the children's owner references one by one. Write no child object, because the write would
+    // restore that object's reference.
     if (metadata.finalizers.includes(orphanFinalizer)) {
       return wait("Kubernetes is orphaning the cluster's resources, as the deletion requested", [], {
         mayApply: false,
@@ -57,8 +58,9 @@ function isOrphaning({ cluster, sets }: ClusterView): boolean {
 }
 
 /**
- * Notifies the members that all of them are stopping. The pods are deleted before the RaftCluster, and without the
- * notification the last two would wait for the others until their preStop hooks time out.
+ * Notifies the members that all of them are stopping. When a namespace is deleted, the pods are deleted before the
+ * RaftCluster. Without the notification, the last two members would try to preserve the quorum: they would wait for the
+ * others to return until their preStop hooks time out.
  */
 function letStop({ observed }: ClusterView): Outcome | null {
   const slots = observed.slots
@@ -96,8 +98,8 @@ function deleteVolumes(view: ClusterView): Outcome {
 }
 
 /**
- * Removes the finalizer. Kubernetes then deletes the StatefulSet, unless the pods are orphaned. Until then, the
- * StatefulSet keeps the retained volumes from being treated as orphans.
+ * Removes the finalizer. Kubernetes then deletes the StatefulSet, unless the deletion orphans the pods. The StatefulSet
+ * is left in place until then, because Argo CD could prune the retained volumes once it is gone.
  */
 function letGo(view: ClusterView, reason: string, podsStay = false): Outcome {
   const toShield = unshieldedVolumes(view).map(ref);

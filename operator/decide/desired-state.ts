@@ -16,12 +16,14 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     roleLabels: roleLabels(view),
     leaderPod: leader?.isHealthy === true ? leader.name : null,
     snapshotUrl: observed.restorer?.kind === 'Serving' ? observed.restorer.url : null,
-    // Children cannot be built until the image and size are recorded. In a terminating namespace the API server rejects
-    // new objects, so the reconciliation that removes the finalizer would fail forever.
+    // Child objects cannot be built until the image and size are recorded. They are also not written in a terminating
+    // namespace: the API server rejects new objects there, so the reconciliation that removes the finalizer would fail
+    // forever.
     mayApply:
       mayApply &&
       !observed.isNamespaceTerminating &&
-      // An object that cannot be written, because of a rejected spec or a name conflict, must not block deletion.
+      // Write nothing during deletion. A write may fail because of a rejected spec or a name conflict, and that failure
+      // must not block the deletion.
       !isLeaving(view.cluster) &&
       status.image !== undefined &&
       status.target !== undefined,
@@ -59,8 +61,8 @@ function replicasOf(view: ClusterView, set: SetName): number {
 
 /**
  * The number of pods that must stay available during a drain: a quorum of the current or target voters, whichever is
- * larger. A percentage of the current pods would let a drain break the quorum during a member replacement. Null for one
- * or two voters, which tolerate no failure.
+ * larger. It is an absolute number, because a percentage would shrink while a member is being replaced and let a drain
+ * break the quorum. Null for one or two voters, which tolerate no failure.
  */
 function minAvailable({ spec, voters, target, configuration, observed, status }: ClusterView): number | null {
   if (spec.disruption.mode === 'Disabled' || spec.replicas === 0 || status.hibernation !== undefined) return null;

@@ -63,7 +63,7 @@ export const growVolumes: Rule = (view) =>
 /**
  * Lowers a claim's request after a failed expansion, which Kubernetes would otherwise retry forever. Kubernetes accepts
  * a lower request that still exceeds the volume's capacity. Kubernetes versions before 1.32 reject any lower request,
- * so no other rule may depend on this one.
+ * so this action can fail permanently, and no other rule may depend on it.
  */
 export const takeBackGrowth: Rule = (view) =>
   firstOf(

@@ -1,6 +1,7 @@
 /**
- * Completes joins in progress: tells an added member to join, and promotes a learner that has caught up. From one voter
- * to three, both learners are promoted in one joint change, because two voters are less available than one.
+ * Completes joins in progress: tells an added member to join, and promotes a learner that has caught up. When scaling
+ * from one voter to three, both learners are promoted in one joint change. This avoids a step with two voters, which
+ * would lose quorum if either failed.
  */
 import type { ApiJoin } from '../../client/types.ts';
 import {

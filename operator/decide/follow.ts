@@ -1,6 +1,6 @@
 /**
  * Records the source cluster of a standby, and later the switchover. After the switchover, `spec.bootstrap.follow` has
- * no effect. The follower pod performs the replication, and the members report its progress.
+ * no effect. A separate pod runs `quorate follow` to replicate the source, and the members report its progress.
  */
 import type { SourceToFollow } from '../api/follow.ts';
 import { follower } from '../api/names.ts';
@@ -26,8 +26,8 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
     }
     return externalBlocker(stateOf(asked.mode, clusterID, name), LATER_MS);
   }
-  // Revision 1 does not indicate a switchover: it comes from a new leader that has not applied its predecessor's
-  // entries yet.
+  // The leader reports no source cluster, which normally means that the switchover is complete. At revision 1 it does
+  // not: such a leader is new and has not applied its predecessor's entries yet.
   if (known?.state === 'Following' && revision > 1) {
     const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
     return record({ follow: { ...known, state: 'TakenOver' } }, 'Normal', 'TakenOver', message, name);

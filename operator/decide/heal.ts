@@ -1,7 +1,9 @@
 /**
- * Starts the replacement of one lost member. Either its data is known to be gone, or it has been unavailable for longer
- * than `notReadyAfterSeconds` and only a new volume can help. This rule only records the replacement;
- * `continueReplacement` performs it.
+ * Starts the replacement of one lost member. A member is replaced in two cases:
+ * - Its data is known to be gone.
+ * - It has been unavailable for longer than `notReadyAfterSeconds`, and only a new volume can help.
+ *
+ * This rule only records the replacement; `continueReplacement` performs it.
  */
 import type { ApiMember } from '../../client/types.ts';
 import { labels } from '../api/names.ts';
@@ -95,7 +97,10 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
   }
 }
 
-/** Whether this initial member restarted before it accepted the bootstrap record. */
+/**
+ * Whether this initial member can no longer restore the snapshot, because its pod was recreated without the snapshot
+ * before the member accepted the bootstrap record.
+ */
 function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
   const founding = bootstrapRecordOf(view);
   const isFounder = founding?.founders.some((founder) => founder.incarnation === incarnation) === true;
@@ -152,8 +157,8 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
 
 /**
  * Assesses a member whose pod cannot be scheduled. The member keeps its volume if the pod is waiting for capacity or
- * the disk can be attached to another node. It needs a new volume if the disk was local to a node that is gone.
- * However, a Node object may be missing only briefly and then return with the disk.
+ * the disk can be attached to another node. It needs a new volume if the disk was local to a node that is gone. A
+ * missing Node object may return with the disk, so the node must first be gone for `notReadyAfterSeconds`.
  */
 function assessUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
   const { name, volume } = instance;

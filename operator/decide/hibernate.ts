@@ -1,6 +1,7 @@
 /**
- * Setting `replicas` to 0 stops all pods and preserves the volumes and the membership. Any later value first restarts
- * the previous members and then scales: a five-member cluster that resumed with three would have lost its quorum.
+ * Setting `replicas` to 0 stops all pods and preserves the volumes and the membership. When `replicas` is raised again,
+ * the operator first restarts all previous members and only then scales. Starting fewer members could leave the cluster
+ * without a quorum of its previous voters.
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
@@ -19,7 +20,8 @@ function stopAllPods(view: ClusterView): Outcome {
   const { name } = cluster.metadata;
   if (status.hibernation === undefined) {
     if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
-    // Right after a quorum recovery, the only running pod may have any ordinal.
+    // Right after a quorum recovery, the StatefulSet runs only the survivor's ordinal, which need not be 0. Count the
+    // ordinals from 0, so that the survivor starts again.
     const { start, replicas } = sets.Voters;
     const hibernation = { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
     const message = `Stopping ${replicas} members; their volumes are retained`;

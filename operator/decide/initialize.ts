@@ -19,7 +19,8 @@ export const initialize: Rule = (view) => {
     return isInitialized ? unlessBlocked(view, adding) : adding;
   }
   if (isInitialized) return skip;
-  // Prefer the image of a running pod, so that a lost status does not trigger a rollout.
+  // Prefer the image of a running pod to the operator's image, so that a RaftCluster whose status was lost does not
+  // start a rollout.
   const running = instances.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
   const image = status.image ?? spec.image ?? running ?? observed.operatorImage;
   const target = status.target ?? { replicas: spec.replicas, readReplicas: spec.readReplicas, generation };

@@ -39,7 +39,7 @@ export function lostForMs(view: ClusterView, name: string): number | null {
 
 /**
  * How long to wait for a lost member. The longer timeout applies only while the member reports that it is opening its
- * data, so it may not apply between the restarts of a crashing member.
+ * data. A member that keeps crashing reports nothing between restarts, so it may get the normal timeout.
  */
 export function lostTimeoutMs({ spec }: ClusterView, instance: Instance | null): number {
   return spec.healing.notReadyAfterSeconds * 1000 * (instance?.isOpening === true ? OPENING_TIMES : 1);

@@ -8,7 +8,7 @@ import type { RaftClusterSpec } from '../api/types.ts';
 export type MaintenanceWindow =
   | { readonly kind: 'Open' }
   | { readonly kind: 'OpensLater'; readonly atMs: number }
-  /** No window has a start time. `problem` explains why for the first window. */
+  /** None of the window schedules ever fires. `problem` gives the reason for the first window. */
   | { readonly kind: 'NeverOpens'; readonly problem: string };
 
 export function maintenanceWindow(

@@ -1,6 +1,7 @@
 /**
- * Marks each volume with the identity of its data, as reported by its member. A volume is marked before its member is
- * added, because an unmarked volume could not be identified later and is never deleted.
+ * Marks (annotates) each volume with the identity of its data, as reported by its member. The identity consists of the
+ * incarnation (data directory ID), the cluster ID and the member ID. A volume is marked before its member is added.
+ * Otherwise the operator could not identify the data later, and could not delete the volume safely.
  */
 import { type ClusterView, type Instance, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';

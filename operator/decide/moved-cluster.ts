@@ -21,8 +21,8 @@ export function movedClusterAdvice(home: string): string {
 }
 
 /**
- * NAMESPACE/NAME of the members' original RaftCluster. Null if they have not moved, or if a single member needs no
- * peers.
+ * NAMESPACE/NAME of the members' original RaftCluster. Null if the members have not moved. Also null if only one member
+ * has moved, because a single member needs no peers.
  */
 export function originalLocation({ cluster, instances, status, configuration }: ClusterView): string | null {
   const own = homeOf(cluster);

@@ -1,8 +1,10 @@
 /**
- * Handles the StatefulSets of a deleted RaftCluster of the same name. Orphaned ones (`kubectl delete --cascade=orphan`)
- * are adopted without a restart. The others and their pods must be gone before new StatefulSets are created. If a pod
- * name is still taken, the StatefulSet controller retries only after minutes, because it is not notified when the name
- * becomes free.
+ * Handles the StatefulSets of a deleted RaftCluster of the same name. Orphaned StatefulSets (`kubectl delete
+ * --cascade=orphan`) are adopted without a restart.
+ *
+ * Any other old StatefulSet and its pods must be gone before a new one is created. If an old pod still held a name, the
+ * StatefulSet controller would not be notified when the name became free, and would create the new pod only minutes
+ * later.
  */
 import { type SetName, setName } from '../api/names.ts';
 import type { SetView } from '../observe/types.ts';
@@ -42,7 +44,10 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
   return wait(`${object} does not belong to this RaftCluster`, [blocker], { mayApply: false });
 }
 
-/** Records the StatefulSet's previous owner before adopting it, so that its pods need not restart. */
+/**
+ * Records the UID of the StatefulSet's previous owner before adopting it. The pods use a key derived from that UID, so
+ * keeping the UID avoids a restart.
+ */
 function takeOver({ cluster, status }: ClusterView, object: string, { madeForUid }: SetView): Outcome {
   const { name, uid, deletionTimestamp } = cluster.metadata;
   if (deletionTimestamp !== undefined) {

@@ -1,6 +1,7 @@
 /**
- * Explains why a slot's member does not respond, based on the pod's status and Kubernetes warnings (a quota, a limit, a
- * missing Secret). If the operator may not read events, it tells the user which ones to check.
+ * Explains why a pod's member does not respond, based on the pod's status and Kubernetes warning events (a quota, a
+ * limit, a missing Secret). If the operator lacks permission to read events, the explanation tells the user which
+ * events to check.
  */
 
 import { isImagePullFailure } from '../api/image-pull.ts';

@@ -1,7 +1,7 @@
 /**
- * Handles a cluster whose configuration cannot be read linearizably. Its members must not be changed. After a prolonged
- * quorum loss, the operator offers a recovery. Recovery discards writes that only the lost members had, so it always
- * requires the user's acknowledgment.
+ * Handles a cluster whose Raft configuration cannot be read linearizably. The operator must not change the membership
+ * in this state. After a prolonged quorum loss, it offers a recovery. Recovery discards writes that only the lost
+ * members had, so it always requires the user's acknowledgment.
  */
 import type { ApiMember, ApiStatus } from '../../client/types.ts';
 import { verb } from '../api/sentence.ts';
@@ -65,7 +65,8 @@ export const quorumLoss: Rule = (view) => {
   }
   if (spec.quorumRecovery.mode === 'Never') {
     if (status.quorumRecovery?.step === 'Offered') {
-      // Clear the offer. Otherwise the conditions would keep asking for an acknowledgment that the API server rejects.
+      // Clear the offer. Otherwise the conditions would keep asking the user to acknowledge it, although the API server
+      // rejects an acknowledgment in mode Never.
       const message = 'Quorum recovery is no longer offered: spec.quorumRecovery.mode is Never';
       return record({ quorumRecovery: undefined }, 'Normal', 'OfferWithdrawn', message, view.cluster.metadata.name);
     }
@@ -83,8 +84,8 @@ export const quorumLoss: Rule = (view) => {
 };
 
 /**
- * Whether all members may be started. This is unsafe if the status was lost and a quorum recovery may have been in
- * progress: some members may have been stopped permanently, and the survivor may be running under a new cluster ID.
+ * Whether all members may be started. Starting them is unsafe if the status was lost during a quorum recovery. The
+ * recovery may have stopped some members permanently, and the survivor may already be running under a new cluster ID.
  */
 function mayStartAll({ spec, status }: ClusterView): boolean {
   if (status.quorumRecovery !== undefined) return true;
@@ -125,8 +126,8 @@ function votersOf({ leaving, entering }: ApiStatus, members: readonly ApiMember[
 }
 
 /**
- * Whether a quorum remains without the lost voters. Also true if no voter is known, because a quorum loss cannot be
- * established then.
+ * Whether a quorum remains without the lost voters. Also true if no voter is known, because there is then no evidence
+ * that quorum is lost.
  */
 function hasQuorumWithout(halves: readonly (readonly Voter[])[], lost: readonly Voter[]): boolean {
   return halves.every(
@@ -139,7 +140,7 @@ function isAlive(view: ClusterView, { name, incarnation }: Voter): boolean {
   return instance !== null && instance.incarnation === incarnation && hasData(instance.status);
 }
 
-/** Whether a voter's data is missing from its slot or unreadable, so that waiting is pointless. */
+/** Whether a voter's data is no longer on its volume or is unreadable, so that waiting is pointless. */
 function isGone(view: ClusterView, { name, incarnation }: Voter): boolean {
   const instance = instanceNamed(view, name);
   if (instance === null || (instance.incarnation !== null && instance.incarnation !== incarnation)) return true;
@@ -151,7 +152,10 @@ function isWithoutUse({ status }: Instance): boolean {
   return status?.state === 'Parked' && status.reason !== 'NewerFormat';
 }
 
-/** Whether the slot has no pod, and its volume, if any, is marked as belonging to no member. */
+/**
+ * Whether this ordinal has no pod and no member data: it has no volume, or the volume's annotations show that it
+ * belongs to no member.
+ */
 function isVacant({ pod, volume }: Instance): boolean {
   return pod === null && (volume === null || (volume.incarnation !== null && volume.clusterId === null));
 }

@@ -1,7 +1,12 @@
 /**
- * Performs a quorum recovery that the user has acknowledged. It stops the other members and confirms that they are
- * gone, records the new cluster ID, makes the survivor the only voter under that ID, and wipes the other volumes. The
- * cluster then scales up as usual.
+ * Performs a quorum recovery that the user has acknowledged. The survivor is the member whose data is kept. The steps
+ * are:
+ * 1. Stop the other members and confirm that they are gone.
+ * 2. Record the new cluster ID.
+ * 3. Make the survivor the only voter under that ID.
+ * 4. Wipe the other volumes.
+ *
+ * The cluster then scales up as usual.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, holds, type Instance, instanceNamed, ref } from './cluster-view.ts';
@@ -92,7 +97,7 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
   for (const { volume, name } of instances) {
     if (volume === null || volume.isReleased || name === recovery.survivor) continue;
     if (volume.isTerminating) blockers.push(`volume ${volume.name} is being deleted`);
-    // An unmarked volume never held member data, because volumes are marked before their member is added.
+    // The operator marks (annotates) a volume before its member is added, so an unmarked volume never held member data.
     else if (volume.incarnation === null) continue;
     else if (volume.ownerUid !== cluster.metadata.uid) {
       blockers.push(`volume ${volume.name} was created for another RaftCluster: delete it manually`);

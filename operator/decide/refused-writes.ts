@@ -32,9 +32,9 @@ function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite
 }
 
 /**
- * Why the cluster must not grow to this many voters; null if drains would preserve quorum. If `minAvailable` could not
- * be raised, each added voter allows one more eviction. If there is no budget at all, an extra voter does no harm, so a
- * replacement member can still be promoted.
+ * Why the cluster must not grow to this many voters; null if drains would preserve quorum. If the operator could not
+ * raise the budget's `minAvailable`, each added voter lets a drain evict one more pod, which can break the quorum. If
+ * there is no budget at all, an extra voter does no harm, so a replacement member can still be promoted.
  */
 export function objectionToVoters({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;

@@ -38,7 +38,7 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
 };
 
-/** Deletes the volume and pod of an incarnation; null once both are gone. */
+/** Deletes the volume that holds this incarnation (data directory ID), and its pod. Returns null once both are gone. */
 function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome | null {
   const { configuration, status, cluster } = view;
   const { volume = null, pod = null, status: reported = null } = instanceNamed(view, name) ?? {};
@@ -46,7 +46,8 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
     if (holds(configuration, incarnation)) return null;
-    // The annotation is outdated if marking the volume is blocked, so trust the member's report.
+    // The volume's incarnation annotation is outdated if the operator could not update it, so trust the member's
+    // report.
     if (reported !== null && reported.incarnation !== '' && reported.incarnation !== incarnation) return null;
     return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },

@@ -1,7 +1,8 @@
 /**
  * Blocks a new RaftCluster that restores a snapshot while volumes of a deleted RaftCluster of the same name exist.
- * Adopting them would bring back data that the user wants to discard, and only the user may wipe them. Volumes restored
- * from the same snapshot are adopted, because the user has reapplied the original manifest.
+ * Adopting the volumes would bring back data that the user wants to discard, and only the user may wipe them. The
+ * exception is volumes that were restored from the same snapshot. Those are adopted, because the user has only
+ * reapplied the original manifest.
  */
 import { listed, verb } from '../api/sentence.ts';
 import type { RaftCluster } from '../api/types.ts';
@@ -45,8 +46,8 @@ export function conflictingVolumes({
 }
 
 /**
- * The digest of the restore source that is marked on a cluster's volumes. The spec may no longer name the source, so
- * later volumes copy the digest from existing ones.
+ * The digest of the restore source, which is stored in an annotation on a cluster's volumes. The user may remove the
+ * source from the spec after bootstrap, so later volumes copy the digest from existing ones.
  */
 export function originIn({ cluster, instances }: ClusterView, clusterId: string): string | null {
   const isOfCluster = (volume: VolumeView | null): boolean => volume?.clusterId === clusterId;

@@ -84,9 +84,9 @@ function settled(view: ClusterView, instance: Instance): Outcome {
 }
 
 /**
- * Whether the StatefulSet cannot create the claim of a new member. This does not block the rollout: existing members
- * already have their claims, and the controller recreates lower ordinals first. A rejected pod does block the rollout,
- * because the next pod may be rejected too.
+ * Whether the StatefulSet cannot create the claim of a new member. A rejected claim does not block the rollout:
+ * existing members already have their claims, and the controller recreates their pods first because they have lower
+ * ordinals. In contrast, a rejected pod blocks the rollout, because the next restarted pod may be rejected too.
  */
 function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instance): boolean {
   return volume === null && ordinal >= endOfMembers(view, set);

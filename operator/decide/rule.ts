@@ -22,8 +22,8 @@ export type Outcome =
       readonly mayTakeAnyTime: boolean;
     }
   /**
-   * Reports a blocker and lets later rules run. With `isConsequence`, the blocker is listed after the blockers of those
-   * rules.
+   * Reports a blocker and lets later rules run. With `isConsequence`, this blocker is listed after the blockers that
+   * the later rules report.
    */
   | {
       readonly kind: 'Note';

@@ -1,7 +1,7 @@
 /**
  * All rules, in the order of evaluation. The first one that returns an action or waits decides the reconciliation. If
- * the action of a `skippable` rule is blocked, the later rules still run. The other rules are not skippable because
- * they establish preconditions for later ones, such as the cluster's identity or that its members should be running.
+ * the action of a `skippable` rule is blocked, the later rules still run. The other rules are not skippable, because
+ * later rules depend on their results: for example, the cluster's identity, or whether its members should be running.
  */
 
 import { addMembers } from './add-members.ts';
@@ -67,8 +67,8 @@ export const rules: readonly Rule[] = [
 ];
 
 /**
- * The rules that run next if no quorum confirms the membership. Full disks may have stopped the members, and expansion
- * may revive them.
+ * The rules that run next if no quorum confirms the membership. Volume expansion comes first, because full disks may
+ * have stopped the members.
  */
 export const rulesWithoutConfiguration: readonly Rule[] = [skippable(growVolumes), quorumLoss];
 

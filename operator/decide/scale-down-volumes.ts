@@ -1,8 +1,10 @@
 /**
  * Deletes or retains volumes whose ordinals the StatefulSet no longer has, according to `spec.storage.scaleDownPolicy`.
- * A volume whose incarnation is in the configuration is never touched. An unmarked volume created for this RaftCluster
- * never held member data, because volumes are marked before their member is added. However, an unmarked volume is kept
- * if the configuration still has a member with the slot's name, because the mark may have been removed.
+ * A volume that holds the data of a current member is never touched.
+ *
+ * The operator marks (annotates) each volume before its member is added, so an unmarked volume created for this
+ * RaftCluster never held member data. However, the mark may have been removed. An unmarked volume is therefore kept if
+ * the Raft configuration still has a member with the name of the volume's pod.
  */
 import { type ConfiguredView, holds, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';

@@ -2,10 +2,11 @@
  * Removes one surplus member, highest ordinal first, after transferring leadership away from it. Its ordinal and volume
  * are removed only after a linearizable read confirms the removal (`sizeSets`, `disposeVolumes`).
  *
- * An unavailable member is removed first: while it counts toward quorum, no other member may be safe to remove. A
- * healthy member is removed only when the remaining ones are healthy, so that a five-member cluster that tolerates one
- * more failure does not become a three-member cluster that tolerates none. The exception is freeing capacity for an
- * unschedulable member, which could otherwise wait forever.
+ * An unavailable member is removed first: while it counts toward quorum, removing any other member may be unsafe.
+ *
+ * A healthy member is removed only when the remaining ones are healthy. For example, five members with one down
+ * tolerate one more failure, but three members with one down tolerate none. The exception is a remaining member that is
+ * unschedulable for lack of capacity. It could wait forever, so a healthy member is removed to free capacity.
  */
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../client/types.ts';
@@ -24,8 +25,8 @@ import { action, firstOf, note, type Outcome, type Rule, record, skip } from './
 import { transferLeadership } from './transfer-leadership.ts';
 
 /**
- * How long to wait for a member to leave the Services. A kubelet detects an unready pod within four seconds, so after
- * this timeout it is assumed not to be probing.
+ * How long to wait for a member to leave the Services. A kubelet detects an unready pod within four seconds. If the pod
+ * is still ready after this timeout, the kubelet is assumed not to be probing it.
  */
 const LEAVING_MS = 15_000;
 

@@ -1,7 +1,7 @@
 /**
- * Moves one voter off a node whose failure would lose quorum, once another node could run it. The scheduler chooses the
- * destination and prefers nodes without a member. If it chooses the same node again for lack of capacity, the same
- * candidate nodes are not tried again for a day.
+ * Moves one voter off a node whose failure would lose quorum, once another node could run the voter. The scheduler
+ * chooses the destination and prefers nodes without a member. If those nodes lack capacity, the pod returns to the same
+ * node. The operator then does not try the same candidate nodes again for a day.
  */
 import {
   type ClusterView,
@@ -58,7 +58,7 @@ function begin(
 
 /** Whether all voters have been in their desired state for a while. */
 function isCalm(view: ClusterView): boolean {
-  // A slot may consist only of a volume that was retained after a scale-down.
+  // Ignore ordinals that have only a volume, which was retained after a scale-down.
   const voters = instancesOf(view, 'Voters').filter(({ isWanted, member }) => isWanted || member !== null);
   return (
     view.voters.length === view.target.Voters &&

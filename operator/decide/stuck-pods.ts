@@ -1,8 +1,9 @@
 /**
  * Handles pods that Kubernetes leaves stuck, either on an unresponsive node or waiting for a missing claim. The
- * operator never force-deletes a pod. The Kubernetes pod garbage collector does that once the Node has been missing for
- * a while, or is both not ready and tainted out-of-service. A node that is only unresponsive, or tainted by mistake,
- * may still be running its pods.
+ * operator never force-deletes a pod, because a node that is only unresponsive, or tainted by mistake, may still be
+ * running its pods. The Kubernetes pod garbage collector force-deletes the pod in two cases:
+ * - The Node has been missing for a while.
+ * - The Node is both not ready and tainted out-of-service.
  */
 import type { NodeView } from '../observe/types.ts';
 import { ref } from './cluster-view.ts';
@@ -19,8 +20,8 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
     instances.map(({ pod, volume }) => {
       if (pod === null) return skip;
       if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
-        // A StatefulSet creates a claim along with the pod. For an existing pod, it does so only at the next scheduling
-        // attempt, minutes later.
+        // A StatefulSet creates a claim along with the pod. For an existing pod, it recreates a missing claim only at
+        // the next scheduling attempt, minutes later. Deleting the pod avoids that delay.
         return action(
           { kind: 'DeletePod', pod: ref(pod) },
           pod.name,
@@ -29,7 +30,8 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
       }
       if (pod.node === null || pod.node.isReady) return skip;
       if (pod.deletionDueMs === null) {
-        // The garbage collector removes only terminating pods, and a pod that tolerates the taint never terminates.
+        // The garbage collector removes only terminating pods. A pod that tolerates the out-of-service taint never
+        // starts terminating, so the operator deletes it.
         if (!pod.node.isOutOfService) return skip;
         return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
       }

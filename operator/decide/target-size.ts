@@ -16,7 +16,8 @@ export const updateTargetSize: Rule<ConfiguredView> = (view) => {
   const { spec, target, status, sets } = view;
   if (spec.replicas === target.Voters && spec.readReplicas === target.Readers) return skip;
   const subject = `scaling to ${spec.replicas}+${spec.readReplicas}`;
-  // A target of 0 means that the status was lost while the pods were stopped. Scaling to it would lose all data.
+  // A target of 0 means that the status was lost while the pods were stopped. Scaling to 0 voters would lose all data,
+  // so replace this target immediately.
   if (target.Voters === 0) return recordTarget(view);
   if (status.replacing !== undefined)
     return note(`${subject} is waiting for the replacement of ${status.replacing.name}`);

@@ -1,6 +1,6 @@
 /**
  * Deletes pods that use a terminating volume. Kubernetes keeps the volume while a pod uses it, and no member can join
- * in that slot until the volume is gone. Either the user deleted the volume, or the operator deleted it for a
+ * at that ordinal until the volume is gone. Either the user deleted the volume, or the operator deleted it for a
  * replacement and then lost the status.
  */
 import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';

@@ -51,8 +51,8 @@ export type DesiredState = {
   /** The URL from which initial members fetch the snapshot restored from an archive; null until it is available. */
   readonly snapshotUrl: string | null;
   /**
-   * Whether child objects may be written. False while the cluster is paused or being deleted, or its identity is in
-   * doubt.
+   * Whether child objects may be written. False while the cluster is paused or being deleted, or while it is unclear
+   * which cluster the pods and volumes belong to.
    */
   readonly mayApply: boolean;
 };
@@ -75,7 +75,7 @@ export type Action =
       readonly incarnation: string;
       readonly expectedConfigIndex: number;
     }
-  /** Tells the new member in this slot which cluster to join. */
+  /** Tells the new member in the pod named `slot` which cluster to join. */
   | { readonly kind: 'Join'; readonly slot: string; readonly record: ApiJoin }
   | { readonly kind: 'Promote'; readonly memberId: number; readonly name: string; readonly expectedConfigIndex: number }
   /** Makes exactly these members the voters, in one joint change. */
@@ -118,7 +118,10 @@ export type Action =
       readonly kind: 'ScaleSet';
       readonly set: SetName;
       readonly replicas: number;
-      /** The value of `spec.ordinals.start`, which lets a survivor with any ordinal run alone. */
+      /**
+       * The value of `spec.ordinals.start`. In a quorum recovery, it lets the surviving member run alone, whatever its
+       * ordinal.
+       */
       readonly start: number;
       readonly resourceVersion: string;
     }
@@ -141,8 +144,9 @@ export type Action =
   /** Stops Kubernetes from deleting the dependents of a deleted RaftCluster that has deletion protection. */
   | { readonly kind: 'StopCascade' }
   /**
-   * Removes the finalizer as the last step of a deletion. It first protects the volumes from Argo CD where allowed: a
-   * policy that forbids these annotations must not block the deletion forever.
+   * Removes the finalizer as the last step of a deletion. The action first annotates the volumes in `toShield` to
+   * protect them from Argo CD. If a policy forbids those annotations, they are skipped, so that the deletion is not
+   * blocked forever.
    */
   | {
       readonly kind: 'RemoveFinalizer';

@@ -18,8 +18,8 @@ export function wantedSize({ spec, status }: Pick<RaftCluster, 'spec' | 'status'
 }
 
 /**
- * The desired size of this slot's volume. A new volume starts with the size in the StatefulSet's immutable claim
- * template. It must grow to at least the size of the members' volumes, even if those were expanded externally.
+ * The desired size of this instance's volume. A new volume starts with the size in the StatefulSet's immutable claim
+ * template. It must grow to at least the size of the existing members' volumes, even if those were expanded externally.
  */
 export function wantedSizeIn(view: ClusterView, instance: Instance): string {
   const wanted = wantedSize(view);

@@ -1,6 +1,6 @@
 /**
- * Wipes the volume of a desired slot if it holds a former member's data, which keeps a new member from joining in that
- * slot. The wipe is recorded as a replacement, so the same safety checks apply.
+ * Wipes a volume that holds a former member's data if the spec requires a member at its ordinal. No new member can join
+ * there until the data is gone. The wipe is recorded as a replacement, so the same safety checks apply.
  */
 import { type ConfiguredView, holds, type Instance, isoTime } from './cluster-view.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';

@@ -24,8 +24,8 @@ export interface ApiServer {
 }
 
 /**
- * How long a token is cached before its file is reread, as in client-go. The kubelet replaces a token after 80% of its
- * lifetime of at least 10 minutes, so the old token outlasts this period.
+ * How long a token is cached before its file is reread, as in client-go. A token lives for at least 10 minutes, and the
+ * kubelet replaces it after 80% of its lifetime. A replaced token therefore stays valid for longer than it is cached.
  */
 const tokenIsFreshMs = 60_000;
 

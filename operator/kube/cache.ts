@@ -182,7 +182,8 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
       }
       alive();
     } catch (error) {
-      // A watch that delivered events has a valid version, so the next watch resumes from it without a list.
+      // If the watch delivered events, its resource version is valid, and the next watch can resume from it. If it
+      // delivered none, or the version was compacted, list again.
       if (!heard || isKubeError(error, 'Gone')) this.#resourceVersion = null;
       throw error;
     } finally {

@@ -58,7 +58,9 @@ export class Connection {
     this.#watches = new Pool(origin, { ...options, connections: null });
   }
 
-  /** Throws KubeError as soon as the signal aborts: undici alone would first wait until the connection is made. */
+  /**
+   * Throws KubeError as soon as the signal aborts. Undici itself would report the abort only after it has connected.
+   */
   async send(request: HttpRequest): Promise<HttpAnswer> {
     const { signal } = request;
     let giveUp: () => void = () => {};

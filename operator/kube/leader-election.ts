@@ -3,9 +3,9 @@
  * how long leadership is guaranteed (`validUntilMs`).
  *
  * Each process measures durations on its own monotonic clock and ignores the times in the Lease, so clock skew is
- * harmless. A candidate waits for the full lease duration after it last saw the Lease change. Leadership lasts only
- * for the shorter renew deadline, measured from just before the last renewal was sent. The difference leaves time for
- * writes that are in flight when leadership ends.
+ * harmless. A candidate waits for the full lease duration after it last saw the Lease change. Leadership lasts only for
+ * the shorter renew deadline, measured from just before the last renewal was sent. The difference between the two
+ * durations lets the old leader's in-flight writes finish before a new leader acts.
  */
 import { microTime, pause } from './clock.ts';
 import { isKubeError, isStaleView, type KubeError } from './errors.ts';

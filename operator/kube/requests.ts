@@ -50,8 +50,8 @@ export class Requests {
     const description = describe(ask);
     const notAfterMs = options.notAfterMs ?? Number.POSITIVE_INFINITY;
     refuseLate(clock, notAfterMs, description);
-    // End at notAfterMs, so that a request that is waiting for a connection is not sent later. An in-flight request
-    // then fails with Timeout, although its write may take effect.
+    // Set the deadline no later than notAfterMs, so that a request that is waiting for a connection is not sent after
+    // that time. A request that is already in flight then fails with Timeout, although its write may take effect.
     const durationMs = Math.min(options.deadlineMs ?? deadlineMs, notAfterMs - clock.nowMs());
     const deadline = startDeadline(clock, durationMs, options.signal, description);
     const request = { ...ask, description, signal: deadline.signal };

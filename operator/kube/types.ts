@@ -188,10 +188,13 @@ export interface KubeApi {
 
   /**
    * Server-side apply as field manager `quorate`. Creates the object, or sets the given fields and removes those that
-   * this manager applied earlier and now omits. Writes nothing if nothing changes. With `uid`, it throws `Conflict`
-   * instead of creating the object. Throws TypeError for a `resourceVersion` without `uid`, which would not prevent
-   * creation. Fields set by `create` are never removed, unless their entry in `managedFields` is first converted to
-   * operation `Apply`.
+   * this manager applied earlier and now omits. Writes nothing if nothing changes.
+   *
+   * With `uid`, a missing object is not created, and the call throws `Conflict`. A `resourceVersion` alone would not
+   * prevent creation, so passing it without `uid` throws TypeError.
+   *
+   * Fields set by `create` are never removed, unless their entry in `managedFields` is first converted to operation
+   * `Apply`.
    */
   apply<T extends KubeObject>(kind: Kind<T>, object: T, options?: ApplyOptions): Promise<Stored<T>>;
 

@@ -140,7 +140,8 @@ export class WorkQueue {
       entry.failures += 1;
       const retryInMs = backoffMs(this.#backoff, entry.failures, this.#random);
       this.#observer?.failed(key, error, this.#clock.nowMs() - startedMs, entry.failures, retryInMs);
-      // A failing worker may trigger an event for its own key, which would otherwise cancel the backoff.
+      // Ignore any `add` call made during the failed run. The worker may have triggered it with its own writes, and it
+      // would cancel the backoff.
       entry.readySinceMs = null;
       this.addAfter(key, retryInMs);
     }

@@ -42,7 +42,7 @@ export function nodesFor(
   disk: PersistentVolume | null,
 ): readonly string[] {
   const { defaults, affinity, nodeSelector = {}, tolerations = [] } = scheduling;
-  // A user who does not ask to spread the members may want them colocated.
+  // Move no voter if the spec does not ask to spread the members, because the user may want them colocated.
   if (disk === null || defaults === 'None' || affinity?.podAffinity !== undefined) return [];
   if (affinity?.podAntiAffinity !== undefined) return [];
   const required = affinity?.nodeAffinity?.['requiredDuringSchedulingIgnoredDuringExecution'] as Selector | undefined;

@@ -134,8 +134,8 @@ async function warningOf(
 }
 
 /**
- * The state of the restore pod. This reads events, because a pod does not report a missing Secret, and a rejected pod
- * does not exist.
+ * The state of the restore pod. Two problems show only in events, so this function reads them: a missing Secret, which
+ * the pod's status omits, and the rejection of the pod by the API server.
  */
 async function viewRestorer(
   cluster: RaftCluster,

@@ -1,7 +1,7 @@
 /**
  * Finds the cluster that others wait for before they upgrade. After an operator upgrade, clusters without `spec.image`
  * roll out the new image one at a time, so that a broken image reaches only one of them. A cluster keeps the others
- * waiting only while its rollout advances, or while the image may be at fault.
+ * waiting only while its rollout advances, or while it has failures that the new image may have caused.
  */
 import { isLeaving } from '../api/deletion.ts';
 import { isImagePullFailure } from '../api/image-pull.ts';
@@ -11,7 +11,7 @@ import type { RaftClusterObject } from './cluster-kind.ts';
 
 type Cluster = Stored<RaftClusterObject>;
 
-/** A rollout whose plan has not changed for this long, beyond `minReadySeconds`, is stuck. */
+/** A rollout is stuck if its plan has not changed for this long plus `minReadySeconds`. */
 const STUCK_AFTER_MS = 300_000;
 
 /**
@@ -49,8 +49,8 @@ export function rollingElsewhere(
 
 /**
  * Whether other clusters must wait for this cluster.
- * @param isPullable whether any cluster has run the image. If so, a failed pull indicates a problem with the namespace
- * or the node.
+ * @param isPullable whether any cluster has run the image. If so, a failed pull points to the namespace or the node,
+ * not to the image.
  */
 function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): boolean {
   const { image, lastGoodImage, members = [], plan }: RaftClusterStatus = cluster.status ?? {};
@@ -58,8 +58,8 @@ function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): bool
   if (isUpToDate && conditionOf(cluster, 'Ready')?.status === 'True') return false;
   const reasons = members.flatMap(({ reason }) => reason ?? []);
   if (lastGoodImage === image) {
-    // All members have been ready with this image. Blame the image only for crashes that neither a later change nor the
-    // memory limit explains.
+    // All members have already been ready with this image. Blame the image only for a crash loop that is explained
+    // neither by a later spec change nor by the memory limit.
     return isUpToDate && reasons.includes('CrashLoopBackOff') && conditionOf(cluster, 'MemorySufficient') === undefined;
   }
   if (reasons.some((reason) => startupFailures.has(reason) || (!isPullable && isImagePullFailure(reason)))) return true;
@@ -76,8 +76,8 @@ type SpecPart = {
 };
 
 /**
- * Whether the operator drives the cluster's rollout. A cluster that waits for user action could block the others
- * indefinitely.
+ * Whether the operator rolls out its own image to this cluster automatically. Other clusters wait only for such a
+ * cluster, because one that needs user action could block them indefinitely.
  */
 function followsOperator(cluster: Cluster): boolean {
   const spec = specOf(cluster);

@@ -1,4 +1,7 @@
-/** Derives the slots of one RaftCluster from its pods, volumes and StatefulSets. Pure. */
+/**
+ * Derives the slots of one RaftCluster from its pods, volumes and StatefulSets. A slot is one StatefulSet ordinal with
+ * its pod and volume. Pure.
+ */
 import { podHost, podName, ports, type SetName, setName, volumeName } from '../api/names.ts';
 import type { ObjectName } from '../kube/types.ts';
 import type { PodView, SetView, Slot, VolumeView } from './types.ts';

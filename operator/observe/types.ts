@@ -2,8 +2,9 @@
  * The frozen input of one reconciliation, read from Kubernetes and the members. `decide`, `resources` and `status` see
  * nothing else, so a decision can be replayed from one value.
  *
- * A slot is the place for one member: an ordinal in one of the two StatefulSets. Its pod and volume can be replaced, so
- * its member is identified by the volume's incarnation, never by the ordinal.
+ * A slot is the place for one member: an ordinal in one of the two StatefulSets. The slot's pod and volume can be
+ * replaced, so the ordinal does not identify a member. A member is identified by its incarnation, the unique ID of the
+ * data directory on its volume.
  */
 
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
@@ -28,8 +29,8 @@ export type Observed = {
   /** All slots that have a pod or a volume or are in a StatefulSet's range, sorted by set and ordinal. */
   readonly slots: readonly Slot[];
   /**
-   * The members and their roles, read linearizably from the cluster with the ID in the status, or else from the only
-   * cluster observed. Null if no member could respond.
+   * The members and their roles, read linearizably from the cluster whose ID is in the status. If the status has no ID,
+   * they are read from the only cluster observed. Null if no member could respond.
    */
   readonly configuration: ApiCluster | null;
   /** Why the configuration could not be read. */
@@ -114,8 +115,8 @@ export type RestorerView =
   /** The restore has failed more than once or cannot start. `problem` comes from the command or from Kubernetes. */
   | { readonly kind: 'Failed'; readonly problem: string }
   /**
-   * The initial members can fetch the snapshot from this URL. It is unique per pod, because pods may serve different
-   * data.
+   * The initial members can fetch the snapshot from this URL. Each restore pod has its own URL, because two restores of
+   * one archive can differ.
    */
   | { readonly kind: 'Serving'; readonly url: string };
 
@@ -269,8 +270,8 @@ export type VolumeView = {
   /** A digest of the cluster's `bootstrap.restore`; null if the cluster started empty or it is not recorded. */
   readonly restoredFrom: string | null;
   /**
-   * The UID of the RaftCluster that the volume was created for. Other clusters' volumes may be adopted, but never
-   * wiped.
+   * The UID of the RaftCluster that the volume was created for. The operator may adopt a volume that was created for
+   * another RaftCluster, but never wipes it.
    */
   readonly ownerUid: string | null;
 };

@@ -10,18 +10,23 @@ import type { Clock, KubeApi, Stored } from '../kube/types.ts';
 
 export type Warned = {
   readonly namespace: string;
-  /** Selects one object by UID, or all ReplicaSets in the namespace, whose names are unknown. */
+  /**
+   * Selects the events of one object by UID, or those of all ReplicaSets in the namespace. The latter is for callers
+   * that do not know the name of their ReplicaSet.
+   */
   readonly by: { readonly uid: string } | 'ReplicaSets';
 };
 
-/** The current warnings, oldest first, so that the first one is stable. */
+/** The current warnings, oldest first, so that a new warning does not change the first entry. */
 export type WarningsOf = (object: Warned) => Promise<readonly string[]>;
 
-/** How long a result is cached. Reconciliations are more frequent while an object is missing. */
+/**
+ * How long a result is cached. The cache is needed because reconciliations run frequently while an object is missing.
+ */
 const GOOD_FOR_MS = 10_000;
 /**
- * Kubernetes repeats the warning about a persistent problem at least this often: the StatefulSet controller backs off
- * for up to 1,000 s.
+ * Warnings older than this are ignored, because Kubernetes repeats the warning about a persistent problem at least this
+ * often. The StatefulSet controller backs off for up to 1,000 s.
  */
 const GIVEN_WITHIN_MS = 20 * 60_000;
 

@@ -42,8 +42,8 @@ export class BlockedActions {
   }
 
   /**
-   * Forgets the actions that the rules no longer request. Forgets nothing if the decision has a new action, because the
-   * later rules were not evaluated.
+   * Forgets the actions that the rules no longer request. Forgets nothing if the decision has an action that is not
+   * blocked: the later rules were then not evaluated, and they may still request their actions.
    * @returns whether anything was forgotten
    */
   keepOnly({ action, skipped }: Decision): boolean {

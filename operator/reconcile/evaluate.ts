@@ -41,8 +41,9 @@ export async function evaluate(
   parts: EvaluationParts,
 ): Promise<Evaluation | null> {
   let sets: readonly Stored<StatefulSet>[] = [];
-  // Read the StatefulSets after the RaftCluster. During an orphaning deletion, the RaftCluster keeps its orphan
-  // finalizer until it owns no StatefulSet.
+  // Read the StatefulSets after the RaftCluster, so that an orphaning deletion is always detected. The RaftCluster
+  // keeps its orphan finalizer until it owns no StatefulSet. In this order, the operator sees either the finalizer or
+  // the orphaned StatefulSets.
   const statefulSets = async (): Promise<typeof sets> => {
     sets = await source.statefulSets(name);
     return sets;

@@ -99,8 +99,8 @@ export class Reconciler {
       }
       if (isKubeError(error, 'TooLate')) {
         log.write('warn', 'not_sent', { message: error.message });
-        // Requeue. The reconciliation was slow, but the lease may have been renewed since, in which case no other
-        // process would reconcile this cluster.
+        // The reconciliation outlasted its leadership deadline. The lease may have been renewed in the meantime, and
+        // then no other process would reconcile this cluster, so requeue it.
         return { againAfterMs: STALE_VIEW_MS };
       }
       const staleViewMs = isStaleView(error) ? memory.requeueBackoff.afterStaleView() : null;
@@ -144,8 +144,8 @@ export class Reconciler {
     let decidedView: DecidedView = seen;
     let { cluster } = seen.view;
     try {
-      // A `Record` is written before the children because it determines their content. A blocked `Record` does not
-      // delay them, because certificates could otherwise expire.
+      // A `Record` action writes status fields that determine the content of the child objects, so it runs first. If
+      // the `Record` is blocked, the resources are written anyway, because certificates could otherwise expire.
       const comesFirst =
         (action?.kind === 'AddFinalizer' || action?.kind === 'Record') && memory.blockedActions.find(action) === null;
       if (!comesFirst) {

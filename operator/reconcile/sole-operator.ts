@@ -1,8 +1,10 @@
 /**
  * Keeps two operator installations from managing the same RaftCluster. The status names the operator in charge. A
- * second operator only writes a periodic challenge to the status, and the operator in charge answers with another
- * write. If no answer arrives, the challenger takes over. A single operator needs no extra writes. No clocks are
- * compared: each process measures locally how long the status has been unchanged.
+ * second operator only checks periodically that the first is alive: it writes a challenge to the status, and the
+ * operator in charge answers with another write. If no answer arrives, the second operator takes over.
+ *
+ * A single operator needs no extra writes. No clocks are compared: each process measures locally how long the status
+ * has been unchanged.
  */
 import type { OperatorInCharge } from '../api/types.ts';
 

@@ -27,8 +27,8 @@ export function scratchVolume({ spec, status }: RaftCluster): Volume {
 
 /**
  * @param command the `quorate backup` subcommand and its arguments
- * @param leader the leader's pod, which is contacted last because it is the busiest. Omit it for a long-running pod,
- * which would otherwise be recreated after every election.
+ * @param leader the leader's pod, which is contacted last because it is the busiest. Omit it for a long-running pod:
+ * the pod's spec would change with every election, and the pod would be recreated.
  */
 export function backupPod(
   cluster: RaftCluster,

@@ -1,6 +1,7 @@
 /**
- * A pod that runs one `quorate` command from the members' image. It inherits their environment and volumes, such as a proxy or a CA
- * bundle, and by default their resources.
+ * A pod that runs one `quorate` command from the members' image. It inherits the members' environment variables and
+ * volumes, which may configure a proxy or a CA bundle. By default it also has the members' resource requests and
+ * limits.
  */
 import { commandContainer } from '../api/names.ts';
 import type { AuxiliaryTask } from '../api/spec/auxiliary-resources.ts';

@@ -1,7 +1,7 @@
 /**
- * The Job of `kubectl quorate drill`: writers that run next to the members and finish on their own, even if the CLI
- * exits. If the cluster has backups, the Job first restores the newest one inside its pod, so that the drill never
- * disrupts a cluster that cannot be restored.
+ * The Job of `kubectl quorate drill`. It runs the writers (test clients) next to the members. They finish on their own,
+ * even if the CLI exits. If the cluster has backups, the Job first restores the newest one inside its pod, so that the
+ * drill never disrupts a cluster that cannot be restored.
  */
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
@@ -55,7 +55,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
     spec: {
-      // A retry would start in the middle of the fault that ended the first attempt.
+      // No retries: a second attempt would start in the middle of the fault that ended the first.
       backoffLimit: 0,
       activeDeadlineSeconds: DAY_SECONDS + Math.ceil(forMs / 1000),
       ttlSecondsAfterFinished: KEPT_SECONDS,

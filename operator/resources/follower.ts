@@ -1,5 +1,6 @@
 /**
- * Implements `spec.bootstrap.follow`: one pod that replicates a Quorate or etcd cluster and performs the switchover.
+ * Implements `spec.bootstrap.follow`: one pod that runs `quorate follow` to replicate a Quorate or etcd cluster and
+ * perform the switchover. The pod is called the follower, but it is not a Raft member.
  */
 import { type SourceToFollow, sourceToFollow } from '../api/follow.ts';
 import { labels, follower as nameOf } from '../api/names.ts';
@@ -24,7 +25,8 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   if (source === null) return null;
   const { endpoints, mode, secretName } = source;
   // Do not allow a switchover until the status records the source. A switchover from a small source takes under a
-  // second, and the operator could not distinguish the result from a cluster that was never a standby.
+  // second, so it could finish before the operator sees the standby state. The result would then look like a cluster
+  // that was never a standby.
   const isWrittenDown = cluster.status.follow !== undefined;
   const members = memberParts(cluster, undefined);
   const secret =
@@ -44,7 +46,7 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
       ...secret.map(({ name }) => ({ name, mountPath: paths.source, readOnly: true })),
     ],
   });
-  // Two followers would interfere with each other during a switchover.
+  // Two `quorate follow` processes would interfere with each other during a switchover.
   return singlePodDeployment(cluster, nameOf(cluster.metadata.name), {
     // Omit the `cluster` label, which the Services use to select members.
     labels: { [labels.name]: 'quorate-follower', [labels.instance]: cluster.metadata.name, [labels.task]: 'follow' },

@@ -19,7 +19,7 @@ export function logArchiver(cluster: RaftCluster, { image }: Pick<DesiredState, 
   const { backup } = cluster.spec;
   if (backup === undefined || !archivesLog(cluster)) return null;
   const httpGet = { path: '/readyz', port: archiverPort };
-  // Two archivers would be harmless, but a volume may attach to only one node.
+  // Run one pod. Two archivers would not harm the archive, but the destination volume may attach to only one node.
   const deployment = singlePodDeployment(cluster, nameOf(cluster.metadata.name), {
     labels: logArchiverLabels(cluster),
     scratchVolumeName: scratch.name,

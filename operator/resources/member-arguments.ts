@@ -41,8 +41,9 @@ export const podVariables: NonNullable<NonNullable<Pod['spec']>['containers'][nu
 
 /**
  * The secret part of the URL of a member's preStop hook. Calling that URL makes the member unready, so clients that
- * reach the health port must not be able to guess it. Learning it requires read access to the namespace's objects. The
- * key is derived from the UID of the RaftCluster that created the pods, so it never changes and needs no Secret.
+ * reach the health port must not be able to guess the key. The key is derived from the UID of the RaftCluster that
+ * created the pods. It therefore never changes and needs no Secret, and only users who can read the namespace's objects
+ * can learn it.
  */
 export function prestopKey({ metadata, status }: RaftCluster): string {
   return hashOf({ prestop: status.adoptedUID ?? metadata.uid });

@@ -36,13 +36,16 @@ type TemplateState = Pick<DesiredState, 'image'>;
 
 /**
  * The hash in each pod's annotation. A pod with a different hash is outdated and will be restarted. The hash omits
- * whatever does not justify a restart: the restore configuration, which only initial members need; settings derived
- * from the volume size, which apply at the next restart; and variables that only `kubectl exec` reads.
+ * everything that does not justify a restart:
+ * - the restore configuration, which only initial members need
+ * - settings derived from the volume size, which apply at the next restart
+ * - variables that only commands under `kubectl exec` read
  */
 export function templateHash(cluster: RaftCluster, desired: TemplateState, set: names.SetName): string {
   const storage = { ...cluster.spec.storage, size: '1Gi' };
   const resized = { ...cluster, spec: { ...cluster.spec, storage } };
-  // Existing clusters have hashes that include this variable, so it must stay in the hash.
+  // This variable is an exception. Existing clusters have hashes that include it, so omitting it would restart their
+  // pods.
   return hashOf(templateWith(resized, desired, set, nothingToRestore, [endpointsVariable(cluster, 'localhost')]));
 }
 
@@ -170,7 +173,10 @@ function execVariables(cluster: RaftCluster): Variables {
   return [endpointsVariable(cluster, host), ...clientTlsVariables(cluster)];
 }
 
-/** Points the CLI to the client port. Its default endpoints include the port that a pod uses for health checks. */
+/**
+ * Points the CLI to the client port only. The CLI's default endpoints include the port that a member pod uses for
+ * health checks.
+ */
 function endpointsVariable(cluster: RaftCluster, host: string): Variables[number] {
   return { name: 'QUORATE_ENDPOINTS', value: `${clientScheme(cluster)}://${host}:${names.ports.client}` };
 }

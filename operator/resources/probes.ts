@@ -22,7 +22,7 @@ export const probes = (prestopKey: string): Probes => ({
     timeoutSeconds: 3,
     failureThreshold: 2,
   },
-  // Delays shutdown, for up to --prestop-timeout, while quorum depends on this member. The member transfers leadership
-  // on SIGTERM.
+  // The hook delays shutdown, for up to --prestop-timeout, while quorum depends on this member. The member transfers
+  // leadership afterward, on SIGTERM.
   lifecycle: { preStop: { httpGet: { path: `/prestop/${prestopKey}`, port: 'health' } } },
 });

@@ -10,7 +10,7 @@ type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];
 
 export type RestoreParts = {
-  /** Names the snapshot, which identifies the pods that restore it. */
+  /** The annotation that names the snapshot. The operator uses it to tell which snapshot a pod restores. */
   readonly annotations: Readonly<Record<string, string>>;
   readonly volumes: NonNullable<PodSpec['volumes']>;
   readonly mounts: NonNullable<Container['volumeMounts']>;

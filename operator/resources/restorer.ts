@@ -37,8 +37,8 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     volumes: [...location.volumes, adminTokenVolume(cluster), { name: volume, emptyDir: { sizeLimit: room(cluster) } }],
     mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
-  // Two pods can restore different states, and they overlap while one terminates. All initial members must fetch from
-  // the same pod.
+  // All initial members must fetch from the same pod, because two restore pods can produce different states. Two pods
+  // exist briefly while one of them terminates.
   return singlePodDeployment(cluster, restorerName(cluster.metadata.name), {
     labels: { ...clusterLabels(cluster), [labels.task]: 'restore' },
     annotations: { [annotations.snapshot]: archiveText(archive) },

@@ -53,8 +53,8 @@ export function readService(cluster: RaftCluster): Service {
 }
 
 /**
- * The leader Service. It has no selector, because a leader label on pods would lag behind elections and remain on a
- * former leader. The operator writes the endpoints itself (`leaderEndpoints`).
+ * The leader Service. It has no selector, because a leader label on pods would lag behind elections and could remain on
+ * a former leader. The operator writes the endpoints itself (`leaderEndpoints`).
  */
 export function leaderService(cluster: RaftCluster): Service {
   return service(cluster, names.leaderService(cluster.metadata.name), {

@@ -45,8 +45,8 @@ export function statefulSet(
 
 /**
  * Kubernetes rejects any change to a StatefulSet's volumeClaimTemplates, including labels, so later operator versions
- * must build the same template. The operator expands each claim individually instead, including the claims of new
- * ordinals, which start with the original size.
+ * must build the same template. The template's size cannot change either, so the operator expands each claim
+ * individually. This includes the claims of new ordinals, which start with the original size.
  */
 function claimTemplate(
   cluster: RaftCluster,

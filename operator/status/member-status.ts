@@ -1,7 +1,7 @@
 /**
- * `status.members`: one entry per slot with a pod, a volume or a member, except a scaled-down slot that has only a
- * terminating volume. Values that change with every store write are omitted, because every status change notifies all
- * watchers.
+ * `status.members`: one entry per StatefulSet ordinal that has a pod, a volume or a member. A scaled-down ordinal that
+ * has only a terminating volume gets no entry. Values that change with every store write are omitted, because every
+ * status change notifies all watchers.
  */
 import type { ApiMember } from '../../client/types.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
@@ -59,8 +59,8 @@ function roleOf(
 ): MemberStatus['role'] {
   if (leader?.name === name) return 'Leader';
   if (member !== null) return member.role === 'Learner' ? 'Learner' : 'Follower';
-  // The configuration could not be read, so keep the previous role, except that no leader is known. A voter that lost
-  // its data must still count as a voter, or a quorum loss could not be detected.
+  // If the configuration could not be read, keep the previous role, but report a former leader as a follower. A voter
+  // that lost its data must still count as a voter, or a quorum loss could not be detected.
   if (configuration !== null || before === undefined || answer?.reason === 'Removed') return 'None';
   return before.role === 'Leader' ? 'Follower' : before.role;
 }

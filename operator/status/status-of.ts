@@ -104,8 +104,8 @@ function lastGoodImage({ view, members, previous }: Facts): string | undefined {
 }
 
 /**
- * The capacity in bytes of the smallest desired volume; null if unknown. An expansion can fail for only some volumes
- * and be reverted for those, while the others keep their size.
+ * The capacity in bytes of the smallest desired volume; null if unknown. Volumes can differ in size, because an
+ * expansion can fail and be reverted for some volumes but succeed for the others.
  */
 function smallestVolume(facts: Facts): number | null {
   const sizes = volumesOf(facts).flatMap(({ capacityBytes }) => capacityBytes ?? []);

@@ -1,8 +1,10 @@
 /**
  * Decides which prefix quotas to set and remove for a RaftUser.
  *
- * A RaftUser owns a quota only if a marker role records exactly its values (`limitMarkerOf`). Any other quota was set or changed
- * manually and is left alone. The marker is created before its quota and deleted after it, so a crash never orphans a quota.
+ * Quotas have no owner field, so the operator records each quota that it sets in the name of an empty marker role
+ * (`limitMarkerOf`). A RaftUser owns a quota only if a marker has exactly the quota's values. Any other quota was set
+ * or changed manually and is left alone. The marker is created before the quota and deleted after it, so a crash never
+ * orphans a quota.
  */
 import { quantityValue } from '../api/quantity.ts';
 import type { UserPermission } from '../api/user.ts';

@@ -1,8 +1,9 @@
 /**
- * Decides which logins of a RaftUser are valid.
+ * Decides which logins of a RaftUser are valid. A login is a numbered user in the Quorate cluster (see names.ts).
  *
- * Only the RaftUser's status and Secret count as evidence, because both are tied to its UID. The cluster's user list does not: it may
- * hold the logins of a deleted RaftUser with the same name, or revoked logins that a restore brought back.
+ * Only the RaftUser's status and Secret show that a login was issued to it, because both are tied to its UID. The
+ * cluster's user list is not reliable: it may hold the logins of a deleted RaftUser with the same name, or revoked
+ * logins that a restore brought back.
  */
 import type { StoredUsers } from '../members/users.ts';
 import { firstLogin, isLoginOf, loginNumber, ownerOf } from './names.ts';
@@ -46,7 +47,8 @@ function issuedLogins(
   // because revocations were replicated too.
   if (status.awaitsSwitchover === true && wasStandby) return present.filter((login) => isLoginOf(id, login));
   if (status.logins !== undefined) return status.logins.filter((login) => isLoginOf(id, login));
-  // Earlier operator releases recorded no logins. They kept the Secret's login and the highest one below it.
+  // Earlier operator releases recorded no logins in the status. They kept the Secret's login and the login with the
+  // next lower number.
   const current = secret?.isOwned === true ? loginIn(secret.texts, id)?.user : undefined;
   if (current !== undefined) return present.filter((login) => loginNumber(login) < loginNumber(current));
   const reason = status.conditions?.[0]?.reason;

@@ -50,8 +50,9 @@ export function isLoginOf(id: string, name: string): boolean {
 }
 
 /**
- * An unused, empty role that marks a quota as set by this RaftUser, because quotas have no owner field. The format must never change:
- * the operator would treat its own quotas as foreign and never remove them.
+ * The name of an unused, empty role that marks a quota as set by this RaftUser. The role is needed because quotas have
+ * no owner field. The name's format must never change, or the operator would no longer recognize its own quotas and
+ * would never remove them.
  */
 export function limitMarkerOf(id: string, { prefix, keys, bytes, writesPerSecond }: PrefixLimit): string {
   return `${limitMarkerPrefix(id)}${keys ?? '-'}/${bytes ?? '-'}/${writesPerSecond ?? '-'}/${prefix}`;

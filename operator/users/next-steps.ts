@@ -65,9 +65,9 @@ export function loginToVerify(state: UserState): Login | null {
 }
 
 /**
- * Creates the role, the Secret and the login. The Secret is written before the login is created, because it holds the
- * only copy of the password. The login is also recorded in the status first, so that it is still known if the Secret is
- * deleted.
+ * Creates the role, the Secret and the login. The Secret is written before the login is created, because the Secret
+ * holds the only copy of the password. The login's name is also recorded in the status first, so that the operator
+ * still knows the login if the Secret is deleted.
  */
 export function provisioningSteps(
   state: UserState,
@@ -110,7 +110,10 @@ function wantedCredentials(
   return { login: login.user, password: login.password, texts: passwordTexts(login, connection) };
 }
 
-/** The current login and its password; null if a new login is needed. A supplied password never rotates the login. */
+/**
+ * The current login and its password; null if a new login is needed. If the user supplies the password, a password
+ * change keeps the same login.
+ */
 function knownLogin({ user, secret, suppliedPassword, stored, wasStandby }: UserState): Login | null {
   if (suppliedPassword === null) return secret === null ? null : loginIn(secret.texts, user.id);
   const [current] = validLogins(user, secret, stored, wasStandby);

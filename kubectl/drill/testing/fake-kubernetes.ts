@@ -1,6 +1,6 @@
 /**
  * A fake of the Kubernetes features that a drill uses: a RaftCluster with three pods, which are recreated with a new
- * UID, and a Job whose log imitates the writers.
+ * UID, and a Job whose log imitates the writers (the drill's test clients).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillEvent, Report } from '../../../cli/drill/events.ts';

@@ -1,4 +1,7 @@
-/** One more voter failure would lose quorum. Excludes clusters of one or two voters, for which this is always true. */
+/**
+ * The cluster would lose quorum if one more voter failed. Excludes clusters of one or two voters, for which this is
+ * always true.
+ */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

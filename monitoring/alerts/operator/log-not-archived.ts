@@ -1,4 +1,4 @@
-/** Log archiving has stopped, and members retain only a limited log. */
+/** Log archiving has stopped. Members retain only a limited log, so a long outage leaves a gap in the archive. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

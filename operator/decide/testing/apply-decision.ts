@@ -9,7 +9,8 @@ import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
 /** Mutates `world` according to the decision and returns the invariant violations. */
 export function applyDecision(world: World, decision: Decision): string[] {
   const { action, desired } = decision;
-  // As in a reconciliation, children are written first, except before a `Record`, which determines their content.
+  // As in a reconciliation, child objects are written before the action. The exception is a `Record`, because the
+  // status that it writes determines their content.
   if (desired.mayApply && action?.kind !== 'Record' && action?.kind !== 'AddFinalizer')
     applyDesiredState(world, decision);
   if (action === null) return [];

@@ -119,7 +119,7 @@ function forgotten(world: World, status: Partial<World['status']>): string[] {
   return problems;
 }
 
-/** Checks that a switchover is not recorded too early, which would remove the pod that performs it. */
+/** Checks that a switchover is not recorded too early. Recording it removes the pod that performs the switchover. */
 function notTakenOver({ rafts, status }: World, { follow }: Partial<World['status']>): string[] {
   const isFollowing = rafts[status.clusterID ?? '']?.following !== undefined;
   return follow?.state === 'TakenOver' && isFollowing ? ['a cluster that follows is said to have taken over'] : [];
@@ -283,7 +283,7 @@ function isServing(world: World, raft: Raft, member: ApiMember): boolean {
   );
 }
 
-/** Whether the StatefulSet keeps this slot's ordinal. */
+/** Whether this pod's ordinal is within the StatefulSet's range. */
 function isKept(world: World, name: string): boolean {
   const set = world.sets.Voters;
   const ordinal = Number(name.slice(CLUSTER.length + 1));

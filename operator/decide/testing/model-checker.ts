@@ -124,7 +124,7 @@ export type Explored = { readonly states: number; readonly isComplete: boolean }
 
 /**
  * Visits all reachable states breadth first. Each step is a reconciliation, a move by the world, or a fault while the
- * fault budget lasts. This covers operator restarts, because the operator is stateless.
+ * fault budget lasts. Operator restarts need no step of their own, because the operator is stateless.
  */
 export function explore(start: World, decide: Decide, faults: (world: World) => Move[], mostStates: number): Explored {
   type Node = { readonly world: World; readonly from: Node | null; readonly how: string };

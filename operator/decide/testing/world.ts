@@ -49,8 +49,8 @@ export type Raft = {
   nextId: number;
   leader: number;
   /**
-   * The IDs of members whose data differs from the majority's, or 0 if no majority agrees. A mark is removed with its
-   * member.
+   * The IDs of members with a CORRUPT alarm, whose data differs from the majority's. The ID 0 means that no majority
+   * agrees. Removing a member also removes its entry.
    */
   marks: number[];
   /** Whether authentication is enabled; defaults to false. */

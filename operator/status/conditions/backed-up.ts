@@ -43,7 +43,7 @@ function failingSince({ conditions = [] }: RaftClusterStatus): string | undefine
 }
 
 /**
- * A backup is overdue after two periods: one run was missed, and the next did not make up for it.
+ * A backup is overdue after two schedule periods, that is, when two consecutive scheduled runs have produced no backup.
  *
  * @param since the time of the last backup
  */

@@ -20,7 +20,10 @@ const BROKEN_AFTER_MS = 60_000;
 /** How long an OOM kill counts as degradation. MemorySufficient reports it for longer. */
 const RECENT_OOM_MS = 3_600_000;
 
-/** The reason is that of the most severe finding. The message also lists all blocked work, so no finding hides another. */
+/**
+ * The condition's reason comes from the most severe finding. Its message also lists all blocked work, so that no
+ * finding hides another.
+ */
 export const degraded: Finder = (facts) => {
   const blocked = blockedWork(facts);
   const first = damage(facts) ?? blocked[0] ?? lesserProblem(facts);

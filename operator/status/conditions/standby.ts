@@ -1,11 +1,17 @@
-/** How replication from another cluster (`spec.bootstrap.follow`) affects the Ready and Degraded conditions. */
+/**
+ * How replication from another cluster (`spec.bootstrap.follow`) affects the Ready and Degraded conditions. In this
+ * file, the follower is the `quorate follow` process that copies the source, not a Raft follower.
+ */
 import type { ApiReplication, ApiStatus } from '../../../client/types.ts';
 import { sourceToFollow } from '../../api/follow.ts';
 import { follower } from '../../api/names.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, no, yes } from './finding.ts';
 
-/** A follower that reports an error counts as failing once the standby is this far behind. Shorter outages must not raise an alert. */
+/**
+ * If the follower reports an error, it counts as failing once the standby is this far behind. Shorter outages must not
+ * raise an alert.
+ */
 const FAILING_AFTER_MS = 60_000;
 /**
  * The follower counts as down after this long without a report. It reports every five seconds while running, so this
