@@ -5,9 +5,9 @@ import { isWithholding } from './commit-notice.ts';
 import type { Core } from './core.ts';
 
 /**
- * Whether the committed but unapplied entries exceed this member's memory limit. Always false while a configuration is
- * withheld (commit-notice.ts): the entries then wait for other members to learn of the commit, which may require this
- * member's acknowledgement.
+ * Whether the committed but unapplied entries exceed this member's memory limit. Always false while this member
+ * withholds a committed configuration (commit-notice.ts). Nothing is applied until other members learn of that commit,
+ * and they may need this member's acknowledgement to learn of it.
  */
 export function isBacklogged(core: Core): boolean {
   return core.log.unappliedBytes > core.options.maxUnappliedBytes && !isWithholding(core);

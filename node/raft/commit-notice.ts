@@ -3,9 +3,10 @@
  * committed.
  *
  * A configuration takes effect when it is applied, and a removed member may then disappear permanently. Members that do
- * not know of the commit would still need its vote. So every quorum of the next configuration must include a member
- * that knows of the commit and reports it during elections (election.ts). This matters, for example, when the leader of
- * two voters removes itself, or when four voters shrink to three just before their leader dies.
+ * not know of the commit still use the old configuration, so they could wait forever for the removed member's vote. So
+ * every quorum of the next configuration must include a member that knows of the commit and reports it during elections
+ * (election.ts). This matters, for example, when the leader of two voters removes itself, or when four voters shrink to
+ * three just before their leader dies.
  */
 import type { Core, LeaderState, Withheld } from './core.ts';
 import type { Progress } from './progress.ts';

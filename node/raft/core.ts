@@ -1,6 +1,6 @@
 /**
- * The state of one member's Raft core. Role-specific state is stored with the role and discarded with it, so nothing
- * leaks from one leadership or candidacy into the next.
+ * The state of one member's Raft core (the algorithm without I/O, see raft.ts). Role-specific state is stored with the
+ * role and discarded with it, so nothing leaks from one leadership or candidacy into the next.
  */
 import { assertValidConfiguration, isVoter } from './configuration.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
@@ -24,9 +24,10 @@ export type FollowerState = {
   leader: MemberId;
   readonly reads: ForwardedReads;
   /**
-   * The index to acknowledge with the next acknowledgement or tick; 0 if none. An acknowledgement is deferred if it
-   * gives the leader no new information, or if the leader would respond with more entries while this follower still has
-   * an apply backlog.
+   * The index whose acknowledgement is deferred until the next acknowledgement or tick; 0 if none. There are two
+   * reasons to defer:
+   * - The acknowledgement gives the leader no new information.
+   * - This follower has an apply backlog, and the leader would respond with more entries.
    */
   deferredAcknowledgement: number;
 };
@@ -61,7 +62,7 @@ export type LeaderState = {
   transfer: { readonly to: MemberId; ticksLeft: number } | null;
 };
 
-/** A configuration that this member committed as leader, but whose commit too few other members may have learned of. */
+/** A configuration that this member committed as leader, while too few other members may know of the commit. */
 export type Withheld = {
   readonly index: number;
   /** The members known to have learned of the commit, including this one. */
@@ -95,7 +96,7 @@ export class Core {
   electionTimeout: number;
   /** Ticks since storage last completed a batch, counted only while a batch is in flight. */
   diskStalledTicks = 0;
-  /** Whether the driver reports that the storage engine blocks committed entries from being applied. */
+  /** Whether the storage engine is stalled, so that committed entries cannot be applied. Set by `Raft.tick`. */
   isStateStalled = false;
   /** Number of the latest read confirmation round. Never reset, so a response cannot match two rounds. */
   readCounter = 0;

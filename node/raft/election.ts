@@ -42,9 +42,8 @@ export function campaignForTransfer(core: Core): void {
 }
 
 /**
- * Resends the vote request to voters that have not responded. Messages can be lost, and a peer may have ignored the
- * request only because it had not yet noticed the leader's failure. Without a retry, the candidate would wait a full
- * election timeout.
+ * Resends the vote request to voters that have not responded. The request may have been lost, or a voter may have
+ * ignored it before noticing the leader's failure. Without a retry, the candidate would wait a full election timeout.
  */
 export function retryVoteRequests(core: Core, candidate: CandidateState): void {
   if (candidate.role === 'Candidate' && !candidate.votes.has(core.id)) return; // our own vote is not durable yet
@@ -100,8 +99,8 @@ function countResponse(core: Core, response: VoteResponse): void {
  * Whether this member grants its vote (figure 2, RequestVote 1 and 2).
  *
  * Learners respond too. The candidate considers this member a voter, and this member may not have applied its own
- * promotion yet. If it did not respond, the voters that promoted it could not elect a new leader. A candidate that
- * considers this member a learner neither requests nor counts its vote.
+ * promotion yet. If this member stayed silent, the other voters might lack a quorum to elect a new leader. A candidate
+ * that considers this member a learner neither requests nor counts its vote.
  */
 function mayVoteFor(core: Core, request: VoteRequest): boolean {
   if (!core.hasReapplied || request.term < core.term) return false;
@@ -115,8 +114,9 @@ function mayVoteFor(core: Core, request: VoteRequest): boolean {
 /**
  * Whether this pre-candidate withdraws in favor of the requester. When the leader's connections break, or all members
  * start together, the members campaign almost simultaneously. Two members that grant each other's pre-votes would both
- * become candidates, split the vote and wait for an election timeout, so one withdraws. No member withdraws from a
- * campaign that a timeout started: a candidate that never receives responses could otherwise block the other forever.
+ * become candidates, split the vote and wait for an election timeout, so one withdraws. A member never withdraws from a
+ * campaign that an election timeout started. Otherwise a requester that can send but not receive messages could keep it
+ * from campaigning forever.
  */
 function yieldsTo(core: Core, request: VoteRequest): boolean {
   const { state, log } = core;
@@ -167,8 +167,9 @@ function knownCommit(core: Core): CommitHint {
 
 /**
  * Learns the commit index from a vote message. Vote messages carry it because a configuration takes effect only when it
- * is known to be committed (tikv/raft-rs#411). A member that knows it was removed does not campaign. If that member has
- * the longest log, it also rejects the other candidates, which need its vote until they learn of the removal.
+ * is known to be committed (tikv/raft-rs#411). Without the index, an election could deadlock: a member that knows it
+ * was removed does not campaign, but if it has the longest log, it also rejects all other candidates. Those candidates
+ * need its vote until they learn of the removal.
  *
  * Learning the index is safe in any term and configuration: a committed entry stays committed, and a log that has the
  * entry with this index and term also has all earlier entries. A leader ignores the index, because it commits by

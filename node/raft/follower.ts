@@ -78,8 +78,8 @@ export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSna
 
 /**
  * Notifies a leader of an earlier term that its term is over. Otherwise this member could never rejoin: it would keep
- * ignoring that leader, and the leader's followers would never vote for it. The response carries nothing that a leader
- * of the current term could act on.
+ * ignoring that leader, and the leader's followers would never vote for it. The response is harmless if the receiver
+ * has since become the leader of the current term, because it acknowledges nothing.
  */
 export function notifyStaleLeader(core: Core, leader: MemberId): void {
   sendLivenessResponse(core, leader);
@@ -101,7 +101,8 @@ function sendLivenessResponse(core: Core, to: MemberId): void {
 }
 
 /**
- * Forgets the leader after its stream closed without a goodbye frame. A late report about a previous leader is ignored.
+ * Forgets the leader after its connection broke without a clean shutdown. A late report about a previous leader is
+ * ignored.
  */
 export function forgetLeader(core: Core, leader: MemberId): void {
   if (core.state.role === 'Follower' && leader !== NO_MEMBER && core.state.leader === leader) loseLeader(core);

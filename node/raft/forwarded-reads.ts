@@ -1,6 +1,6 @@
 /**
- * A follower's reads that wait for a read index from the leader. All reads of one iteration share one request. A
- * request expires after an election timeout, because it or its response may be lost.
+ * A follower's reads that wait for a read index from the leader. All reads of one Raft loop iteration share one
+ * request. A request expires after an election timeout, because it or its response may be lost.
  */
 
 type Request = { readonly readId: number; readonly requestIds: readonly number[]; ticks: number };

@@ -99,8 +99,8 @@ function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, 
 
 /**
  * Moves the follower's next index back to where the logs may match. The follower reports the highest position that
- * might match. The leader's entries with a term above the follower's term at that position cannot match, so each probe
- * skips a whole term.
+ * might match. It also reports its term at that position. The leader's entries of higher terms cannot match, so each
+ * probe skips a whole term.
  */
 function handleRefusal(core: Core, peer: Progress, response: AppendResponse): void {
   const { hintIndex, hintTerm } = response;

@@ -1,7 +1,7 @@
 /**
  * In-memory storage for log entries. Applied entries are retained for lagging followers, packed as bytes into large
- * reusable blocks. As objects, they would be a large share of the heap that V8 scans in a garbage collection, and each
- * would be promoted to the old generation before it is freed.
+ * reusable blocks. Keeping them as objects would slow down garbage collection: they would be a large share of the heap,
+ * and V8 would promote each one to the old generation before freeing it.
  */
 import { ENTRY_OVERHEAD_BYTES, entrySizeBytes } from './entry-size.ts';
 import type { Entry, EntryKind } from './types.ts';
@@ -117,15 +117,16 @@ export class LogEntries {
 
 const BLOCK_BYTES = 64 * 1024;
 /**
- * The maximum number of entries in a block. It is chosen so that the accounted size (entry-size.ts) of even the
- * smallest entries adds up to a full block, because the log's size limit uses the accounted size.
+ * The maximum number of entries in a block. The log's size limit counts a fixed overhead per entry (entry-size.ts).
+ * With this many entries, that overhead alone equals the block size, so a block of tiny entries is counted in full.
  */
 const ENTRIES_PER_BLOCK = BLOCK_BYTES / ENTRY_OVERHEAD_BYTES;
 /** These blocks total 16 MiB, the size that the log reaches before it is truncated. */
 const MAX_FREE_BLOCKS = 256;
 /**
- * The minimum fraction of a retained buffer that must be in use, because the log's size limit counts only the entries.
- * A higher threshold would trim blocks that hold the common 13 KiB entries, and trimmed blocks are not reused.
+ * The minimum fraction of a retained buffer that must be in use. The log's size limit does not count unused space, so a
+ * buffer with more of it is copied or trimmed. A higher threshold would trim blocks that hold the common 13 KiB
+ * entries, and trimmed blocks are not reused.
  */
 const MIN_UTILIZATION = 2 / 3;
 

@@ -1,4 +1,4 @@
-/** Accumulates the output of an iteration until the driver takes it. */
+/** Accumulates the Raft core's output until the caller of `Raft.takeOutput` collects it. */
 import type { MemberId, Message, RaftEvent, ReadReady } from './types.ts';
 
 const NOTHING: readonly never[] = Object.freeze([]);

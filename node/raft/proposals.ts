@@ -46,8 +46,8 @@ export function proposeConfiguration(core: Core, data: Uint8Array): Proposed {
 
 /**
  * Proposes leaving a joint configuration as soon as it is applied, on whichever member is the leader at that time
- * (section 4.3). Called in every iteration, because the proposal may have to wait for a transfer to be aborted or for
- * the term's first commit.
+ * (section 4.3). Called in every Raft loop iteration, because the proposal may have to wait for a transfer to be
+ * aborted or for the term's first commit.
  */
 export function leaveJointIfDue(core: Core, leader: LeaderState): void {
   if (core.configuration.leaving === null || leader.transfer !== null) return;

@@ -1,7 +1,7 @@
 /**
  * The Raft core of one member (Ongaro and Ousterhout 2014; Ongaro's thesis; semantics of etcd-io/raft with asynchronous
- * storage writes). It does no I/O, reads no clock, and uses only the injected random source. The driver calls its
- * methods, and `takeOutput` returns the resulting work.
+ * storage writes). It does no I/O, reads no clock, and uses only the injected random source. The Raft loop
+ * (node/server/raft-loop.ts) calls its methods, and `takeOutput` returns the resulting work.
  */
 
 import { applyConfiguration } from './apply-configuration.ts';
@@ -329,9 +329,9 @@ function isInLeaderLease(core: Core): boolean {
 }
 
 /**
- * Builds the next batch for storage. A new commit index alone causes a write only if it commits a configuration
- * (commit-notice.ts). Any other commit index can be learned again after a crash. Replies that have no write to wait for
- * are sent with the other messages.
+ * Builds the next batch for storage. If only the commit index has changed, it is written only when it commits a
+ * configuration (commit-notice.ts). Any other commit index can be learned again after a crash. Replies that have no
+ * write to wait for are sent with the other messages.
  */
 function takeAppend(core: Core): AppendToLog | null {
   const { log, outbox } = core;

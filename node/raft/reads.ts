@@ -20,8 +20,8 @@ export function addRead(core: Core, requestId: number): void {
  *
  * The read index is the commit index at the start of the round. That index may be too low until this leader has
  * committed in its term, so reads wait until then (etcd-io/etcd#7331). Reads also wait while too few members know that
- * a configuration is committed. Otherwise a follower could show the new configuration to a client, and a client that
- * sees a member's removal may destroy that member.
+ * a configuration is committed. Otherwise a client could read a member's removal from a follower and destroy that
+ * member while its vote is still needed.
  */
 export function startReadRound(core: Core, leader: LeaderState): void {
   if (!leader.reads.isRoundDue || !hasCommittedInTerm(core, leader) || isWithholding(core)) return;

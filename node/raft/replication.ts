@@ -1,6 +1,6 @@
 /**
- * Log replication from the leader. Messages are built once per iteration, when the driver takes the output, so each
- * peer gets the iteration's proposals and the latest commit index in one message.
+ * Log replication from the leader. Messages are built once per Raft loop iteration, in `Raft.takeOutput`, so each peer
+ * gets the iteration's proposals and the latest commit index in one message.
  */
 import { isNoticeDue } from './commit-notice.ts';
 import type { Core, LeaderState } from './core.ts';
@@ -10,8 +10,8 @@ import type { Entry, MemberId } from './types.ts';
 
 /**
  * Sends every follower the entries and the commit index that it lacks.
- * @param mayHoldCommit whether a new commit index may be deferred until there are entries to send, if no request is
- * known to be waiting for it
+ * @param mayHoldCommit whether a new commit index may be deferred until there are entries to send. It is never deferred
+ * if a request is known to be waiting for it.
  */
 export function replicate(core: Core, leader: LeaderState, mayHoldCommit: boolean): void {
   leader.isCommitHeld = false;
@@ -69,8 +69,8 @@ export function resendAfterReconnect(core: Core, leader: LeaderState, to: Member
 }
 
 /**
- * The size limit of a probe. A probe is resent on every heartbeat, and heartbeats overtake large messages, so large
- * probes would saturate a slow link.
+ * The size limit of a probe. An unanswered probe is resent after every periodic heartbeat. Heartbeats overtake large
+ * messages, so on a slow link, large probes would be resent before they arrive and would saturate the link.
  */
 const MAX_PROBE_BYTES = 64 * 1024;
 
@@ -118,8 +118,8 @@ function send(core: Core, peer: Progress, entries: readonly Entry[]): void {
 }
 
 /**
- * Asks the driver to send a snapshot if the entries that the peer needs were truncated. It asks only once, and only if
- * the peer is active.
+ * Requests a snapshot (`Output.snapshotsNeeded`) if the entries that the peer needs were truncated. It asks only once,
+ * and only if the peer is active.
  */
 function needsSnapshot(core: Core, peer: Progress): boolean {
   if (peer.next > core.log.base.index) return false;

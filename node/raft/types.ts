@@ -1,6 +1,8 @@
 /**
  * Inputs and outputs of the Raft core, as plain values. The semantics follow etcd-io/raft with asynchronous storage
- * writes: state that must be durable is not acknowledged until the driver reports it durable.
+ * writes: state that must be durable is not acknowledged until it is reported durable.
+ *
+ * The "driver" is the code that calls the core and performs its I/O: node/server/raft-loop.ts, or a test.
  */
 
 /** A member's ID, assigned when the member is added and never reused. 0 means none. */
@@ -98,8 +100,8 @@ export type Heartbeat = Addressed & {
 export type HeartbeatResponse = Addressed & { readonly kind: 'HeartbeatResponse'; readonly readCounter: number };
 
 /**
- * The receiving driver steps this message itself, after it has received and verified all chunks. The snapshot's content
- * never passes through the core.
+ * The receiver's driver creates this message and passes it to `step`, after it has received and verified all chunks.
+ * The snapshot's content never passes through the core.
  */
 export type InstallSnapshot = Addressed & { readonly kind: 'InstallSnapshot'; readonly snapshot: SnapshotMetadata };
 
@@ -131,8 +133,9 @@ export type Message =
  * onward. Once this batch and all earlier ones are durable, send `replies` to the peers, then pass `token` to
  * `Raft.appended`. If several batches are written together, the last token covers them all.
  *
- * A new commit index alone does not produce a batch unless it commits a configuration; it is written with the next
- * batch. A batch with no hard state, entries or snapshot needs no write: its replies only wait for the earlier batches.
+ * If only the commit index has changed, it is written with the next batch. The exception is an index that commits a
+ * configuration, which gets its own batch. A batch with no hard state, entries or snapshot needs no write: its replies
+ * only wait for the earlier batches.
  */
 export type AppendToLog = {
   readonly hardState: HardState | null;
@@ -267,8 +270,9 @@ export type RaftOptions = {
   /** The core's only source of randomness: numbers uniform in [0, 1). */
   readonly random: () => number;
   /**
-   * Predicts the configuration that the state machine will produce from this entry, which is the first Configuration
-   * entry not yet reported through `applyConfiguration`. Returns the current configuration if the entry is a no-op.
+   * Predicts the configuration that the state machine will produce from this entry. The entry is always the first
+   * Configuration entry not yet reported through `applyConfiguration`. Returns the current configuration if the entry
+   * is a no-op.
    */
   readonly configurationAfter: (entry: Entry) => Configuration;
 };
@@ -335,7 +339,8 @@ export interface RaftCore {
    */
   transferLeadership(to: MemberId): boolean;
   /**
-   * Reports that the leader's stream closed without a goodbye frame. Its lease no longer stops this member from voting.
+   * Reports that the leader's connection broke without a clean shutdown. The leader's lease then no longer stops this
+   * member from voting.
    */
   forgetLeader(leader: MemberId): void;
   /**
@@ -367,8 +372,8 @@ export interface RaftCore {
   awaitCommit(member: MemberId): void;
   /**
    * Takes the pending work; null if there is none.
-   * @param mayHoldCommit whether messages that would only advance a follower's commit index may be deferred until the
-   * next entries are sent. If `isCommitHeld` is then true, the caller must soon call again without this flag.
+   * @param mayHoldCommit whether the leader may defer a new commit index until it has entries to send with it. If
+   * `isCommitHeld` is then true, the caller must soon call again without this flag.
    */
   takeOutput(mayHoldCommit?: boolean): Output | null;
   readonly isCommitHeld: boolean;

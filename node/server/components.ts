@@ -1,6 +1,7 @@
 /**
- * Builds the components of a replica, layer by layer. A component depends only on its own layer and those below. Events
- * from the disk, the state machine and the network go up to the Raft loop, which drives all components (raft-loop.ts).
+ * Builds the components of a running member (replica.ts), layer by layer. A component depends only on its own layer and
+ * those below. Events from the disk, the state machine and the network go up to the Raft loop, which drives all
+ * components (raft-loop.ts).
  */
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';

@@ -11,8 +11,8 @@ const MAX_COMMITTED_BYTES_PER_OUTPUT = 4 << 20;
 const DISK_STALL_ELECTION_TIMEOUTS = 2;
 
 /**
- * How long engine writes may stall. The limit is higher than for the log, because RocksDB compaction can stall writes
- * for seconds. It does so on all members, which write the same data.
+ * How long RocksDB writes may stall. The limit is higher than for the log, because RocksDB compaction can stall writes
+ * for seconds. Such a stall affects all members, because they write the same data.
  */
 const STATE_STALL_ELECTION_TIMEOUTS = 5;
 

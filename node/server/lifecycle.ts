@@ -1,6 +1,7 @@
 /**
- * Moves a member between its states, from parked to serving and back. Transitions depend on the data directory, on
- * requests to bootstrap, join or recover, and on refusals by peers. `Replica` runs a member that belongs to a cluster.
+ * Moves a member between its states, from parked (not participating in a cluster) to serving and back. Transitions
+ * depend on the data directory, on requests to bootstrap, join or recover, and on refusals by peers. `Replica` runs a
+ * member that belongs to a cluster.
  */
 import type { ParkedReason } from '../../client/types.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
@@ -255,7 +256,7 @@ export class Lifecycle {
       }
       throw error;
     }
-    if (!wasParked && !isReplacing) return; // the same grant was accepted before
+    if (!wasParked && !isReplacing) return; // the same record was accepted before
     await directory.close();
     await this.open();
   }

@@ -1,4 +1,4 @@
-/** The types of a member's status, which uses only local information, and of the membership that callers see. */
+/** The types of a member's status and of the membership that callers see. The status uses only local information. */
 import type { ParkedReason } from '../../client/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
 import type { BootstrapRecord } from '../storage/types.ts';

@@ -207,7 +207,7 @@ export class LocalMember implements Member {
 
   /**
    * Raises the cluster format for a large transaction, then proposes it. Any user may trigger this, because the
-   * administrator opted in by raising `--max-txn-operations`.
+   * administrator has already agreed to it by raising `--max-txn-operations`.
    */
   async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
     await this.raiseFormat(firstFormatOf(command), options);
@@ -339,7 +339,7 @@ export class LocalMember implements Member {
   async leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]> {
     const replica = this.#serving();
     await replica.reads.barrier(options);
-    // This read bypasses the response budget, because leases cannot be renewed without it.
+    // This read bypasses the response budget, because lease renewals depend on this read.
     return this.#readStore(replica, options, (store) => store.leaseKeys(lease));
   }
 

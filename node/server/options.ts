@@ -39,7 +39,10 @@ export type MemberOptions = {
     readonly watchBatch?: BatchLimits | undefined;
     /** The limits of the cache of newest versions. Defaults to the store's value. */
     readonly recentVersions?: CacheLimits | undefined;
-    /** The sizes of the blocks in which keys are counted. Defaults to the store's value. */
+    /**
+     * How many keys share one count in the store's key counts (store/rows/key-blocks.ts). Defaults to the store's
+     * value.
+     */
     readonly blockSizes?: BlockSizes | undefined;
     /** The number of keys above which a delete runs in steps. Defaults to the store's value. */
     readonly maxHeldEvents?: number | undefined;

@@ -1,4 +1,4 @@
-/** The state of a member: parked with a reason, joining, or a full member. */
+/** The state of a member: parked (not participating in a cluster, with a reason), joining, or a full member. */
 import type { ParkedReason } from '../../client/types.ts';
 import { closed } from './closed-errors.ts';
 import type { Replica } from './replica.ts';

@@ -1,6 +1,6 @@
 /**
- * A running member of a cluster, from start to stop. It exposes the components that serve client calls, which the Raft
- * loop drives (raft-loop.ts).
+ * A running member of a cluster, from start to stop. It exposes the components that serve client calls. The Raft loop
+ * drives them (raft-loop.ts).
  */
 import { type Entry, type MemberId, NO_MEMBER, type RaftStatus } from '../raft/types.ts';
 import type { ClusterId, PeerHint } from '../storage/types.ts';
@@ -88,9 +88,9 @@ export class Replica {
   }
 
   /**
-   * Whether this member has applied everything that was committed when it started. Its stored state may be older than
-   * what clients read from it before the restart, and only the leader knows by how much. Also true if the leader is
-   * lost, because there is then nothing to wait for.
+   * Whether this member has applied everything that was committed when it started. After a restart, the stored state
+   * may be older than what clients have already read from this member. Only the leader knows how much is missing. Also
+   * true if the leader is lost, because there is then nothing to wait for.
    */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp || this.leader.isLost;

@@ -83,8 +83,8 @@ export class ResponseBudget {
       if (this.#bytes < this.#maxBytes) return;
       if (held.dueMs > nowMs) continue;
       held.abort();
-      // Release the response now. The connection's close event comes later, and until then every overdue response would
-      // be aborted.
+      // Release the response now. The connection's close event comes later, and until then the budget would still look
+      // exhausted, so every other overdue response would be aborted too.
       held.end();
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The operations that a data directory needs on its state. The storage layer holds the rows, but only the store can
- * interpret them.
+ * The operations that a data directory needs on its state. The storage layer holds the rows (RocksDB key-value pairs),
+ * but only the store can interpret them.
  */
 import { type Entry, EntryKind } from '../raft/types.ts';
 import type { StateOrigin } from '../storage/data-directory.ts';

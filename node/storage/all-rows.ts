@@ -1,4 +1,4 @@
-/** Reads all rows of a state, for a snapshot or a new state. */
+/** Reads all rows (RocksDB key-value pairs) of an applied state, for a snapshot or a new state. */
 import type { EngineSnapshot, KeyRange, PageOptions, Row } from '../store/engine.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { SMALL_ROWS_FROM } from '../store/rows/row-keys.ts';

@@ -1,8 +1,15 @@
 /**
- * Decides how startup handles every combination of record, state directories and log that a crash can leave. The record
- * is replaced atomically, and a new state is installed in this order: flush the new state, write the record with
- * `isLogRestarted` false, restart the log, write the record with `isLogRestarted` true, remove the old state. So only
- * these combinations can occur:
+ * Decides how startup handles every combination of files that a crash can leave: the record (directory-record.ts), the
+ * state directories (each a RocksDB database) and the log. The record is replaced atomically. A new state comes from a
+ * snapshot or a grant (an accepted bootstrap or recovery record), and is installed in this order:
+ *
+ * 1. Flush the new state.
+ * 2. Write the record with `isLogRestarted` false.
+ * 3. Restart the log: discard its entries and set its base to the state's position.
+ * 4. Write the record with `isLogRestarted` true.
+ * 5. Remove the old state.
+ *
+ * So only these combinations can occur:
  *
  * | record           | its state | other states | log                       | left by a crash                 | startup         |
  * |------------------|-----------|--------------|---------------------------|---------------------------------|-----------------|

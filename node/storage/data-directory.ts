@@ -5,7 +5,8 @@
  *   log/            the Raft log (log/)
  *   state-N/        the applied state; directories other than the current one are being built, sent or removed
  *
- * See crash-recovery.ts for how startup handles the states that a crash can leave.
+ * The grant is the bootstrap, join or recovery record that the member has accepted. See crash-recovery.ts for how
+ * startup recovers from a crash.
  */
 import { dirname, join } from 'node:path';
 import type { Entry, HardState } from '../raft/types.ts';
@@ -48,8 +49,8 @@ import type {
 } from './types.ts';
 
 /**
- * The source of a grant's initial state. A bootstrap starts empty or from a backup; a quorum recovery starts from the
- * survivor's rows.
+ * The source of a cluster's initial state. A bootstrap starts empty or from a backup; a quorum recovery starts from the
+ * surviving member's rows (its RocksDB key-value pairs).
  */
 export type StateOrigin =
   | { readonly kind: 'Bootstrap'; readonly record: BootstrapRecord; readonly memberId: number }
@@ -147,8 +148,8 @@ const BOOTSTRAP_POSITION: LogPosition = { index: 1, term: 1 };
 async function syncParents(disk: Disk, directory: string): Promise<void> {
   for (let parent = dirname(directory); ; parent = dirname(parent)) {
     await disk.syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
-      // If this process cannot open or write to a parent, it did not create that parent, so the entry is already
-      // durable.
+      // If this process cannot open or write to a parent, it cannot have created anything in that parent, so there is
+      // nothing to sync.
       if (!['EACCES', 'EPERM', 'EROFS'].includes(error.code ?? '')) throw error;
     });
     if (parent === dirname(parent)) return;
@@ -319,7 +320,8 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   openSnapshot(snapshot: EngineSnapshot, header: SnapshotHeader): SnapshotSource {
-    // Member-local rows may differ between two snapshots at the same index, so each snapshot gets its own ID.
+    // Rows that are not replicated, such as the key counts, may differ between two snapshots at the same index, so each
+    // snapshot gets its own ID.
     const id = `${this.identity.incarnation}-${header.index}-${++this.#snapshotsOpened}`;
     return new EngineSnapshotSource(id, header, snapshot);
   }

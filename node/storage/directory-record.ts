@@ -1,6 +1,7 @@
 /**
- * The record that describes a data directory: its incarnation, its grant, and its current state. It is a single file,
- * so that a grant and its initial state become durable atomically.
+ * The record that describes a data directory: its incarnation (a random ID), its grant (the accepted bootstrap, join or
+ * recovery record), and its current applied state. It is a single file, so that a grant and its initial state become
+ * durable atomically.
  */
 import { join } from 'node:path';
 import type { HardState } from '../raft/types.ts';

@@ -1,6 +1,7 @@
 /**
- * Encodes files as rows, so that they use the regular snapshot chunks with their hashes and resumption. A row's value
- * is one block of a file. Its key is the block's number across all files (u32, big endian), followed by the file name.
+ * Encodes files as rows (key-value pairs), so that they can be sent in ordinary snapshot chunks, which are hashed and
+ * resumable. A row's value is one block of a file. Its key is the block's number across all files (u32, big endian),
+ * followed by the file name.
  */
 import { join } from 'node:path';
 import type { Row } from '../store/engine.ts';

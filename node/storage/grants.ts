@@ -1,6 +1,6 @@
 /**
- * Decides which bootstrap, join and recovery records a data directory accepts. Accepting a record is idempotent, and
- * excludes conflicting records.
+ * Decides which bootstrap, join and recovery records a data directory accepts. The accepted record is called the
+ * directory's grant. Accepting a record is idempotent, and excludes conflicting records.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { GrantConflict } from './errors.ts';

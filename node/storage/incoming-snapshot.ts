@@ -1,4 +1,7 @@
-/** Receives a snapshot: verifies each chunk and writes it to a staged state that nothing refers to yet. */
+/**
+ * Receives a snapshot: verifies each chunk and writes it to a staged state, a new database that is not in use yet. The
+ * chunks consist of rows (key-value pairs).
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { EngineReader, Row } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';

@@ -1,10 +1,11 @@
 /**
- * Reclaims the disk space of deleted rows. RocksDB drops them only during compaction, which it triggers by write
- * volume. A large deletion therefore triggers none, especially while a full disk blocks writes.
+ * Reclaims the disk space of deleted rows (RocksDB key-value pairs). RocksDB drops them only during compaction, which
+ * it triggers by write volume. A large deletion writes little and therefore triggers no compaction, especially while a
+ * full disk blocks writes.
  *
  * Compaction uses space before it frees any: it rewrites the live rows, and only then removes the old files. A
- * compaction that fills the disk leaves its partial output behind and stops RocksDB permanently, so one starts only if
- * it is expected to fit.
+ * compaction that fills the disk leaves its partial output behind and stops RocksDB permanently, so a compaction starts
+ * only if it is expected to fit.
  */
 import type RocksDB from 'rocksdb-native';
 import type { EngineReader, ReclaimOptions } from '../store/engine.ts';
@@ -50,9 +51,9 @@ export async function reclaimSpace(
 }
 
 /**
- * Throws if RocksDB has stopped compacting. After it has hit a full disk, and until it is reopened, it refuses every
- * compaction whose input would not fit in the free space. A manual compaction in that state does not return an error;
- * it crashes the process with a memory fault.
+ * Throws if RocksDB has stopped compacting. After a full disk, RocksDB refuses every compaction whose input would not
+ * fit in the free space, until the database is reopened. A manual compaction in that state does not return an error; it
+ * crashes the process with a memory fault.
  */
 async function assertCanCompact(db: RocksDB, spareBytes: number): Promise<void> {
   if (Number(await db.getProperty('rocksdb.background-errors')) === 0) return;

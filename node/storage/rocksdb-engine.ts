@@ -1,8 +1,8 @@
 /**
  * The store's `Engine` on RocksDB. Unflushed writes are lost when the process ends, and are replayed from the Raft log.
  * RocksDB's write-ahead log, which the binding cannot disable, is never read (`removeWriteAheadLog`). All work runs on
- * background threads. Reads and writes are batched, because a call through the binding for one row costs more than
- * RocksDB's own work.
+ * background threads. Reads and writes are batched, because a call through the binding for one row (key-value pair)
+ * costs more than RocksDB's own work.
  */
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
@@ -59,8 +59,8 @@ export async function openRocksDbEngine(directory: string): Promise<Engine> {
 }
 
 /**
- * Removes RocksDB's write-ahead log, which is not synced. It has two files during a flush, and a power loss may keep
- * the newer one without the older. RocksDB would then recover the later batches and their applied index without an
+ * Removes RocksDB's write-ahead log, which is not synced. That log has two files during a flush, and a power loss may
+ * keep the newer one without the older. RocksDB would then recover the later batches and their applied index without an
  * error, and the missing keys would never be replayed. The SST files hold exactly the batches up to the last flush.
  */
 async function removeWriteAheadLog(directory: string): Promise<void> {

@@ -38,11 +38,11 @@ export const rocksDbFiles: EngineFiles = {
   },
 
   /**
-   * Verifies a state by deleting all rows of a hard-linked copy and compacting that copy. RocksDB then reads the data
-   * and index blocks of every table, verifies their checksums, and writes nothing. It does not read filter blocks, so
-   * damage to them goes unnoticed. This is twenty times faster than reading the rows through the binding. Compactions
-   * that were pending on the sender do write data: they start when the copy is opened, and the binding cannot turn them
-   * off.
+   * Verifies a state by deleting all rows (key-value pairs) of a hard-linked copy and compacting that copy. RocksDB
+   * then reads the data and index blocks of every table, verifies their checksums, and writes nothing. It does not read
+   * filter blocks, so damage to them goes unnoticed. This is twenty times faster than reading the rows through the
+   * binding. The check can still use disk space: compactions that were pending on the sender start when the copy is
+   * opened, and the binding cannot turn them off.
    */
   async check(directory, scratch) {
     try {
@@ -69,7 +69,8 @@ async function linkState(from: string, to: string): Promise<string> {
   await copyFile(join(from, CURRENT), join(to, CURRENT));
   const manifest = (await readFile(join(to, CURRENT), 'latin1')).trimEnd();
   if (!/^MANIFEST-\d+$/.test(manifest)) throw new Error(`${join(from, CURRENT)} names no manifest`);
-  // Compactions continue meanwhile. The first pass links the files that they remove, the second those that they create.
+  // Compactions continue meanwhile. The first pass links the files that they are about to remove, and the second pass
+  // links the files that they have created.
   await linkTables(from, to);
   await copyFile(join(from, manifest), join(to, manifest));
   await linkTables(from, to);

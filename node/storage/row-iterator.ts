@@ -1,6 +1,6 @@
 /**
- * Reads pages of rows from one RocksDB iterator. The binding fetches more rows only when its buffer is nearly empty, so
- * it never holds more than one fetch.
+ * Reads pages of rows (key-value pairs) from one RocksDB iterator. The binding fetches more rows only when its buffer
+ * is nearly empty, so it never holds more than one fetch.
  */
 import type RocksDB from 'rocksdb-native';
 import type { Row } from '../store/engine.ts';

@@ -5,8 +5,8 @@
  *   0 magic (4 bytes) · 4 content bytes u32 · 8 number u32 · 12 kind u8 · 13 zeros · 16 SHA-256 · 48 content
  *
  * The hash covers the previous chunk's hash, bytes 4 to 16, and the content. Each chunk therefore authenticates all
- * earlier ones, and a transfer can resume at any chunk. Chunk 0 is the JSON header. The others hold rows, each as key
- * bytes u32, value bytes u32, key, value. The last chunk is marked as such.
+ * earlier ones, and a transfer can resume at any chunk. Chunk 0 is the JSON header. The others hold rows (RocksDB
+ * key-value pairs), each as key bytes u32, value bytes u32, key, value. The last chunk is marked as such.
  */
 import { createHash } from 'node:crypto';
 import type { Row } from '../store/engine.ts';

@@ -1,6 +1,7 @@
 /**
- * A snapshot that sends the engine's files to another member, so neither side processes individual rows. Both sides use
- * state directories that the record does not refer to, so the next startup removes any that a crash leaves.
+ * A snapshot that sends the engine's files to another member, so neither side processes individual rows (key-value
+ * pairs). Both sides use temporary state directories. The directory record (directory-record.ts) does not refer to
+ * them, so the next startup removes any that a crash leaves.
  */
 import type { EngineReader } from '../store/engine.ts';
 import type { Disk } from './disk.ts';
@@ -19,9 +20,9 @@ export type FilesPlace = { readonly disk: Disk; readonly states: StateDirectorie
 const RESERVED_BYTES = 512 * 1024 * 1024;
 
 /**
- * Whether the disk has enough free space to pin files of this total size, which includes deleted rows. Hard links keep
- * the files on disk after compaction has rewritten them. Compaction may rewrite all of them: on the sender during the
- * transfer, and on the receiver during verification.
+ * Whether the disk has enough free space to pin files of this total size. The size includes deleted data. Hard links
+ * keep the files on disk after compaction has rewritten them. Compaction may rewrite all of them: on the sender during
+ * the transfer, and on the receiver during verification.
  */
 export function hasSpaceToPinFiles(freeBytes: number, filesBytes: number): boolean {
   return freeBytes >= filesBytes + RESERVED_BYTES;

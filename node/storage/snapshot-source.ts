@@ -1,4 +1,4 @@
-/** Deterministically splits rows into snapshot chunks. */
+/** Deterministically splits rows (RocksDB key-value pairs) into snapshot chunks. */
 import type { EngineReader, EngineSnapshot, Row } from '../store/engine.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { allRows } from './all-rows.ts';

@@ -1,4 +1,4 @@
-/** The initial rows of a new state, from another state or from a backup. */
+/** The initial rows (RocksDB key-value pairs) of a new state, from another state or from a backup. */
 import type { Row } from '../store/engine.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import type { Disk } from './disk.ts';

@@ -1,6 +1,9 @@
 /**
- * The driver's interface to a member's data directory: its identity, the Raft log, the applied state, and incoming
+ * The server's interface to a member's data directory: its identity, the Raft log, the applied state, and incoming
  * snapshots. See data-directory.ts for the layout, and crash-recovery.ts for startup after a crash.
+ *
+ * A "row" is a key-value pair in RocksDB. A "grant" is the bootstrap, join or recovery record that the directory has
+ * accepted.
  */
 import type { Entry, HardState } from '../raft/types.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
@@ -25,7 +28,8 @@ export type BootstrapRecord = {
   /** The snapshot file that every initial member starts from, or null for an empty store. */
   readonly snapshotPath: string | null;
   /**
-   * The snapshot file's SHA-256 in hexadecimal. The first initial member to accept adds it, and the others verify it.
+   * The snapshot file's SHA-256 in hexadecimal. The first initial member that accepts the record adds this field, and
+   * the others verify it.
    */
   readonly snapshotSha256?: string;
   /** The cluster starts as an empty standby, and rejects writes until it is promoted. */
@@ -166,7 +170,7 @@ export interface EngineFiles {
 export type SnapshotHeader = {
   /**
    * The total size of the files, if the chunks hold the engine's files instead of rows. Only snapshots between members
-   * do.
+   * can hold files.
    */
   readonly filesBytes?: number;
   /** The format required to read and verify the snapshot. */
@@ -216,8 +220,10 @@ export interface DataDirectory {
   installSnapshot(snapshot: IncomingSnapshot, hardState: HardState): Promise<Engine>;
   openSnapshot(snapshot: EngineSnapshot, header: SnapshotHeader): SnapshotSource;
   /**
-   * Flushes the engine and opens a snapshot of its files, without blocking writes. Returns null if the engine does not
-   * support this, the disk lacks the space to pin the files, or `headerOf` returns null.
+   * Flushes the engine and opens a snapshot of its files, without blocking writes. Returns null if:
+   * - the engine does not support this;
+   * - the disk lacks the space to pin the files; or
+   * - `headerOf` returns null.
    *
    * @param headerOf a function that builds the header from the files' state, which includes all writes from before this
    * call

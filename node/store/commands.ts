@@ -12,7 +12,8 @@ type Kind = Command['kind'];
 type Traits<C extends Command> = {
   /**
    * The first cluster format in which all members support the command. Older members would exit when they read its
-   * entry. The same applies to a new option of an old command, in which case this is a function of the command.
+   * entry. If an old command has gained a new option, this is a function that returns the format for the options in
+   * use.
    */
   readonly since: number | ((command: C) => number);
   /**

@@ -1,7 +1,8 @@
 /**
- * The store's caches of engine state: rows known to be absent, the newest versions of keys and ranges, key counts of
- * ranges, and the keys of leases. Like the watch hub, they are updated when each batch becomes visible to readers.
- * Changes that have not reached the engine are held in `WriteBuffer`, which never evicts them.
+ * The store's caches of engine state: rows (RocksDB key-value pairs) known to be absent, the newest versions of keys
+ * and ranges, key counts of ranges, and the keys of leases. Like the watch hub, they are updated when each batch
+ * becomes visible to readers. Changes that have not reached the engine are held in `WriteBuffer`, which never evicts
+ * them.
  */
 import type { Draft } from './execute/draft.ts';
 import { LeaseKeys } from './leases/lease-keys.ts';

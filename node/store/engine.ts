@@ -1,5 +1,7 @@
 /**
- * The storage engine interface: an ordered map of byte strings with atomic batches.
+ * The storage engine interface: an ordered map of byte strings with atomic batches. Each key-value pair in the engine
+ * is called a row, to distinguish it from the keys that clients store. One client key takes several rows
+ * (rows/row-keys.ts).
  *
  * After a crash, an engine holds a prefix of the batches in write order, which includes every batch before the last
  * completed `flush`. A partial batch is never visible. `storage/` implements the interface on RocksDB and the simulator

@@ -39,8 +39,8 @@ export function failed(code: StoreErrorCode, message: string): Failed {
 }
 
 /**
- * Crashes on a broken invariant, because continuing would spread the damage to later rows. Pass a message that includes
- * values as a function, so that it is built only on failure.
+ * Crashes on a broken invariant, because continuing would spread the damage to later writes. Pass a message that
+ * includes values as a function, so that it is built only on failure.
  */
 export function invariant(condition: boolean, message: string | (() => string)): asserts condition {
   if (condition) return;

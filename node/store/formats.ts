@@ -6,8 +6,8 @@
 
 /**
  * The format of new clusters. An existing cluster adopts it automatically once all members are upgraded. The format is
- * never lowered, so the cluster can then no longer roll back to a release without support for it, even if the cluster
- * uses no new feature.
+ * never lowered. From then on, the cluster cannot roll back to a release that lacks this format, even if it uses no new
+ * feature.
  */
 export const FORMAT = 4;
 export const OLDEST_FORMAT = 1;
@@ -25,16 +25,16 @@ export const REPLICATION_FORMAT = 6;
 export const AUTHORS_FORMAT = 5;
 
 /**
- * The highest format that a backup declares. Later formats add rows that tools need not understand to save or verify a
- * backup, so the previous release's tools still work with newer clusters. A member that restores the backup must
- * support the cluster's actual format, which the header also records (`dataFormat`).
+ * The highest format that a backup declares. Later formats add data, but tools can save and verify a backup without
+ * understanding that data, so the previous release's tools still work with newer clusters. A member that restores the
+ * backup must support the cluster's actual format, which the header also records (`dataFormat`).
  */
 export const BACKUP_FORMAT = 3;
 
 /**
- * The format of snapshots converted from etcd, regardless of the format of the cluster restored from them. Members that
- * support only the previous format would bump revisions that must be preserved, and could not check etcd's password
- * hashes.
+ * The format of snapshots converted from etcd, regardless of the format of the cluster restored from them. It keeps out
+ * members that support only older formats: they would bump revisions that must be preserved, and could not check etcd's
+ * password hashes.
  */
 export const FROM_ETCD_FORMAT = 5;
 
@@ -44,5 +44,8 @@ export const FROM_ETCD_FORMAT = 5;
  */
 export const LARGE_TXN_FORMAT = 6;
 
-/** The first format whose auth state has `enabledAt`. A cluster adopts it when a member that only verifies JWTs enables authentication. */
+/**
+ * The first format whose auth state has `enabledAt`. A cluster adopts it when authentication is enabled through a
+ * member that verifies JWTs but cannot sign them.
+ */
 export const ENABLED_AT_FORMAT = 6;

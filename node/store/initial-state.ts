@@ -1,8 +1,8 @@
 /**
  * States that are not produced by a log entry: the empty state of a new cluster, a state restored from a snapshot under
- * a new cluster ID, and the survivor's state after quorum loss. The last two bump the revision by a gap and compact up
- * to it. A revision that a client saw before is therefore never reused, and a watch that resumes from it fails as
- * compacted instead of silently missing the lost writes.
+ * a new cluster ID, and the survivor's state after quorum loss. Restore and recovery bump the revision by a large gap,
+ * and compact history up to the new revision. A revision that a client saw before is therefore never reused, and a
+ * watch that resumes from it fails as compacted instead of silently missing the lost writes.
  */
 
 import type { EngineOperation, EngineReader } from './engine.ts';
@@ -23,8 +23,8 @@ import type { Membership } from './types.ts';
 export const REVISION_GAP = 1_000_000_000_000;
 
 /**
- * The gap that members without support for format 4 add. Each initial member of a restored cluster adds the gap
- * independently, and all must reach the same revision.
+ * The gap before format 4. Older members always add this gap. Each initial member of a restored cluster adds the gap
+ * independently, so newer members must add the same one to reach the same revision.
  */
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
 
@@ -85,7 +85,7 @@ export async function restoredRows(
     putApplied({ ...(goesOn ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
     putCluster({ clusterId, format: cluster.format, membership }),
-    // A restored cluster has a new ID and no follower, so it is not a standby.
+    // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
     // Clear the corruption marks: all initial members start with the same data, and the IDs now refer to other members.
@@ -124,8 +124,8 @@ export async function recoveryOperations(
 }
 
 /**
- * The operations that raise the revision of a rolled-back state to at least the last revision that its cluster is known
- * to have reached. A cluster restored from that state then adds the gap.
+ * The operations that raise the revision of a state that was rolled back to an earlier point. `reached` is the last
+ * revision that the original cluster is known to have reached. A cluster restored from the state adds the gap on top.
  */
 export async function raisedRevision(reader: EngineReader, reached: number): Promise<EngineOperation[]> {
   const { applied } = await readMeta(reader);

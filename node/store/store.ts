@@ -1,7 +1,7 @@
 /**
- * The replicated state machine. It is a thin shell over an engine: it fetches rows, lets pure functions decide, and
- * publishes the results to readers, watchers and callers. Rows are written later in larger batches (write-buffer.ts),
- * because the log already makes them durable.
+ * The replicated state machine. It is a thin shell over an engine: it fetches rows (RocksDB key-value pairs), lets pure
+ * functions decide, and publishes the results to readers, watchers and callers. Rows are written later in larger
+ * batches (write-buffer.ts), because the log already makes them durable.
  *
  * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
  * stored index (etcd issue 13766 shows what happens otherwise).
@@ -92,7 +92,7 @@ export type StoreOptions = {
   readonly watchBatch?: BatchLimits | undefined;
   /** The limits of the cache of newest versions. */
   readonly recentVersions?: CacheLimits | undefined;
-  /** The sizes of the blocks in which keys are counted. */
+  /** How many keys share one count in the key counts. See rows/key-blocks.ts. */
   readonly blockSizes?: BlockSizes | undefined;
   /** A delete of more keys than this creates its events later, in small steps. */
   readonly maxHeldEvents?: number | undefined;
@@ -331,8 +331,9 @@ export class Store {
   }
 
   /**
-   * Returns the entries before the first one that puts a key under a pending range tombstone. If the very first entry
-   * does so, the tombstone is split here, so that at least one entry can always be applied.
+   * A key under a pending range tombstone cannot be put until the tombstone is split around it. This method splits
+   * tombstones for the first entry, so that it can always be applied. It returns the entries up to, but excluding, the
+   * next one that would need a split.
    */
   async #avoidRangeTombstones(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
     if (this.#tombstones.isEmpty) return entries;

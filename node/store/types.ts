@@ -85,8 +85,8 @@ export type Compact = { readonly kind: 'Compact'; readonly revision: number };
 export type LeaseGrant = { readonly kind: 'LeaseGrant'; readonly id: LeaseId; readonly ttlSeconds: number };
 export type LeaseRevoke = { readonly kind: 'LeaseRevoke'; readonly id: LeaseId };
 /**
- * Expires leases. Only the leader proposes it. A lease whose `epoch` (the index of the entry that granted it) differs
- * is skipped, because it was granted again while this entry was in flight.
+ * Expires leases. Only the leader proposes it. `epoch` is the index of the entry that granted the lease. If the stored
+ * lease has a different epoch, it was granted again while this entry was in flight, and is skipped.
  */
 export type LeaseExpire = {
   readonly kind: 'LeaseExpire';
@@ -135,8 +135,8 @@ export type MarkCorrupt = {
 };
 
 /**
- * Records the leader's wall-clock time at a point in leader time. This maps times to revisions and gives each entry a
- * time.
+ * Records the leader's wall-clock time at a point in leader time (the monotonic timestamp in log entries). This maps
+ * times to revisions and gives each entry a time.
  */
 export type NoteTime = { readonly kind: 'NoteTime'; readonly timeMs: number; readonly wallMs: number };
 
@@ -163,8 +163,8 @@ export type Replay = {
   /** Leases that have ended on the source. They are removed here once no key is attached to them. */
   readonly endedLeases: readonly LeaseId[];
   /**
-   * The follower session that sends this command (data format 6). If `hasStagedDeletes` is true, the revision also
-   * deletes the keys that were staged for it.
+   * The `quorate follow` session that sends this command (data format 6). If `hasStagedDeletes` is true, the revision
+   * also deletes the keys that were staged for it.
    */
   readonly session?: { readonly epoch: number; readonly hasStagedDeletes: boolean };
 };

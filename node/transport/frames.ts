@@ -1,4 +1,4 @@
-/** Encodes and decodes the frames that members' drivers exchange on the main stream. */
+/** Encodes and decodes the frames that members exchange on the main stream. */
 import type { Message } from '../raft/types.ts';
 import { BodyReader } from './body-reader.ts';
 import { FrameType } from './frame-types.ts';

@@ -19,9 +19,9 @@ export type Roster = {
 export type Expected = { readonly id: MemberId; readonly incarnation: string };
 
 /**
- * Returns why the caller `theirs`, which wants to reach `expected`, is refused; null if it is accepted. A caller that
- * reached this member at another member's old address must be refused. Otherwise the new stream would replace the
- * caller's existing stream to this member.
+ * Returns why the caller `theirs`, which wants to reach `expected`, is refused; null if it is accepted. If this member
+ * now has another member's old address, a caller may reach it by mistake, and must be refused. Otherwise the new stream
+ * would replace the caller's existing stream to this member.
  */
 export function refuseCaller(own: Hello, roster: Roster, theirs: Hello, expected: Expected): RefusedHandshake | null {
   return refuseCluster(own, theirs) ?? refuseIdentity(expected, own) ?? refuseMember(own, roster, theirs);
@@ -56,7 +56,8 @@ function refuseIdentity(expected: Expected, answering: Hello): RefusedHandshake 
       `expected member ${expected.id} at this address, but member ${answering.memberId} responded`,
     );
   }
-  // The responder is the wrong member. Do not use `IncarnationMismatch`, which would make the caller park itself.
+  // The responder is the wrong member. Do not use `IncarnationMismatch`, because the caller would conclude that its own
+  // identity is invalid and stop participating.
   const refused = refuseIncarnation(answering, expected.incarnation);
   return refused === null ? null : refusal('MemberIdMismatch', refused.message);
 }
@@ -71,7 +72,7 @@ function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandsha
     );
   }
   const known = roster.incarnations.get(theirs.memberId);
-  // The ID was added without an incarnation, and claimed by an entry that this member has not applied yet.
+  // The member was added by peer address only. Its incarnation is in an entry that this member has not applied yet.
   if (known === '')
     return refusal(
       'NotReady',

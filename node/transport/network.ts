@@ -1,4 +1,7 @@
-/** The peer network over TCP or TLS. It manages the links to other members and reports their events to the driver. */
+/**
+ * The peer network over TCP or TLS. It manages the links to other members and reports their events to the server
+ * (node/server).
+ */
 import type { MemberId } from '../raft/types.ts';
 import type { Connection } from './connection.ts';
 import { type Expected, type Roster, refuseCaller } from './handshake.ts';

@@ -50,8 +50,8 @@ export type ForwardRefused = {
 };
 
 /**
- * An RPC between members' drivers that is infrequent enough for JSON (keep-alives, membership, leadership transfer).
- * Bodies are JSON values: no bigint or bytes, and undefined arrives as null.
+ * An RPC between members that is infrequent enough for JSON (keep-alives, membership, leadership transfer). Bodies are
+ * JSON values: no bigint or bytes, and undefined arrives as null.
  */
 export type Call = { readonly kind: 'Call'; readonly id: number; readonly method: string; readonly body: unknown };
 export type CallReply = {
@@ -103,7 +103,7 @@ export type NetworkEvents = {
   /**
    * A handshake was refused by either side. Fires on every attempt. `address` is the dialed address, or the source
    * address of the refused connection. `call` says which side dialed. If this member refuses a peer that dialed it,
-   * that implies nothing about this member's own standing.
+   * that does not mean that this member was removed or is misconfigured.
    */
   refused(address: string, reason: RefusedHandshake, call: 'Ours' | 'Theirs'): void;
   /**
@@ -162,9 +162,9 @@ export interface Network {
    * refused with `NotReady`. The list may include this member.
    *
    * @param lastMemberId the highest member ID that is known to be assigned. Unlisted IDs up to this one are refused as
-   * removed. Higher IDs are newer than this member's view, and are accepted while their stream stays open, because a
-   * lagging member may not know its leader yet (Raft thesis, section 4.1). Pass 0 if the list may be incomplete, as on
-   * a joining member.
+   * removed. Higher IDs belong to members that this member does not know yet. They are accepted while their stream
+   * stays open, because one of them may be the leader of this lagging member (Raft thesis, section 4.1). Pass 0 if the
+   * list may be incomplete, as on a joining member.
    */
   setPeers(peers: readonly Peer[], lastMemberId: MemberId): void;
   /**

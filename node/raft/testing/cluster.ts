@@ -186,7 +186,7 @@ export class Cluster {
 
   deliver(message: Message): void {
     const receiver = this.members.get(message.to);
-    // The receiver may have crashed and lost the snapshot's content since it was sent. A driver would not pass the
+    // The receiver may have crashed and lost the snapshot's content since it was sent. A real member would not pass the
     // message to the core without that content.
     const isIncomplete = message.kind === 'InstallSnapshot' && !receiver?.staged.has(message.snapshot.index);
     if (receiver === undefined || !receiver.isUp || isIncomplete || this.isLost(message)) {

@@ -3,7 +3,7 @@
  */
 import type { TLSSocket } from 'node:tls';
 
-/** The names are cached per connection, because getting a name from OpenSSL takes longer than writing a key. */
+/** Caches the name per connection, because getting it from OpenSSL takes longer than a put. */
 const names = new WeakMap<object, string | null>();
 
 /**

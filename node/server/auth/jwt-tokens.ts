@@ -47,8 +47,9 @@ export class JwtTokens implements Tokens {
     const { username, revision, exp, nbf } = this.#verified(token);
     const seconds = nowMs / 1000;
     if ((exp !== undefined && seconds >= exp) || (nbf !== undefined && seconds < nbf)) throw invalidToken();
-    // As in etcd, a change to the token's user invalidates the token. For calls that access keys, any change to users
-    // or roles does. A token with a future revision is rejected, because it could never be revoked.
+    // As in etcd, a change to the token's user invalidates the token. Calls that access keys are stricter: they reject
+    // the token after any change to users or roles. A token with a future revision is rejected, because it could never
+    // be revoked.
     const user = state.users.find(({ name }) => name === username);
     // In etcd, enabling authentication does not raise the auth revision, so a token with the preceding revision is
     // still current.

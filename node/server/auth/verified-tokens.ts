@@ -1,6 +1,6 @@
 /**
- * Caches tokens with a valid signature. Clients send the same token with every call, and verifying it often costs
- * more than the call itself.
+ * Caches tokens with a valid signature. Clients send the same token with every call, and verification is often more
+ * expensive than the call itself.
  */
 
 const MAX_TOKENS = 1024;

@@ -91,8 +91,8 @@ export class LogTruncator {
   async #truncatePrefix(): Promise<void> {
     const { raft, appliedIndex, storeBytes, flush, truncatePrefix } = this.#with;
     if (this.#positionsOfLaggards().length > 0) this.#storeBytes = await storeBytes();
-    // Skip the expensive flush if nothing can be truncated. After an entry larger than the limit, that can last a long
-    // time.
+    // Skip the expensive flush if nothing can be truncated. After an entry larger than the log's size limit, this can
+    // be the case for a long time.
     if (this.#pointThrough(appliedIndex()) === undefined) return;
     // Read the index before the flush, which may not cover entries that are applied while it runs.
     const coveredIndex = appliedIndex();
@@ -109,13 +109,13 @@ export class LogTruncator {
 
   /**
    * The last truncation point up to `lastIndex` that leaves the required tail, or undefined while the log is retained
-   * for a lagging follower. The size limit and the tail are measured back from the slowest of these followers, so that
-   * a follower that always lags causes no extra flushes.
+   * for a lagging follower. The size limit and the tail are measured back from the slowest such follower's position,
+   * and not from the end of the log. Otherwise a follower that always lags would cause extra flushes.
    */
   #pointThrough(lastIndex: number): TruncationPoint | undefined {
     const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
-    // With low disk space, retain nothing for followers. Writes are rejected then, so the log would never reach the
-    // size at which it is truncated anyway.
+    // With low disk space, retain nothing for followers. Writes are rejected in that state, so the log would never grow
+    // to the limit that ends the retention, and its space would never be freed.
     const mostKeptBytes = isSpaceLow() ? 0 : maxAwaitedLogBytes;
     const mostLackedBytes = Math.min(mostKeptBytes, MAX_LAG_SHARE * this.#storeBytes);
     const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
@@ -133,8 +133,8 @@ export class LogTruncator {
       peers
         .filter((peer) => peer.id !== id)
         // A new leader has no match index for a member that has not responded yet, such as the restarting old leader,
-        // so use the probe position. As a result, a new leader also retains its log once for a member that has long
-        // been down.
+        // so use the probe position. The drawback is that a new leader also postpones one truncation for a member that
+        // has been down for a long time.
         .map(({ state, match, next }) => (state === 'Probe' ? next - 1 : match))
         .filter((index) => index >= firstIndex - 1)
         .map((index) => this.#points.findLast((point) => point.index <= index)?.bytes ?? this.#truncatedBytes)

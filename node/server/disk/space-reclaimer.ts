@@ -1,6 +1,6 @@
 /**
- * Decides when a member reclaims the disk space of deleted and compacted rows: immediately if space is low or on
- * request, and otherwise throttled so that clients are not affected.
+ * Decides when a member reclaims the disk space of deleted rows (RocksDB key-value pairs). If space is low or a user
+ * requests it, the work runs immediately. Otherwise it is throttled, so that clients are not affected.
  */
 import type { Engine } from '../../store/engine.ts';
 import { CompactionsStopped } from '../../store/errors.ts';
@@ -55,8 +55,9 @@ export class SpaceReclaimer {
     const wasDeleted = this.#deletedRows === 'Some';
     if (!wasDeleted && !(isLow && this.#deletedRows === 'Unknown')) return;
     this.#start(isLow).catch((error: unknown) => {
-      // A fatal error restarts the member, which helps only if something was deleted since the disk filled up.
-      // Otherwise reclaiming would fail the same way again.
+      // RocksDB stops compacting after its disk fills up, until it is reopened. A fatal error restarts the member and
+      // reopens RocksDB. That helps only if something was deleted since the disk filled up; otherwise it would fail
+      // again.
       if (!(error instanceof CompactionsStopped) || (isLow && wasDeleted)) return this.#with.fatal(error);
       this.#with.observer.log('warn', 'space_not_reclaimed', { reason: error.message });
     });

@@ -1,7 +1,7 @@
 /**
  * The leader's corruption check. After each compaction, the leader asks all members for the hash of all keys at the
- * compacted revision, which every member can still read regardless of its progress. A log entry then marks the members
- * that differ.
+ * compacted revision. Every member can still read that revision, however much history it has erased. A log entry then
+ * marks the members that differ.
  */
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
@@ -28,9 +28,7 @@ export type CorruptionCheckDependencies = {
  * compacted.
  */
 const REST_PER_WORK = 10;
-/**
- * If a member did not respond, the check is repeated after this time, at the same revision unless there is a later one.
- */
+/** If a member did not respond, the check is repeated after this time, at the latest compacted revision. */
 const RETRY_AFTER_MS = 60_000;
 
 export class CorruptionCheck {

@@ -130,8 +130,8 @@ export class LeaderCalls {
     if (rejection !== null) throw new RequestError(rejection.code, rejection.message);
     const to = leavesOut(change, membership, replica.id) ? successorFor(change, replica) : NO_MEMBER;
     // Transfer leadership first. If the leader simply removed itself, the others would have to wait for an election
-    // timeout. If all voters are replaced, there is no successor, and this member leads until the new voters have the
-    // change.
+    // timeout. If the change replaces all voters, there is no successor yet, so this member leads until the new voters
+    // have the change.
     if (to !== NO_MEMBER) {
       const successor = await this.#transferLeader({ to, timeoutMs: leftMs() });
       this.#with.observer.log('info', 'leader_transferred_before_removal', { to: successor });

@@ -1,7 +1,8 @@
 /**
- * Leader time, the timestamp that entries carry. It starts at the store's latest leader time and advances while this
- * member leads. Wall-clock time would not work: one leader with a clock far ahead would freeze the store's time until
- * the other clocks caught up, and no idempotency key would expire meanwhile.
+ * Leader time is the cluster's monotonic clock, which timestamps log entries. A new leader continues it from the last
+ * applied timestamp, and advances it for as long as it leads. Wall-clock time would not work: one leader with a clock
+ * far ahead would freeze the store's time until the other clocks caught up, and no idempotency key would expire
+ * meanwhile.
  */
 import type { Clock } from '../clock.ts';
 
@@ -27,8 +28,8 @@ export class LeaderTime {
   }
 
   /**
-   * Whether the Raft loop has processed this member's election. Until then, `nowMs` would continue from an earlier term
-   * as leader.
+   * Whether the Raft loop has processed this member's election. Until then, `nowMs` would still count from the start of
+   * this member's previous leadership.
    */
   get isRunning(): boolean {
     return this.#isRunning;

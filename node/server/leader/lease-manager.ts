@@ -17,8 +17,8 @@ export class LeaseManager {
   readonly #clock: Clock;
   readonly #propose: (command: Command) => Promise<Result>;
   /**
-   * The leases in the expiry entry that is in flight. The next expiry waits for it, so that other writes can run in
-   * between.
+   * The leases in the expiry entry that is in flight. The next expiry entry waits for this one, so that other writes
+   * can run in between.
    */
   #ending: readonly Expiry[] = [];
   /** The next checkpoint entry that restores full TTLs, while it collects leases. Null once it is proposed. */

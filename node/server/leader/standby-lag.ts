@@ -7,8 +7,8 @@ export class StandbyLag {
   readonly #clock: Pick<Clock, 'nowMs' | 'wallMs'>;
   #sinceMs: number;
   /**
-   * When a `quorate follow` process without a session last reported that the standby is in sync. This time is not
-   * replicated.
+   * When `quorate follow` last reported that the standby is in sync. Only set by versions of it that have no sessions
+   * (data format 5). This time is not replicated.
    */
   #reportedMs = Number.NEGATIVE_INFINITY;
 

@@ -24,7 +24,9 @@ export class UnknownCall extends RequestError {
 }
 
 const UNKNOWN_CALL = 'unknown_call';
-/** The previous release reports an unknown call as a generic `invalid_request`, which only this text identifies. */
+/**
+ * The previous release reports an unknown call as a generic `invalid_request`, so only this message text identifies it.
+ */
 const RELEASED_UNKNOWN_CALL = "unknown call '";
 
 const replySchema = z.object({

@@ -33,9 +33,7 @@ export type ConnectionsDependencies = {
   readonly schedule: () => void;
 };
 
-/**
- * Members that lose the leader at the same time campaign after a random delay up to this value, to avoid split votes.
- */
+/** The maximum random delay before a campaign. It avoids split votes when members lose the leader at the same time. */
 const CAMPAIGN_SPREAD_MS = 50;
 
 export class Connections {
@@ -81,7 +79,7 @@ export class Connections {
     this.#compareAddress(membership);
   }
 
-  /** Closes all connections with a goodbye frame, which shows peers that this member has not crashed. */
+  /** Closes all connections with a goodbye frame, which tells peers that this member has not crashed. */
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#with.network.close();
@@ -115,9 +113,9 @@ export class Connections {
     observer.log('info', 'peer_disconnected', { peer: from, deliberate: isDeliberate });
     calls.disconnected(from);
     raft.reportUnreachable(from);
-    // A stream that ends without a goodbye frame means that the process or the network failed. Campaigning immediately
-    // saves an election timeout. It is safe, because peers that still receive the leader's messages do not grant
-    // pre-votes.
+    // If a connection ends without a goodbye frame (the sign of a clean close), the process or the network has failed.
+    // Campaigning immediately saves an election timeout. It is safe, because peers that still receive the leader's
+    // messages do not grant pre-votes.
     if (!isDeliberate && from === raft.leader) this.#leaderLost(from);
     schedule();
   }
@@ -132,9 +130,9 @@ export class Connections {
   }
 
   /**
-   * Campaigns early after startup. A leader contacts a member as soon as they connect. If no leader does, all members
-   * may have restarted, and there is no reason to wait for the election timeout. The member tries repeatedly, because
-   * it or its peers may still be replaying their logs.
+   * Campaigns early after startup. A leader contacts a member as soon as they connect. If no leader makes contact, all
+   * members may have restarted, so there is no reason to wait for the election timeout. The member tries repeatedly,
+   * because it or its peers may still be replaying their logs.
    */
   #campaignAfterStart(term: number, leftMs: number): void {
     const { clock, random, options } = this.#with;

@@ -106,7 +106,7 @@ export class Peers {
     const states = new Map(this.#network.peers().map((peer) => [peer.id, peer]));
     let common = NEWEST_FORMAT;
     for (const member of membership.members) {
-      // An unclaimed member is not running yet. The process that claims it will report its format.
+      // An unclaimed member was added by peer address only and has not started. It reports its format once it joins.
       if (member.id === this.#self || isUnclaimed(member)) continue;
       const format = states.get(member.id)?.hello?.format;
       if (format === undefined) return null;

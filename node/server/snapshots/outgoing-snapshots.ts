@@ -1,6 +1,6 @@
 /**
- * Sends snapshots to followers that are too far behind for the log, with one stream per peer. It sends the engine's
- * files whenever possible, because they are much cheaper than its rows.
+ * Sends snapshots to followers that are too far behind for the log, with one stream per peer. It sends RocksDB's files
+ * whenever possible, because that is much cheaper than sending rows (individual key-value pairs).
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { SnapshotToSend } from '../../storage/types.ts';
@@ -79,8 +79,9 @@ export class OutgoingSnapshots {
   async #deliver(to: MemberId, source: SnapshotToSend): Promise<void> {
     const { id, header } = source;
     try {
-      // Check leadership only now, because opening is slow. An offer in a term that another member won would claim that
-      // this member is the leader of that term.
+      // Check leadership only now, because opening the snapshot is slow and leadership may have changed. The receiver
+      // treats the sender as the leader of the offer's term, so this member must never offer in a term that another
+      // member won.
       const term = this.#events.leadingTerm();
       if (term === null) throw new Error('this member is no longer the leader');
       const content = header.filesBytes === undefined ? 'rows' : 'files';

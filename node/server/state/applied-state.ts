@@ -34,8 +34,8 @@ export type AppliedStateEvents = {
 export type AppliedStateDependencies = {
   readonly id: MemberId;
   /**
-   * The highest index that this member ever knew to be committed. Until it is reapplied, the member would serve older
-   * state.
+   * The highest index that this member ever knew to be committed. Until the member has reapplied the log up to this
+   * index, it would serve older state than before its restart.
    */
   readonly mustReapplyThrough: number;
   readonly directory: DataDirectory;
@@ -154,8 +154,8 @@ export class AppliedState {
     await this.servingStore().settle();
     const snapshot = await this.#applier.between(async () => {
       const store = this.servingStore();
-      // A large delete was applied in the meantime. The deleted keys would reappear in a store restored from this
-      // snapshot.
+      // A large delete was applied in the meantime. Its keys are still in RocksDB (store/rows/range-tombstones.ts), and
+      // would reappear in a store restored from this snapshot.
       if (!store.isSettled) return null;
       const { directory, clusterId } = this.#with;
       await store.writeBack();
@@ -189,7 +189,7 @@ export class AppliedState {
 
   /**
    * Opens a snapshot of the engine's files. It includes everything applied before the call and possibly more, because
-   * applying continues during the flush. Returns null if rows must be sent instead.
+   * applying continues during the flush. Returns null if the state must be sent as individual key-value pairs instead.
    */
   async openSnapshotOfFiles(): Promise<SnapshotToSend | null> {
     await this.servingStore().settle();
@@ -310,8 +310,8 @@ export class AppliedState {
    * acted on.
    */
   async #useMembership(index: number, applied: Membership): Promise<void> {
-    // The core already uses the snapshot's newer membership. Recording this one would deadlock, because the log writer
-    // waits for this batch before it installs the snapshot.
+    // The core already uses the snapshot's newer membership. Recording the older one would deadlock: this batch would
+    // wait for the log writer, which waits for this batch before it installs the snapshot.
     if (this.#phase !== 'Following') return;
     const membership = newerOf(applied, this.#membership) as Membership;
     if (membership !== this.#membership) {

@@ -26,7 +26,7 @@ export class Housekeeping {
     step: async (store) => {
       const { erasedEvents } = store;
       const hasMore = await store.compactStep(ROWS_PER_STEP);
-      // Reclaim only after rows were erased. Otherwise there is nothing to gain, and the attempt would rewrite the
+      // Reclaim only after history was erased. Otherwise there is nothing to gain, and the attempt would rewrite the
       // whole store.
       if (store.erasedEvents > erasedEvents) this.#reclaimer.erased();
       return hasMore;

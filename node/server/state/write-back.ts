@@ -10,8 +10,8 @@ export type WriteBackDependencies = {
 };
 
 /**
- * A write may take the stall limit once for each portion of this size. A write that deletes a million keys is slow on
- * every member and is not a stall.
+ * The stall limit is multiplied by the number of portions of this size in the write. A write that deletes a million
+ * keys is slow on every member and is not a stall.
  */
 const PORTION_BYTES = 4 << 20;
 

@@ -1,9 +1,9 @@
 /**
  * Tracks the writes that wait for their outcome on the member that accepted them.
  *
- * A proposal is handed to the leader of exactly one term. All entries of a term precede those of later terms, so the
- * first applied entry of a later term proves that a pending proposal was never committed. The proposal can then be
- * handed to the new leader without the risk of being applied twice.
+ * A proposal is handed to the leader of exactly one term. All entries of a term precede those of later terms. If an
+ * entry of a later term is applied while the proposal is still pending, the proposal was therefore never committed. The
+ * proposal can then be handed to the new leader without the risk of being applied twice.
  *
  * A queued write can be dropped at no cost. It therefore stays queued until its caller's deadline, provided that other
  * writes make progress.
@@ -18,8 +18,8 @@ export type Pending = {
   /** The caller's deadline. */
   readonly deadlineMs: number;
   /**
-   * How long the write may wait without progress. For a queued write, progress means that any write is applied. A write
-   * that was handed to a leader can have its timeout extended only once.
+   * How long the write may wait without progress. For a queued write, progress means that any write is applied. After a
+   * write is handed to a leader, progress extends its wait by at most one more timeout.
    */
   readonly timeoutMs: number;
   /** When the write arrived, or when it was handed to a leader. */

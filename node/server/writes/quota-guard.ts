@@ -1,8 +1,9 @@
 /**
  * Enforces prefix quotas on the member that receives a write, so that a rejected write puts no load on the leader or
- * other clients. The check uses this member's applied state and its own writes in flight. A quota can therefore be
- * exceeded by writes in flight on other members, and by writes that a member accepts while it is still counting the
- * usage after startup.
+ * other clients. The check uses this member's applied state and its own writes in flight. Two kinds of writes can
+ * therefore exceed a quota:
+ * - writes in flight on other members;
+ * - writes that a member accepts after startup, while it is still counting the usage.
  */
 import { namesKeys } from '../../store/commands.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';

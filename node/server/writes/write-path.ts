@@ -151,7 +151,8 @@ export class WritePath {
    */
   connected(peer: MemberId): void {
     const { leader } = this.#with;
-    // A leader is forgotten when its stream breaks, and its next heartbeat may arrive after this call.
+    // This member forgets its leader when their connection breaks, and the leader's next heartbeat may arrive after
+    // this call. So while no leader is known, this peer may be the leader.
     if (!leader.isKnown || peer === leader.id) this.#own.handedOverMayBeLost();
   }
 
@@ -235,9 +236,9 @@ export class WritePath {
 
   /**
    * Encodes a command as a proposal. Every command passes through here on the member that received it, whether that
-   * member is the leader or forwards the command, so nothing bypasses the format check. This member's view of the
-   * format can be older than the cluster's but never newer: the format only increases, and the entry that raised it
-   * precedes the new entry.
+   * member is the leader or forwards the command, so nothing bypasses the format check. Checking against this member's
+   * view of the format is safe. The format only increases, and the entry that raised it precedes the new entry in the
+   * log, so the format is at least as high when the new entry is applied.
    */
   #pending(command: Command, options: WriteOptions, resolve: Pending['resolve'], reject: Pending['reject']): Pending {
     const format = this.#with.clusterFormat();

@@ -1,6 +1,6 @@
 /**
- * Retains truncated segments for log archiving, under new names and up to a size limit. The oldest are deleted first.
- * Reads committed entries from both retained and live segments.
+ * Retains log segments after log truncation, for log archiving. They are renamed and kept up to a size limit. The
+ * oldest are deleted first. Reads committed entries from both retained and live segments.
  *
  * Neither startup nor writes depend on retained segments. If one is damaged, a reader only misses entries.
  */

@@ -136,8 +136,8 @@ function replayAll({ path, scan: { batches } }: ScannedSegment, replay: Replay, 
 
 /**
  * Removes surplus empty segments. A crash can leave two: the next segment, and the reserve that was being preallocated
- * after it. Only the first is kept. Preallocating it again may fail and delete it, which would leave a gap if the
- * second still existed.
+ * after it. Only the first is kept, because preallocating it again may fail and delete it. If the second still existed,
+ * that would leave a gap in the segment numbers.
  */
 async function removeSpares({ disk, directory }: LogOptions, numbers: readonly number[], from: number): Promise<void> {
   for (const number of numbers.filter((found) => found >= from).reverse()) {
@@ -161,8 +161,8 @@ async function cleanTornTail({ disk }: LogOptions, { path, scan: { end, tornEnd 
 
 /**
  * Opens the last segment for writing. If the process died before its fsync, the data just read may be only in the page
- * cache, and after a failed fsync those pages are even marked clean. Only the last batch can be affected, so it is
- * rewritten and synced.
+ * cache. Another fsync is not enough, because a failed fsync marks those pages clean. Only the last batch can be
+ * affected, so it is rewritten and synced.
  */
 async function reopen(
   { disk }: LogOptions,

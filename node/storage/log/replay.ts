@@ -49,8 +49,8 @@ export function nextState(state: LogState, batch: Batch): LogState {
 export class Replay {
   #state: LogState | null = null;
   /**
-   * Consecutive entries. If entries are missing between the base and the first of these, log truncation has deleted
-   * their segments, and a later batch records that truncation.
+   * Consecutive entries. There may be a gap between the base and the first of them, if log truncation has deleted the
+   * older segments. A later batch then records that truncation and closes the gap.
    */
   #entries: Entry[] = [];
 

@@ -1,4 +1,7 @@
-/** A minimal test engine for any `Disk`. It stores its rows in one record file, which is written only on flush. */
+/**
+ * A minimal test engine for any `Disk`. It stores its rows (key-value pairs) in one record file, which is written only
+ * on flush.
+ */
 import { join } from 'node:path';
 import type { Engine, EngineOperation, EngineReader, KeyRange, Row, ScanOptions } from '../../store/engine.ts';
 import { pagesByScans } from '../../store/testing/pages-by-scans.ts';

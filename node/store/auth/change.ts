@@ -5,7 +5,8 @@ import type { Failed } from '../types.ts';
 import { type AuthChange, type AuthState, byName, type Permission, ROOT, type Role, type User } from './state.ts';
 
 /**
- * The maximum serialized size of all users and roles. They are stored in one row, which every member keeps in memory.
+ * The maximum serialized size of all users and roles. They are stored in one RocksDB value, which every member keeps in
+ * memory.
  */
 const MAX_STATE_CHARACTERS = 4 << 20;
 

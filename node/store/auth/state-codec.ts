@@ -1,4 +1,4 @@
-/** Encodes the auth state as a row, and auth changes as part of log entries. */
+/** Encodes the auth state for storage, and auth changes as part of log entries. */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { metaKey } from '../rows/row-keys.ts';

@@ -1,6 +1,6 @@
 /**
- * The replicated users, roles and permissions. They are few and rarely change, so they are stored in one row that each
- * change rewrites. Keys are base64-encoded so that the row can be JSON.
+ * The replicated users, roles and permissions. They are few and rarely change, so they are stored in one RocksDB value
+ * that each change rewrites. Keys are base64-encoded so that this value can be JSON.
  */
 
 export type PermissionType = 'Read' | 'Write' | 'ReadWrite';

@@ -21,7 +21,10 @@ export function certificatesNeedRoot({ tokenKey }: AuthState): boolean {
   return tokenKey.startsWith(ROLES_PREFIX);
 }
 
-/** Returns the key as an earlier release would have built it, so that every client certificate remains an administrator's. */
+/**
+ * Returns the key in the form that earlier releases used, with which every client certificate has administrative
+ * access.
+ */
 export function withoutRootRequirement(tokenKey: string): string {
   return tokenKey.startsWith(ROLES_PREFIX) ? tokenKey.slice(ROLES_PREFIX.length) : tokenKey;
 }

@@ -55,7 +55,7 @@ export class ByteWriter {
     this.#buffer[this.#position++] = value;
   }
 
-  /** Writes 32 bits in big-endian order, because rows are sorted by these numbers. */
+  /** Writes 32 bits in big-endian order, so that RocksDB keys sort by these numbers. */
   u32(value: number): void {
     this.#reserve(4);
     this.#position = this.#buffer.writeUInt32BE(value, this.#position);

@@ -1,4 +1,4 @@
-/** Encodes the membership for rows and for stored idempotent results. */
+/** Encodes the membership for the store's metadata and for stored idempotent results. */
 
 import type { MemberRecord, Membership } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';

@@ -1,4 +1,4 @@
-/** Encodes a prefix quota for rows and log entries. Limits are at least 1, so 0 means no limit. */
+/** Encodes a prefix quota for storage and for log entries. Limits are at least 1, so 0 means no limit. */
 import type { PrefixLimit } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';

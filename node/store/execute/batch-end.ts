@@ -1,4 +1,4 @@
-/** Decides where a batch of entries must end: a large delete either has to run alone or is still in progress. */
+/** Decides where a batch of entries must end, because a large delete is about to start or is still in progress. */
 import type { CommittedEntry } from '../types.ts';
 import type { Draft } from './draft.ts';
 import { isLargeDelete } from './execute-follow.ts';

@@ -1,6 +1,9 @@
 /**
  * The state that a batch of entries produces. Later entries see the effects of earlier ones. Readers and watchers see
  * nothing until the store publishes the whole draft.
+ *
+ * A "row" is a key-value pair in RocksDB (rows/row-keys.ts). A "block" is a run of consecutive keys with a known count
+ * (rows/key-blocks.ts).
  */
 
 import type { AuthState } from '../auth/state.ts';
@@ -325,7 +328,8 @@ export class Draft {
     const counts = this.#counts;
     invariant(counts !== null, 'a read-only draft cannot delete');
     const count = await source.count(keys);
-    // An empty range would have the same position as the next range, and that position is the tombstone's row key.
+    // Write no tombstone for an empty range. A tombstone is stored under the position of its first event, so it would
+    // collide with the next range's tombstone.
     if (count === 0) return 0;
     const ends = new RemovalCounts(counts);
     for (const part of counts.within(keys).parts) {
@@ -341,8 +345,10 @@ export class Draft {
   }
 
   /**
-   * Deletes the keys from `first` through `last` as `clear` does. Returns false if other keys lie between them, if the
-   * batch has changed a key in the range (which would be deleted too), or if checking would read too many keys.
+   * Deletes the keys from `first` through `last` as `clear` does. Returns false, and deletes nothing, if:
+   * - the range holds keys other than the `count` keys to delete;
+   * - the batch has changed a key in the range, which would be deleted too; or
+   * - checking would read too many keys.
    */
   async clearBetween(first: Buffer, last: Buffer, count: number): Promise<boolean> {
     const keys = { key: first, rangeEnd: keyAfter(last) };
@@ -403,7 +409,8 @@ export class Draft {
 
   /**
    * The key counts per block. They stay the same for the whole batch even if blocks are split meanwhile, which
-   * `KeyBlocks.clear` relies on. They are fetched lazily, because holding them forces a copy of the blocks.
+   * `KeyBlocks.clear` relies on. They are fetched lazily, because the blocks must be copied on the next change while
+   * anything holds them.
    */
   get #counts(): BlockCounts | null {
     this.#takenCounts ??= this.#stored.blocks.counts;
@@ -436,8 +443,8 @@ export class Draft {
   }
 
   /**
-   * The writes of this batch, except the current rows of keys and the applied index, which the next batch may
-   * overwrite.
+   * The writes of this batch. The keys' current rows and the applied index are left out: the write buffer adds them
+   * later, because the next batch may overwrite them.
    */
   operations(): EngineOperation[] {
     const operations = [...this.#eventRows];

@@ -1,6 +1,6 @@
 /**
- * Replays the source's revisions under their original numbers, so that keys keep their versions and watches can resume
- * on the standby.
+ * On a standby, replays the source cluster's revisions under their original numbers, so that keys keep their versions
+ * and watches can resume on the standby.
  */
 import { failed } from '../errors.ts';
 import { sourceOf } from '../replication/state.ts';
@@ -10,7 +10,10 @@ import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.t
 import { buffersOf, deleteMany, KEYS_PER_PIECE } from './delete-many.ts';
 import type { Draft } from './draft.ts';
 
-/** How many staged keys are held in memory at a time. Each group of adjacent keys becomes one range tombstone. */
+/**
+ * How many staged keys (deletes that were sent ahead of their revision) are held in memory at a time. Each group of
+ * adjacent keys becomes one range tombstone.
+ */
 const STAGED_KEYS_PER_GROUP = 50_000;
 
 /**
@@ -73,8 +76,8 @@ function refuseForeign(draft: Draft, { revision, session }: Replay, key: Buffer)
 }
 
 /**
- * Records the standby's progress. A revision from the source's compacted history leaves the keys inconsistent until the
- * copy is complete.
+ * Records the standby's progress. If the source has compacted past this revision, some of its events are missing, so
+ * the keys are inconsistent until the copy is complete.
  */
 function noteProgress(draft: Draft, { compactedRevision }: Replay): void {
   const { role, follower } = draft.replication;

@@ -46,7 +46,8 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
  */
 export function executeFollow(draft: Draft, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
   const before = draft.replication;
-  // A retried promotion must succeed. The caller would take a refusal to mean that it can safely unfence the source.
+  // A retried promotion must succeed. After a refusal, the caller would assume that the promotion did not happen and
+  // make the source writable again.
   if (source === null && acceptsWrites(before)) return { kind: 'Follow', revision: draft.revision };
   if (revision !== null && revision !== draft.revision) {
     return failed('revision_mismatch', `the store is at revision ${draft.revision}, not at ${revision}`);

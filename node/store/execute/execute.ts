@@ -32,7 +32,7 @@ import { applyMembershipChange, leaveJoint } from './membership.ts';
 import { validate } from './validate.ts';
 
 /**
- * Returns null for an entry without a command. Returns a promise only if the entry needs rows that were not prefetched.
+ * Returns null for an entry without a command. Returns a promise only if the entry needs data that was not prefetched.
  */
 export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null | Promise<Result | null> {
   const { proposal, index, isConfiguration } = entry;
@@ -188,7 +188,7 @@ async function ifItFits(
 
 /**
  * Compacts history up to a revision. Reads and watches see the compaction once the batch is applied. Each member
- * deletes the rows later, independently (compaction.ts).
+ * deletes the data later, independently (compaction.ts).
  */
 function executeCompact(draft: Draft, revision: number): Result {
   if (revision > draft.revision) {

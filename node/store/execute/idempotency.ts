@@ -1,7 +1,8 @@
 /**
- * Retention and limits of idempotent results. Leader time is divided into periods, and the results of the current and
- * the previous period are kept. Each result therefore lives for at least one period and less than two. One range delete
- * drops a whole period. Results are never evicted early: at the limit, new idempotency keys are rejected.
+ * Retention and limits of the results that are stored under idempotency keys. Leader time (the timestamp in log
+ * entries) is divided into periods, also called generations, and the results of the current and the previous period are
+ * kept. Each result therefore lives for at least one period and less than two. One range delete drops a whole period.
+ * Results are never evicted early: at the limit, new idempotency keys are rejected.
  */
 import type { ResultCount } from '../rows/meta.ts';
 import type { Failed } from '../types.ts';

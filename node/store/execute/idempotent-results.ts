@@ -1,4 +1,7 @@
-/** The stored idempotent results, including the changes of the batch in progress. */
+/**
+ * The stored idempotent results, including the changes of the batch in progress. Each is one row (RocksDB key-value
+ * pair).
+ */
 
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { EngineOperation } from '../engine.ts';

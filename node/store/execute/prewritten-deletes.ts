@@ -1,7 +1,7 @@
 /**
  * Deletes a set of keys, such as those of a lease, whose delete events do not fit in memory. The keys may be scattered.
- * The events are written to the engine in chunks while the entry executes (prewritten-rows.ts). The keys themselves are
- * deleted with the entry's batch.
+ * The events are written to the engine as rows (key-value pairs), in chunks, while the entry executes
+ * (prewritten-rows.ts). The keys themselves are deleted with the entry's batch.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';

@@ -1,7 +1,7 @@
 /**
- * Finds the keys of many leases in few engine round trips. Attachment rows are sorted by lease, and a round trip costs
- * as much as about 50 rows. A scan therefore reads through the rows between the requested leases, and seeks only across
- * large gaps.
+ * Finds the keys of many leases in few engine round trips. Each attachment of a key to a lease is one row (RocksDB
+ * key-value pair). The rows are sorted by lease, and a round trip costs as much as about 50 rows. A scan therefore
+ * reads through the rows between the requested leases, and seeks only across large gaps.
  */
 import type { EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';

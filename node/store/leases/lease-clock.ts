@@ -37,8 +37,8 @@ type Alarm = { readonly atMs: number; readonly lease: Running };
 export class LeaseClock {
   readonly #leases = new Map<LeaseId, Running>();
   /**
-   * One alarm for each lease that is not expiring. Renewals do not move alarms: an alarm that fires early is
-   * rescheduled.
+   * One alarm (a scheduled expiry check) for each lease that is not expiring. Renewals do not move alarms: an alarm
+   * that fires early is rescheduled.
    */
   readonly #expiries = new Heap<Alarm>(isEarlier);
   /**

@@ -1,6 +1,6 @@
 /**
- * Per-prefix quotas. They are few and rarely change, so they are stored in one row that each change rewrites. Prefixes
- * cannot be nested, so a key has at most one quota and a rejection is unambiguous.
+ * Per-prefix quotas. They are few and rarely change, so they are stored in one RocksDB value that each change rewrites.
+ * Prefixes cannot be nested, so a key has at most one quota and a rejection is unambiguous.
  */
 import { isUtf8 } from 'node:buffer';
 import { ByteReader } from '../codec/byte-reader.ts';

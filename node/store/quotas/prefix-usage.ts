@@ -12,7 +12,7 @@ import type { WriteBuffer } from '../rows/write-buffer.ts';
 import type { PrefixLimit } from '../types.ts';
 import { CountedPrefix } from './counted-prefix.ts';
 
-/** The byte limit of one step. Each row includes up to 1 KiB of its value. */
+/** The byte limit of one step. Each key is read with up to 1 KiB of its value. */
 const STEP_BYTES = 1 << 20;
 
 export class PrefixUsage {

@@ -60,7 +60,8 @@ export async function readHistory(
     const event = row && decodeEvent(at, row);
     // The client may have forged the position to read a key for which it has no permission.
     if (event === null || !event.item.key.equals(key)) return { revision, changes, next: null };
-    // Each member deletes compacted rows at its own pace. Only the version that was current at the compaction is kept.
+    // Each member erases compacted history at its own pace. So that all members return the same result, stop at the
+    // version that was current at the compaction.
     const isCompacted = at.revision <= compactedRevision;
     if (isCompacted && event.kind === 'Delete') return { revision, changes, next: null };
     changes.push(await changeOf(reader, event, decodeAuthorship(row!), reached));
@@ -90,13 +91,13 @@ export async function changeOf(
 }
 
 /**
- * During writes, the time is recorded every few seconds, so a revision was written shortly before the next recorded
- * time.
+ * Estimates when a revision was written. While there are writes, the leader records its time every few seconds, so the
+ * revision was written shortly before the next recorded time.
  */
 async function timeOf(reader: EngineReader, revision: number, reached: Reached): Promise<ChangeTime | null> {
   const next = await firstRecordedSince(reader, revision);
-  // Compaction keeps only the last of the times recorded before it, so the time of a compacted revision is an upper
-  // bound.
+  // Compaction deletes all earlier recorded times except the last. For a compacted revision, the next remaining time is
+  // therefore only an upper bound.
   if (next !== null) return { wallMs: next.wallMs, isLatest: revision <= reached.compactedRevision };
   const last = await newestRecordedTime(reader);
   return last && { wallMs: last.wallMs + reached.timeMs - last.timeMs, isLatest: false };
@@ -110,8 +111,8 @@ async function currentOf(reader: EngineReader, key: Buffer): Promise<Position | 
 }
 
 /**
- * Finds the last delete, at or below a revision, of a key that has not been put since. No later event links to that
- * delete.
+ * Finds the last delete, at or below a revision, of a key that has not been put since. The index is needed because no
+ * later event links to that delete.
  */
 async function lastDelete(reader: EngineReader, key: Buffer, revision: number): Promise<Position | null> {
   const [row] = await reader.scan(indexRangeOfKey(key, revision), { limit: 1 });

@@ -1,6 +1,6 @@
 /**
  * Batches single-key reads at the newest revision. All reads that arrive while the engine is busy share one round trip.
- * The metadata row is fetched with them, so that the reported revision matches the data.
+ * The store's metadata is fetched with them, so that the reported revision matches the data.
  */
 import type { EngineReader } from '../engine.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
@@ -19,8 +19,8 @@ export type PointReadHooks = {
   /** Reads one key separately, when the batched read cannot serve it. */
   readAlone(range: Range): Promise<RangeResult>;
   /**
-   * Whether a range tombstone covers the row. `modRevision` is the row's revision, and `revision` is the store's at the
-   * time of the read.
+   * Whether a range tombstone covers the version that was read. `modRevision` is that version's revision, and
+   * `revision` is the store's at the time of the read.
    */
   isGone(key: Buffer, modRevision: number, revision: number): boolean;
   /** Receives each version that was read, as of applied index `index`. */

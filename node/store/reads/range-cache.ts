@@ -230,7 +230,7 @@ function owned(version: Version): Version {
 }
 
 /**
- * Copies versions into one buffer. The engine returns two buffers per row, whose overhead exceeds the size of small
+ * Copies versions into one buffer. The engine returns two buffers per key, whose overhead exceeds the size of small
  * values.
  */
 function packVersions(versions: readonly Version[]): Version[] {

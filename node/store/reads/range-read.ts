@@ -1,4 +1,4 @@
-/** Reads a range from any row source, in the same order of steps as etcd: count, filter, sort, limit. */
+/** Reads a range from any `RowSource`, in the same order of steps as etcd: count, filter, sort, limit. */
 import { StoreError } from '../errors.ts';
 import { coversAllKeys, isOpenEnded, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
 import type { Applied } from '../rows/meta.ts';

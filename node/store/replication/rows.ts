@@ -1,6 +1,6 @@
 /**
- * Stores the replication state. A state that data format 5 can express is stored in that format's row, so that earlier
- * releases can read it.
+ * Stores the replication state. A state that data format 5 can express is stored under that format's RocksDB key, so
+ * that earlier releases can read it.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { metaKey } from '../rows/row-keys.ts';

@@ -16,7 +16,10 @@ export type Promotion = {
   readonly authRevision: number;
   /** True after a failover, which may have lost the source's last writes. */
   readonly isForced: boolean;
-  /** The epoch of the promotion. It identifies the fence of the former source. */
+  /**
+   * The session epoch (see `FollowerStatus`) of the promotion. It identifies the fence that made the former source
+   * read-only.
+   */
   readonly epoch: number;
 };
 
@@ -24,7 +27,7 @@ type Standby = { readonly source: string; readonly synced: SyncPoint | null };
 
 export type Role =
   | { readonly state: 'Primary' }
-  /** Bootstrapped as a standby. No follower has reached the source yet. */
+  /** Bootstrapped as a standby. No `quorate follow` process has reached the source yet. */
   | { readonly state: 'AwaitingSource' }
   /** The keys are an incomplete or not yet verified copy. */
   | ({ readonly state: 'Copying' } & Standby)
@@ -49,11 +52,14 @@ export type Role =
     };
 
 export type FollowerStatus = {
-  /** Counts follower sessions. Only the latest session can change the store, so delayed requests of earlier ones have no effect. */
+  /**
+   * Counts the sessions of `quorate follow`. Only the latest session can change the store, so delayed requests from
+   * earlier sessions have no effect.
+   */
   readonly epoch: number;
   /** When the session last reported. Null if there has been none. */
   readonly activeMs: number | null;
-  /** The follower's last error, until replication makes progress again. */
+  /** The last error of `quorate follow`, until replication makes progress again. */
   readonly problem: string | null;
 };
 
@@ -67,10 +73,10 @@ export type Replication = {
   readonly lastFence?: { readonly successor: string; readonly attempt: number };
 };
 
-/** Changes that only the current follower session can make. */
+/** Changes that only the current `quorate follow` session can make. */
 export type SessionChange = { readonly epoch: number } & (
   | { readonly kind: 'Heartbeat' }
-  /** The follower has verified that the store's history is a prefix of the source's. */
+  /** `quorate follow` has verified that the store's history is a prefix of the source's. */
   | { readonly kind: 'Resume' }
   | { readonly kind: 'Synced'; readonly revision: number }
   | { readonly kind: 'Diverge'; readonly reason: string }
@@ -84,7 +90,7 @@ export type SessionChange = { readonly epoch: number } & (
 
 export type ReplicationChange =
   | SessionChange
-  /** Starts a follower session and ends the previous one. */
+  /** Starts a `quorate follow` session and ends the previous one. */
   | { readonly kind: 'Attach'; readonly source: string; readonly epoch: number }
   | { readonly kind: 'Report'; readonly problem: string }
   /** Promotes the standby without contacting its source. `source` is null for a cluster in state `AwaitingSource`. */

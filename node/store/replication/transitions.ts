@@ -1,4 +1,7 @@
-/** Pure functions that define which changes are valid in each state of replication between clusters. */
+/**
+ * Pure functions that define which changes are valid in each state of replication between clusters. Here, "follower"
+ * means the `quorate follow` process, and a "fenced" cluster is a former primary that refuses writes. See state.ts.
+ */
 import { failed } from '../errors.ts';
 import type { Failed } from '../types.ts';
 import {
@@ -41,7 +44,7 @@ export function transition(current: Replication, change: ReplicationChange, stor
   }
 }
 
-/** Refuses a request of any follower session but the current one. */
+/** Refuses a request unless it comes from the current session of `quorate follow`. */
 export function refuseSession(current: Replication, epoch: number): Failed | null {
   if (sourceOf(current) === null) return notAStandby();
   if (epoch === current.follower.epoch) return null;
@@ -80,7 +83,8 @@ function attach(current: Replication, { source, epoch }: Change<'Attach'>, store
 
 function inSession(current: Replication, change: SessionChange, store: StoreFacts): Replication | Failed {
   const { role } = current;
-  // A retried promotion must succeed. The caller would take a refusal to mean that it can safely unfence the source.
+  // A retried promotion must succeed. After a refusal, the caller would assume that the promotion did not happen and
+  // make the source writable again.
   if (change.kind === 'Promote' && role.state === 'Promoted' && role.promotion.epoch === change.epoch) return current;
   const refusal = refuseSession(current, change.epoch);
   if (refusal !== null || !('source' in role)) return refusal ?? notAStandby();
@@ -93,7 +97,8 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
     case 'Diverge':
       return diverged(current, change.reason);
     case 'Resume':
-      // A delayed duplicate must not mark as complete a copy that the same session has started since.
+      // This may be a delayed duplicate, and the same session may have started a new copy since. That copy is not
+      // complete.
       if (role.state === 'Copying') return current;
       return {
         ...current,
@@ -157,8 +162,8 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
   }
   if (role.state === 'Fenced')
     return { ...current, role: { ...role, attempt: Math.max(role.attempt, attempt) }, follower };
-  // This cluster is already a standby of the successor. End its follower session, so that a switchover in the opposite
-  // direction cannot complete.
+  // This cluster is already a standby of the successor. End its `quorate follow` session, so that a switchover in the
+  // opposite direction cannot complete.
   return { ...current, role, follower: { ...follower, epoch: follower.epoch + 1 } };
 }
 

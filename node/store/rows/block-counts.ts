@@ -1,6 +1,7 @@
 /**
- * A point-in-time view of the key counts of blocks of consecutive keys. A large range consists mostly of whole blocks,
- * so only the keys in the two blocks at its ends must be counted individually.
+ * A point-in-time view of the key counts. The keyspace is divided into blocks of consecutive keys, each with a count. A
+ * large range consists mostly of whole blocks, so only the keys in the two blocks at its ends must be counted
+ * individually.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';

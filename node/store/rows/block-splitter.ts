@@ -1,4 +1,7 @@
-/** Splits oversized key blocks. It has to read their keys, so it works in small background steps. */
+/**
+ * Splits oversized blocks (runs of consecutive keys with one count, see key-blocks.ts). A split has to read the block's
+ * keys, so it runs in small background steps.
+ */
 import type { Engine } from '../engine.ts';
 import type { KeyBlocks } from './key-blocks.ts';
 import { appliedRowKey, decodeApplied } from './meta.ts';

@@ -1,10 +1,12 @@
 /**
  * Deletes the history that no read at or after the compacted revision needs. Every event points to the version that it
- * replaced, so one scan of the events between two compactions finds all obsolete rows without further lookups.
+ * replaced, so one scan of the events between two compactions finds all obsolete rows (RocksDB key-value pairs) without
+ * further lookups.
  *
  * Compaction keeps each key's current version at the compacted revision, all later events, and all events of the
- * compacted revision itself. That includes its deletes, for watches that start there (etcd issues 18089, 19179). The
- * next compaction removes those deletes, which is why each scan starts at the previous target revision.
+ * compacted revision itself. The delete events of that revision are kept for watches that start there (etcd issues
+ * 18089, 19179). The next compaction removes those deletes, which is why each scan starts at the previous target
+ * revision.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -32,7 +34,7 @@ export class Compaction {
   #erasedEvents = 0;
   /**
    * The expected number of events per page. The engine fetches dozens of rows at once and drops those that exceed the
-   * page's byte limit, so requesting more would read each large value many times.
+   * page's byte limit, so requesting too many rows would read each large value many times.
    */
   #pageRows = Number.POSITIVE_INFINITY;
 

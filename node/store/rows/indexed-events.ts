@@ -1,6 +1,7 @@
 /**
- * Decides which events get an index row. Each event points to the version that it replaced, so a historical read can
- * walk back from a later event of the key. The index therefore needs only:
+ * Decides which events get an index row, a RocksDB key-value pair that finds the event by key and revision. Each event
+ * points to the version that it replaced, so a historical read can walk back from a later event of the key. The index
+ * therefore needs only:
  *
  * - all deletes, because a recreated key does not point to its earlier versions;
  * - every few puts, to keep the walk short;

@@ -1,7 +1,8 @@
 /**
- * Maintains key counts for the whole store in blocks of a few hundred consecutive keys, which takes a few megabytes for
- * ten million keys. The counts are always exact, regardless of block boundaries. A store without saved counts starts
- * with a single block, and oversized blocks are split after their keys have been read (block-splitter.ts).
+ * Maintains key counts for the whole store in blocks of a few hundred consecutive keys, with one count per block. That
+ * takes a few megabytes for ten million keys. The counts are always exact, regardless of block boundaries. A store
+ * without saved counts starts with a single block, and oversized blocks are split after their keys have been read
+ * (block-splitter.ts).
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Keys } from '../types.ts';
@@ -76,9 +77,9 @@ export class KeyBlocks {
    * Subtracts all keys of a range. Call when the delete becomes visible to readers, after passing earlier events to
    * `change`.
    *
-   * All ranges and removals of a batch must be counted with the same `counts`. Subtracting one of them may merge the
-   * parts of a block that was split since. If another had treated one of those parts as a whole block, the keys of that
-   * part would stay counted.
+   * All deletes of a batch must be counted with the same `counts`. If a block was split after one delete was counted,
+   * subtracting that delete merges the block again. A second delete that was counted after the split might cover one of
+   * the parts as a whole block. That part no longer exists after the merge, so its keys would stay counted.
    *
    * @param ends the keys of the range that `counts.within` did not count
    */
@@ -210,9 +211,8 @@ export class KeyBlocks {
   }
 
   /**
-   * Merges small adjacent blocks once that would halve their number, which amortizes the cost over many deletes. Call
-   * only between batches, because `clear` requires that no blocks were merged since the keys at the ends of its range
-   * were counted.
+   * Merges small adjacent blocks. It waits until merging would halve their number, which amortizes the cost over many
+   * deletes. Call only between batches: blocks must not be merged between counting a range and passing it to `clear`.
    */
   joinIfMany(): void {
     const most = 2 * this.#sizes.split;

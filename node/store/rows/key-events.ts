@@ -15,7 +15,9 @@ import {
 } from './row-keys.ts';
 import { decodeCurrent, decodeEvent, decodeIndex, type Position, type StoredEvent } from './row-values.ts';
 
-/** The maximum number of current rows and of index rows to read. */
+/**
+ * The maximum number of rows (RocksDB key-value pairs) to read from each of the current and index tables (row-keys.ts).
+ */
 const MAX_ROWS = 200;
 /** Kept small, because each event can have a value of the maximum size. */
 const MAX_EVENTS = 4;

@@ -1,6 +1,6 @@
 /**
- * The store's metadata rows: the cluster's identity, and the applied index and counters, which are written atomically
- * with the data of every batch.
+ * The store's metadata rows (RocksDB key-value pairs): one with the cluster's identity, and one with the applied index
+ * and counters. The latter is written atomically with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
 import { readAuth } from '../auth/state-codec.ts';

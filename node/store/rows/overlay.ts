@@ -1,4 +1,4 @@
-/** Overlays in-memory rows on pages of engine rows. */
+/** Overlays in-memory changes on pages of rows (key-value pairs) from the engine. */
 
 export type Overlaid<T> = {
   readonly key: Buffer;

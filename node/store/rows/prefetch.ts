@@ -1,5 +1,6 @@
 /**
- * Determines which rows a batch needs, and fetches them from the engine in one round trip before the batch executes.
+ * Determines which rows (RocksDB key-value pairs) a batch needs, and fetches them from the engine in one round trip
+ * before the batch executes.
  */
 
 import { namesKeys } from '../commands.ts';

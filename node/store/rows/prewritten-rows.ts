@@ -1,13 +1,13 @@
 /**
- * Rows that are written before their entry is applied. An entry can delete millions of keys, whose events would not fit
- * in memory, so they are written to the engine in chunks while the entry executes. Readers do not see them, because the
- * store has not reached their revision.
+ * Rows (RocksDB key-value pairs) that are written before their entry is applied. An entry can delete millions of keys.
+ * Their delete events would not fit in memory, so the events are written to the engine in chunks while the entry
+ * executes. Readers do not see them, because the store has not reached their revision.
  *
- * A crash in between leaves these rows behind, with the keys' lease attachments already deleted. The first chunk
- * therefore writes a marker row with the affected key range, and the final batch deletes it. A store that finds the
- * marker on opening rolls back the chunks, and the entry is applied again from the log. Earlier releases lack this
- * rollback and would keep keys after their lease ends, so the metadata version stops them from opening such a store
- * (meta.ts).
+ * A crash before the entry is applied leaves these rows behind, with the keys' lease attachments already deleted. The
+ * first chunk therefore writes a marker row with the affected key range, and the final batch deletes it. A store that
+ * finds the marker on opening rolls back the chunks, and the entry is applied again from the log. Earlier releases lack
+ * this rollback and would keep keys after their lease ends, so the metadata version stops them from opening such a
+ * store (meta.ts).
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';

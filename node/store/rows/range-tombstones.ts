@@ -1,12 +1,13 @@
 /**
  * Range tombstones mark deleted ranges that have more keys than a batch can hold in memory. For readers, the keys
  * disappear when the entry is applied. Each key still needs a delete event in history, which takes a minute for
- * millions of keys. The rows therefore stay in place and are converted to events in small background steps.
+ * millions of keys. The keys' rows (their RocksDB key-value pairs) therefore stay in place and are converted to events
+ * in small background steps.
  *
  * Each tombstone has a row that is written with its entry's batch and deleted by its last step, so the work resumes
- * after a restart. Before a key in the range is put again, `splitAround` creates the events around that key out of
- * order, leaving two tombstones. Delete events are numbered in key order, so a key's position in history follows from
- * the number of keys before it.
+ * after a restart. A key in the range needs its delete event before it can be put again. `splitAround` therefore
+ * creates the events around that key early, which splits the tombstone in two. This is possible because delete events
+ * are numbered in key order: a key's position in history follows from the number of keys before it.
  */
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -56,7 +57,7 @@ type TombstoneCounts = { readonly first: Position; readonly counts: BlockCounts 
 
 const PAGE_ROWS = 1000;
 const STEP_BYTES = 1 << 20;
-/** The number of revisions with range tombstones that are retained for reads that started before them. */
+/** How many revisions with range tombstones are remembered, for reads that started before those tombstones. */
 const MAX_REMEMBERED = 64;
 
 /** The ranges deleted at a revision. */

@@ -1,6 +1,7 @@
 /**
- * Maps revisions to the leader's wall-clock time, with one row per `NoteTime` in log order. Each row also stores leader
- * time, so that the wall-clock time of the entries after a snapshot can be derived from the snapshot.
+ * Maps revisions to the leader's wall-clock time, with one row (RocksDB key-value pair) per `NoteTime` command in log
+ * order. Each row also stores leader time (the timestamp in log entries), so that the wall-clock time of the entries
+ * after a snapshot can be derived from the snapshot.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';

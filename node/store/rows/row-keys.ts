@@ -1,5 +1,5 @@
 /**
- * The keys of the engine's rows. The first byte identifies the table:
+ * The keys of the engine's rows (RocksDB key-value pairs). The first byte identifies the table:
  *
  *   a  lease attachments   a lease(8) key                     -> empty
  *   b  tombstone counts    b revision(8) sub(4)               -> key counts; see range-tombstones.ts

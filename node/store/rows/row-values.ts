@@ -1,4 +1,7 @@
-/** Encodes row values: current versions, history events, index rows and leases. */
+/**
+ * Encodes the values of rows (RocksDB key-value pairs, see row-keys.ts): current versions, history events, index rows
+ * and leases.
+ */
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -89,8 +92,8 @@ export function decodeCurrent(key: Buffer, row: Buffer): Version {
 
 /**
  * Encodes an event. The author is stored inside the key field, so that the layout of the other fields is unchanged.
- * Tools from releases that do not record authors can then still verify backups, for which they compare the values in
- * history.
+ * Tools from releases that do not record authors can then still read the values in history, which they need to verify a
+ * backup.
  */
 export function encodeEvent(event: StoredEvent, authorship: Authorship | null = null): Buffer {
   const { item, previous } = event;

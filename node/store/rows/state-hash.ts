@@ -2,9 +2,9 @@
  * Computes a digest of all keys at a revision. Members with the same data get the same digest, however far each has
  * compacted.
  *
- * The digest is the sum of the per-key digests, so keys can be added in any order. Unchanged keys come from the current
- * rows that serve reads. Keys that changed since are found through the events that replaced them. Each table is scanned
- * once, in small steps.
+ * The digest is the sum of the per-key digests, so keys can be added in any order. Unchanged keys come from the table
+ * of current versions, which also serves reads. Keys that changed since are found through the events that replaced
+ * them. Each table is scanned once, in small steps.
  */
 import { hash } from 'node:crypto';
 import { ByteWriter } from '../codec/byte-writer.ts';

@@ -1,13 +1,14 @@
 /**
  * Persists the counts of `KeyBlocks` in the engine, so that they survive a restart.
  *
- * The rows form a log. Each store write appends one row with the changed blocks and some unchanged ones, so that old
- * rows can be deleted once every block has been rewritten. One row per block would cost as much as the keys themselves,
- * because random inserts change hundreds of blocks per write.
+ * The counts are stored in rows (RocksDB key-value pairs) that form a log. A block is a run of consecutive keys with
+ * one count. Each store write appends one row with the changed blocks and some unchanged ones, so that old rows can be
+ * deleted once every block has been rewritten. One row per block would cost as much as the keys themselves, because
+ * random inserts change hundreds of blocks per write.
  *
- * Row 0 is a copy of the applied-index row of the same write. Older releases and restored backups do not update it. If
- * the two rows differ, the store discards the counts and starts with a single block. These rows therefore need no data
- * format and can differ between members.
+ * Row 0 is a copy of the applied-index row of the same write. Older releases and restores update the applied index but
+ * not this copy. If the two rows differ, the counts are stale, so the store discards the counts and starts with a
+ * single block. These rows therefore need no data format and can differ between members.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';

@@ -1,7 +1,7 @@
 /**
  * Buffers changes that are applied but not yet written to the engine. They are durable in the log on a quorum, so
- * responses and watchers need not wait for the engine. Rows are written together a few times per second, or when a read
- * needs them. A row that is overwritten in the meantime is never written.
+ * responses and watchers need not wait for the engine. Their rows (RocksDB key-value pairs) are written together a few
+ * times per second, or when a read needs them. A row that is overwritten in the meantime is never written.
  */
 import type { Engine, EngineOperation, EngineReader, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import type { Mutex } from '../mutex.ts';

@@ -1,4 +1,6 @@
-/** An in-memory engine for store tests: a sorted list of rows, whose snapshots are copies of the list. */
+/**
+ * An in-memory engine for store tests: a sorted list of rows (key-value pairs), whose snapshots are copies of the list.
+ */
 import type { Engine, EngineOperation, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import { pagesByScans } from './pages-by-scans.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Reads history once for all lagging watches, starting at the position of the oldest, so that the cost does not grow
- * with the number of watches. A new watch joins the current scan if the reader has not passed its position, and
- * otherwise waits for the next scan. Each slice is one engine read, during which other work can run.
+ * Reads history once for all lagging watches, starting at the position of the one that lags most, so that the cost does
+ * not grow with the number of watches. A new watch joins the current scan if the reader has not passed its position,
+ * and otherwise waits for the next scan. Each slice is one engine read, during which other work can run.
  *
  * key-lookups.ts serves watches that are far behind, and watch-hub.ts serves slightly lagging ones from memory. See
  * watcher.ts for the guarantees of every watch.
@@ -18,7 +18,7 @@ export type ReadStore = {
   /** The last revision that may have a value larger than a few KiB. */
   readonly largeValueRevision: number;
   readonly isHeld: boolean;
-  /** Moves a group's watches to the synced group if all events that they lack are in memory. */
+  /** Moves a group's watches to the group of up-to-date watches, if all events that they lack are in memory. */
   promote(group: WatchGroup): boolean;
   /** Fails the watches of a group that need compacted events. */
   endCompacted(group: WatchGroup): void;
@@ -81,13 +81,13 @@ export class HistoryReader {
     const hasSmallValues = group.position.revision > store.largeValueRevision;
     for await (const events of store.history.slices(group.position, last, hasSmallValues)) {
       if (store.isHeld) return;
-      // A compaction may have removed rows while they were read.
+      // A compaction may have removed these events while they were read.
       store.endCompacted(group);
       const { item, sub } = events.at(-1)!;
       const { size } = group;
       group.position = { revision: item.modRevision, sub: sub + 1 };
       group.giveStored(events, false);
-      // The oldest watches leave the group when their queues are full. The remaining watches may be far ahead.
+      // The watches that lag most leave the group when their queues are full. The remaining watches may be far ahead.
       if (group.size === 0 || (group.size < size && group.skipAhead())) return;
     }
     if (store.isHeld) return;

@@ -21,7 +21,7 @@ import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
  */
 const FAR_REVISIONS = 50_000;
 
-/** If no value is larger than this, many rows can be fetched at once, because they total only a few MiB. */
+/** If no value is larger than this, many events can be fetched at once, because they total only a few MiB. */
 const MAX_SMALL_VALUE_BYTES = 16 << 10;
 
 type State = { readonly revision: number; readonly compactedRevision: number };
@@ -90,7 +90,10 @@ export class WatchHub implements WatchedStore, ReadStore {
     if (events.some(({ event }) => event.item.value.length > MAX_SMALL_VALUE_BYTES)) this.largeValueRevision = revision;
   }
 
-  /** Resumes waiting watches after a put under a range tombstone, because history then has all events of that key. */
+  /**
+   * Resumes waiting watches whose keys were put again after a large delete. Such a put first creates the key's delete
+   * event (rows/range-tombstones.ts), so history has all events of that key.
+   */
   #resumeWaiting(events: readonly DraftEvent[]): void {
     const { completeness } = this.history;
     this.#waiting.forEachOf(events, (watcher) => {
@@ -99,8 +102,8 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   /**
-   * Publishes a batch whose last revision includes a large delete. Those delete events are not in `events` and reach
-   * history now or later, so watches on the deleted keys read the whole batch from history.
+   * Publishes a batch whose last revision includes a large delete. Those delete events are not in `events`. They are
+   * written directly to history, possibly later, so watches on the deleted keys read the whole batch from history.
    */
   publishTombstoned(
     events: readonly DraftEvent[],
@@ -142,7 +145,7 @@ export class WatchHub implements WatchedStore, ReadStore {
       void this.#awaitHistory();
       return;
     }
-    // After a large delete a few revisions may have millions of events.
+    // Look up by key after a large delete too, because even a few revisions may then have millions of events to scan.
     if (this.#isFar(watcher) || position.revision <= this.#tombstoneRevision) this.#lookups.add(watcher);
     else this.#nearReader.add(watcher);
   }

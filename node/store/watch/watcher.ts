@@ -211,8 +211,8 @@ export class Watcher implements Watch {
       this.#queue.pop();
       this.#queuedBytes -= last.sizeBytes;
     }
-    // A watch that starts at a future revision reports progress up to that start. A consumer that resumes from the mark
-    // must not receive older events.
+    // A watch that starts at a future revision reports progress up to that start. Otherwise a consumer that resumes
+    // from the mark would receive events from before its start revision.
     this.#enqueue(QueuedBatch.mark(Math.max(this.#store.revision, this.position.revision - 1)));
   }
 
