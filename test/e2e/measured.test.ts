@@ -1,6 +1,6 @@
 /**
- * Measures the figures in docs/kubernetes/operator-behavior.md, except those for nodes and upgrades. They are valid
- * only when this file runs alone, because other tests compete for CPU.
+ * Measures the operator's figures in docs/reference/performance.md, except those for nodes and upgrades. They are
+ * valid only when this file runs alone, because other tests compete for CPU.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
