@@ -7,7 +7,10 @@ import { readWithIdleTimeout } from './idle-timeout.ts';
 
 export type ServerEvent = EventSourceMessage;
 
-/** A healthy member never leaves a watch idle for this many periods. */
+/**
+ * The stream counts as broken after this many probe intervals without data (see idle-timeout.ts). A healthy member
+ * sends heartbeats more often than that.
+ */
 const LONGEST_QUIET_PERIODS = 8;
 
 export class EventStream {

@@ -138,7 +138,8 @@ async function publish(file: string, path: string): Promise<void> {
     return await link(file, path);
   } catch (error) {
     if (isError(error, 'EEXIST')) {
-      // An NFS client repeats the request if the server created the link and restarted before it responded.
+      // The existing file may be this call's own link: if an NFS server creates the link and restarts before it
+      // responds, the NFS client repeats the request.
       if (await isSameFile(file, path)) return;
       throw new ObjectExists(path, { cause: error });
     }
@@ -156,7 +157,7 @@ async function isSameFile(one: string, other: string): Promise<boolean> {
 
 async function syncDirectory(directory: string): Promise<void> {
   await systemDisk.syncDirectory(directory).catch((error: unknown) => {
-    // File systems that cannot sync a directory keep their metadata on a server.
+    // Some network file systems cannot sync a directory. That is harmless, because their server stores the metadata.
     if (!isError(error, ...UNSUPPORTED, 'EINVAL')) throw error;
   });
 }

@@ -27,7 +27,8 @@ const LEASE_GONE =
   "the drill's lease ended and its keys were deleted: this machine was suspended for minutes, the lease was " +
   'revoked, or the cluster lost it';
 /**
- * The timeout for one member. With the usual five seconds, one frozen member would look like an outage of the cluster.
+ * How long a request waits for one member before it tries another. With the default of five seconds, one frozen member
+ * would look like an outage of the cluster.
  */
 const ATTEMPT_TIMEOUT_MS = 1_000;
 const PROGRESS_EVERY_MS = 1_000;
@@ -60,7 +61,7 @@ export async function drill(given: DrillOptions): Promise<Report> {
   const onRetry = ({ message }: QuorateError): void => gaps.noteError(message);
   const clientOptions = { ...given.clientOptions, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, onRetry };
   const client = createClient(clientOptions);
-  // Nothing is measured yet, so members get the usual timeout.
+  // The drill does not measure outages yet, so this client does not need the short `ATTEMPT_TIMEOUT_MS`.
   const cluster = await waitUntilHealthy(createClient({ ...given.clientOptions, onRetry: undefined }), {
     forMs: given.clientOptions.timeoutMs ?? HEALTHY_WITHIN_MS,
     interrupted: given.interrupted,

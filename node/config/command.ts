@@ -12,7 +12,8 @@ export function addSettings(command: Command): Command {
 }
 
 /**
- * For an etcd flag, replaces commander's suggestion of a similar flag, which would be misleading, with specific advice.
+ * Gives specific advice if an unknown option is an etcd flag. Commander would suggest a flag with a similar name, which
+ * would be misleading.
  */
 function explainEtcdFlag(message: string): string {
   const flag = /^error: unknown option '--([\w-]+)/.exec(message)?.[1];
@@ -21,8 +22,8 @@ function explainEtcdFlag(message: string): string {
 }
 
 /**
- * Returns the setting flags passed to a command prepared with `addSettings`, for `parseConfig`. Other options are
- * omitted.
+ * Returns the settings that the user passed as flags, as input for `parseConfig`. Options that `addSettings` did not
+ * add are omitted.
  */
 export function settingsGiven(command: Command): Flags {
   const known = new Set([configFile.flag, ...settingNames.map((name) => aboutSetting(name).flag)]);

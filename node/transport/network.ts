@@ -23,7 +23,10 @@ import type {
   SnapshotOffer,
 } from './types.ts';
 
-/** Maximum concurrently connected unknown members. A lagging member may see a few; more indicate a misconfiguration. */
+/**
+ * How many peers that are not in this member's membership may be connected at once. A lagging member may see a few;
+ * more indicate a misconfiguration.
+ */
 const MAX_UNKNOWN_PEERS = 16;
 const STOPPING = 'this member is stopping';
 

@@ -51,8 +51,8 @@ type Waiting = {
 };
 
 /**
- * The range of the first call ID. It is large enough that two runs of the process do not share IDs, and small enough
- * that IDs stay below 2^53.
+ * The first call ID is a random number below this limit. The limit is large enough that two runs of the process do not
+ * share IDs, and small enough that IDs stay below 2^53.
  */
 const FIRST_ID_RANGE = 2 ** 48;
 
@@ -128,7 +128,7 @@ export class Calls {
     }
   }
 
-  /** Fails all pending and future calls, which would otherwise never be sent or time out. */
+  /** Fails all pending and future calls. Otherwise they would hang, because nothing sends or expires them anymore. */
   close(reason: ClosedReason): void {
     this.#closed = reason;
     for (const waiting of this.#waiting.values()) waiting.reject(closed(reason));

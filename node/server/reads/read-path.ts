@@ -17,7 +17,7 @@ export type ReadPathDependencies = {
   readonly retryAfterMs: number;
   /** The applied index at startup. */
   readonly appliedIndex: number;
-  /** Whether the engine is stalling the application of committed entries. */
+  /** Whether engine writes are stalled, so that committed entries cannot be applied. */
   readonly isStateStalled: () => boolean;
   readonly schedule: () => void;
 };
@@ -26,8 +26,8 @@ export class ReadPath {
   readonly #with: ReadPathDependencies;
   readonly #pending: PendingReads;
   /**
-   * All entries up to this index are applied, and their configurations are in use. The store can be ahead while a
-   * configuration is being made durable.
+   * All entries up to this index are applied, and any membership changes among them have taken effect. The store's own
+   * applied index can be higher while a membership change is being made durable.
    */
   #appliedIndex: number;
   #closed: ClosedReason | null = null;

@@ -167,7 +167,7 @@ export function peerOf(id: number): NonNullable<ApiStatus['peers']>[number] {
   return { id, match: 9, state: 'Replicate', last_contact_ms: 10, round_trip_ms: 1 };
 }
 
-/** Three slots as from `slotOf`, in which the leader also reports its followers. */
+/** Three healthy slots. Unlike with `slotOf`, the leader's status also lists its followers. */
 export function ledSlots(...changes: readonly [number, Partial<Slot>][]): Slot[] {
   return [0, 1, 2].map((ordinal) => {
     const leads: Partial<ApiStatus> = ordinal === 0 ? { peers: [peerOf(2), peerOf(3)], last_index: 9 } : {};
