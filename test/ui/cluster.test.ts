@@ -119,7 +119,9 @@ test('events from before the page was opened are shown exactly once', inBrowser,
   apis[0]!.api.endStreams();
   await page.locator('#connection:not(.live)').waitFor();
   await page.locator('#connection.live').waitFor();
-  assert.equal(await told.count(), 3);
+  // A slow browser may also report that m1 was briefly unreachable, so only these events are counted.
+  for (const hasText of [...before, 'm3 is unreachable'])
+    assert.equal(await told.filter({ hasText }).count(), 1, hasText);
 });
 
 test('the log display advances as entries are committed', inBrowser, async (t) => {
