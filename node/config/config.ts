@@ -1,5 +1,6 @@
 /** Builds the member's configuration from the settings: groups related ones and rejects conflicting ones. */
 import type { z } from 'zod';
+import type { EtcdImport } from './etcd-data.ts';
 import { aboutSetting, type SettingName, type Settings, settings } from './settings.ts';
 import type { NamedUrl } from './values.ts';
 
@@ -40,6 +41,8 @@ export type Config = {
   readonly advertiseClientUrl: string;
   readonly advertisePeer: string;
   readonly formation: BootstrapMode;
+  /** Null if a directory with etcd's data is refused. */
+  readonly etcdImport: EtcdImport | null;
   readonly peerTls: PeerTls | null;
   readonly clientTls: ClientTls | null;
 };
@@ -124,6 +127,7 @@ function assemble(all: Settings): Config {
     advertiseClientUrl: all.advertiseClientUrl ?? `${clientTlsCert === null ? 'http' : 'https'}://${all.listenClient}`,
     advertisePeer: all.advertisePeer ?? all.listenPeer,
     formation: bootstrapModeOf(all),
+    etcdImport: null,
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null
         ? null

@@ -2,6 +2,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
+/** Makes the member import the data that etcd left in `dataDir`. `quorate etcd` always sets it. */
+export type EtcdImport = {
+  /** etcd's `--wal-dir`. Null means `member/wal` in the data directory. */
+  readonly walDirectory: string | null;
+  /** etcd's `--force-new-cluster`: import the data even if the member belongs to a larger cluster. */
+  readonly forceNewCluster: boolean;
+};
+
 /** The first two are found in etcd's `--data-dir`, the third in its `member` subdirectory. */
 const ETCD_FILES = ['member/snap/db', 'member/wal', 'snap/db'];
 
