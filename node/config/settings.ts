@@ -289,6 +289,10 @@ const shape = {
     placeholder: 'LEVEL',
     help: 'Minimum log level. Logs are written to standard error as JSON.',
   }),
+  etcdMetrics: always(bool, 'Operation', 'etcd-metrics', 'false', {
+    placeholder: null,
+    help: "Also serve metrics under etcd's names on /metrics, for existing etcd alerts and dashboards.",
+  }),
   terminationLog: always(filePath, 'Operation', 'termination-log', '/dev/termination-log', {
     placeholder: 'FILE',
     help:
