@@ -51,6 +51,7 @@ function listenAddress(text: string, { interfaces }: Machine): HostPort {
 function resolveBootstrapMode(formation: BootstrapMode, resolved: Resolve): BootstrapMode {
   switch (formation.kind) {
     case 'Wait':
+    case 'Peers':
       return formation;
     case 'InitialCluster':
       return {

@@ -57,6 +57,7 @@ function configuredInitialCluster({ formation }: Addresses): string[] | null {
     case 'Expect':
       return [...formation.urls].sort();
     case 'Wait':
+    case 'Peers':
     case 'Join':
       return null;
   }

@@ -41,6 +41,7 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
   const onWait = (message: string): void => log('info', 'forming_waits', { message });
   switch (formation.kind) {
     case 'Wait':
+    case 'Peers':
       return;
     case 'InitialCluster': {
       const founders = formation.members.map(({ name, url }) => ({ name, endpoint: url }));

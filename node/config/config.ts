@@ -1,6 +1,7 @@
 /** Builds the member's configuration from the settings: groups related ones and rejects conflicting ones. */
 import type { z } from 'zod';
 import type { EtcdImport } from './etcd-data.ts';
+import { type MembershipPolicy, NODE_MEMBERSHIP_POLICY, type PeerBootstrap } from './membership.ts';
 import { aboutSetting, type SettingName, type Settings, settings } from './settings.ts';
 import type { NamedUrl } from './values.ts';
 
@@ -10,7 +11,8 @@ export type BootstrapMode =
   | { readonly kind: 'Wait' }
   | { readonly kind: 'InitialCluster'; readonly members: readonly NamedUrl[] }
   | { readonly kind: 'Expect'; readonly count: number; readonly urls: readonly string[] }
-  | { readonly kind: 'Join'; readonly urls: readonly string[]; readonly replace: number | null };
+  | { readonly kind: 'Join'; readonly urls: readonly string[]; readonly replace: number | null }
+  | PeerBootstrap;
 
 export type PeerTls = { readonly certFile: string; readonly keyFile: string; readonly caFile: string };
 
@@ -43,6 +45,8 @@ export type Config = {
   readonly formation: BootstrapMode;
   /** Null if a directory with etcd's data is refused. */
   readonly etcdImport: EtcdImport | null;
+||||||| base
+  readonly membership: MembershipPolicy;
   readonly peerTls: PeerTls | null;
   readonly clientTls: ClientTls | null;
 };
@@ -128,6 +132,8 @@ function assemble(all: Settings): Config {
     advertisePeer: all.advertisePeer ?? all.listenPeer,
     formation: bootstrapModeOf(all),
     etcdImport: null,
+||||||| base
+    membership: NODE_MEMBERSHIP_POLICY,
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null
         ? null
