@@ -45,7 +45,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
       ),
       maxAwaitedLogBytes: Math.min(MAX_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
     },
-    historyRetentionMs: config.historyRetentionMs,
+    autoCompaction: config.autoCompaction,
     stopTimeoutMs: config.stopTimeoutMs,
   };
 }

@@ -1,5 +1,6 @@
 /** Builds the member's configuration from the settings: groups related ones and rejects conflicting ones. */
 import type { z } from 'zod';
+import { type ApiPolicies, type AutoCompaction, nodeApiPolicies, nodeAutoCompaction } from './api-policies.ts';
 import type { EtcdImport } from './etcd-data.ts';
 import { type MembershipPolicy, NODE_MEMBERSHIP_POLICY, type PeerBootstrap } from './membership.ts';
 import { aboutSetting, type SettingName, type Settings, settings } from './settings.ts';
@@ -30,6 +31,7 @@ type Regrouped =
   | 'bootstrapExpect'
   | 'join'
   | 'replace'
+  | 'historyRetentionMs'
   | `peerTls${string}`
   | `clientTls${string}`;
 
@@ -37,15 +39,15 @@ type Regrouped =
  * A member's complete configuration, validated and frozen. `name`, the addresses and the URLs may still contain
  * templates (`{{private}}:2380`), which are expanded at startup.
  */
-export type Config = {
+export type Config = ApiPolicies & {
   readonly [Name in SettingName as Name extends Regrouped ? never : Name]: Settings[Name];
 } & {
   readonly advertiseClientUrl: string;
   readonly advertisePeer: string;
   readonly formation: BootstrapMode;
+  readonly autoCompaction: AutoCompaction;
   /** Null if a directory with etcd's data is refused. */
   readonly etcdImport: EtcdImport | null;
-||||||| base
   readonly membership: MembershipPolicy;
   readonly peerTls: PeerTls | null;
   readonly clientTls: ClientTls | null;
@@ -123,16 +125,17 @@ function isWildcard(address: string): boolean {
 }
 
 function assemble(all: Settings): Config {
-  const { initialCluster, bootstrapExpect, join, replace, ...others } = all;
+  const { initialCluster, bootstrapExpect, join, replace, historyRetentionMs, ...others } = all;
   const { peerTlsCert, peerTlsKey, peerTlsCa, ...withoutPeerTls } = others;
   const { clientTlsCert, clientTlsKey, clientTlsCa, clientTlsRequireClientCert, ...rest } = withoutPeerTls;
   return deepFreeze({
     ...rest,
+    ...nodeApiPolicies,
+    autoCompaction: nodeAutoCompaction(historyRetentionMs),
     advertiseClientUrl: all.advertiseClientUrl ?? `${clientTlsCert === null ? 'http' : 'https'}://${all.listenClient}`,
     advertisePeer: all.advertisePeer ?? all.listenPeer,
     formation: bootstrapModeOf(all),
     etcdImport: null,
-||||||| base
     membership: NODE_MEMBERSHIP_POLICY,
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null

@@ -258,15 +258,17 @@ test('a URL scheme is case-insensitive', () => {
 test('a duration that is not a whole number of milliseconds is rejected', () => {
   const timeout = (text: string): number => parse({ flags: { 'request-timeout': text } }).requestTimeoutMs;
   assert.deepEqual(['1.005s', '0.1m', '2500ms'].map(timeout), [1005, 6000, 2500]);
-  assert.equal(parse({ flags: { 'auto-compaction-retention': '0m' } }).historyRetentionMs, 0);
+  assert.deepEqual(parse({ flags: { 'auto-compaction-retention': '0m' } }).autoCompaction, { kind: 'Off' });
   for (const text of ['1000.5ms', '1e3ms', '-1s', '0x10s', '5']) {
     assert.match(refusal({ flags: { 'request-timeout': text } }), /must be a duration such as/, text);
   }
 });
 
 test('--auto-compaction-retention accepts the values that etcd accepts', () => {
-  const retention = (text: string): number =>
-    parse({ flags: { 'auto-compaction-retention': text } }).historyRetentionMs;
+  const retention = (text: string): number => {
+    const { autoCompaction } = parse({ flags: { 'auto-compaction-retention': text } });
+    return autoCompaction.kind === 'Periodic' ? autoCompaction.retentionMs : 0;
+  };
   assert.deepEqual(['0', '1', '5m0s', '1h30m', '7d'].map(retention), [0, 3_600_000, 300_000, 5_400_000, 604_800_000]);
 });
 

@@ -3,6 +3,7 @@
 import type { BlockSizes } from '../store/rows/key-blocks.ts';
 import type { CacheLimits } from '../store/rows/version-cache.ts';
 import type { BatchLimits } from '../store/watch/queued-batch.ts';
+import type { CompactionPolicy } from './leader/auto-compaction.ts';
 
 export type MemberOptions = {
   readonly name: string;
@@ -51,8 +52,7 @@ export type MemberOptions = {
     readonly minFreeBytes: number;
     readonly resumeFreeBytes: number;
   };
-  /** The leader compacts history older than this. 0 keeps all history. */
-  readonly historyRetentionMs: number;
+  readonly autoCompaction: CompactionPolicy;
   /** The time limit for a graceful shutdown. */
   readonly stopTimeoutMs: number;
 };

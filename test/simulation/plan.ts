@@ -2,6 +2,7 @@
  * Generates a run's plan from its seed. Each run has its own mix of faults (swarm testing, Groce 2012), because an
  * always-on fault hides bugs that need long periods without it.
  */
+import type { CompactionPolicy } from '../../node/server/leader/auto-compaction.ts';
 import type { DiskSettings } from './machine/disk.ts';
 import type { LinkSettings } from './machine/links.ts';
 import type { Random } from './random.ts';
@@ -64,7 +65,7 @@ export type Plan = {
   readonly maxLogSegmentBytes: number;
   readonly maxLogArchiveBytes: number;
   readonly maxValueBytes: number;
-  readonly historyRetentionMs: number;
+  readonly autoCompaction: CompactionPolicy;
   readonly clockRateSpread: number;
   readonly thinkMs: number;
   /** The relative frequency of each kind of client request. */
@@ -147,7 +148,11 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     maxHeldEvents: random.fork('heldEvents').pick([4, 4, 1024]),
     maxLogArchiveBytes: random.fork('archive').pick([0, 30_000, 10_000_000]),
     maxValueBytes: random.pick([20, 20, 200, 3_000]),
-    historyRetentionMs: random.pick([0, 0, 2_000]),
+    autoCompaction: random.pick<CompactionPolicy>([
+      { kind: 'Off' },
+      { kind: 'Off' },
+      { kind: 'Periodic', retentionMs: 2_000, intervalMs: 200 },
+    ]),
     clockRateSpread: random.pick([0, 0.01, 0.08]),
     thinkMs: random.pick(isDeposed ? [3, 15] : [3, 15, 50]),
     mixture: {

@@ -1,32 +1,34 @@
-/**
- * Time-based auto-compaction on the leader. It samples the revision periodically and compacts history older than the
- * retention.
- */
+/** Auto-compaction on the leader, which keeps either a period of history or a number of revisions. */
 
-/** The number of samples per retention period, which determines how precisely the age of history is known. */
-const SAMPLES_PER_RETENTION = 10;
+export type CompactionPolicy =
+  | { readonly kind: 'Off' }
+  | { readonly kind: 'Periodic'; readonly retentionMs: number; readonly intervalMs: number }
+  | { readonly kind: 'Revision'; readonly revisions: number; readonly intervalMs: number };
 
 export class AutoCompactor {
-  readonly #retentionMs: number;
-  #samples: { readonly atMs: number; readonly revision: number }[] = [];
+  readonly #policy: CompactionPolicy;
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+  /** The revision at each interval of the retention period, oldest first. */
+  readonly #samples: { readonly atMs: number; readonly revision: number }[] = [];
 
-  /** @param retentionMs how long history is kept; 0 disables auto-compaction */
-  constructor(retentionMs: number) {
-    this.#retentionMs = retentionMs;
+  constructor(policy: CompactionPolicy) {
+    this.#policy = policy;
   }
 
   /**
-   * Returns the revision to compact at, or null. A new leader starts without samples, so a leader change can only delay
-   * compaction.
+   * Returns the revision to compact at, or null. A new leader first waits for a whole retention period or interval, so
+   * a leader change can only delay compaction.
    */
   tick(nowMs: number, revision: number, compactedRevision: number): number | null {
-    if (this.#retentionMs === 0) return null;
-    const last = this.#samples.at(-1);
-    if (last !== undefined && nowMs - last.atMs < this.#retentionMs / SAMPLES_PER_RETENTION) return null;
-    this.#samples.push({ atMs: nowMs, revision });
-    let target: number | null = null;
-    while ((this.#samples[0]?.atMs ?? nowMs) <= nowMs - this.#retentionMs)
-      target = this.#samples.shift()?.revision ?? null;
-    return target !== null && target > compactedRevision ? target : null;
+    const policy = this.#policy;
+    if (policy.kind === 'Off' || nowMs < this.#dueAtMs) return null;
+    const isFirst = this.#dueAtMs === Number.NEGATIVE_INFINITY;
+    this.#dueAtMs = nowMs + policy.intervalMs;
+    let target = 0;
+    if (policy.kind === 'Periodic') {
+      this.#samples.push({ atMs: nowMs, revision });
+      while (this.#samples[0]!.atMs <= nowMs - policy.retentionMs) target = this.#samples.shift()!.revision;
+    } else if (!isFirst) target = revision - policy.revisions;
+    return target > Math.max(compactedRevision, 0) ? target : null;
   }
 }

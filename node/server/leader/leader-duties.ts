@@ -11,7 +11,7 @@ import type { Store } from '../../store/store.ts';
 import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
-import { AutoCompactor } from './auto-compaction.ts';
+import { AutoCompactor, type CompactionPolicy } from './auto-compaction.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 import { LeaseManager } from './lease-manager.ts';
 import { RevisionTimeSampler } from './revision-time-sampler.ts';
@@ -20,7 +20,7 @@ import { StandbyLag } from './standby-lag.ts';
 export type LeaderDutiesDependencies = {
   readonly store: Store;
   readonly clock: Clock;
-  readonly historyRetentionMs: number;
+  readonly autoCompaction: CompactionPolicy;
   readonly leaderTimeMs: () => number;
   readonly observer: Observer;
   readonly propose: (command: Command) => Promise<Result>;
@@ -49,7 +49,7 @@ export class LeaderDuties {
     this.#lag = new StandbyLag(dependencies.clock);
     this.#wasWritable = acceptsWrites(dependencies.store.replication);
     this.#corruption = new CorruptionCheck(dependencies);
-    this.#history = new AutoCompactor(dependencies.historyRetentionMs);
+    this.#history = new AutoCompactor(dependencies.autoCompaction);
   }
 
   get leases(): LeaseManager {

@@ -58,7 +58,7 @@ function setUp() {
     state: { servingStore: () => store as unknown as Store, membership: null },
     peers: { commonFormat: () => null },
     observer: silentObserver,
-    options: { historyRetentionMs: 0, timing: { electionTimeoutMs: 1000 } },
+    options: { autoCompaction: { kind: 'Off' }, timing: { electionTimeoutMs: 1000 } },
   } as unknown as LeadershipDependencies);
   return {
     world,

@@ -71,7 +71,7 @@ export class Leadership {
       store: state.servingStore(),
       clock,
       observer,
-      historyRetentionMs: options.historyRetentionMs,
+      autoCompaction: options.autoCompaction,
       leaderTimeMs: () => writes.leaderTimeMs,
       propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted }),
       membership: () => state.membership as Membership,

@@ -32,7 +32,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       minFreeBytes: MIN_FREE_BYTES,
       resumeFreeBytes: 2 * MIN_FREE_BYTES,
     },
-    historyRetentionMs: plan.historyRetentionMs,
+    autoCompaction: plan.autoCompaction,
     stopTimeoutMs: 5 * plan.electionTimeoutMs,
   };
 }
