@@ -31,9 +31,9 @@ test('[::] means all addresses, and falls back to IPv4 on a machine without IPv6
     [[ip4, ip6], '::'],
     [[ip4], '0.0.0.0'],
   ] as const) {
-    const { listenClient, listenPeer, listenHealth } = resolved(everywhere, ...infos);
+    const { listeners, listenHealth } = resolved(everywhere, ...infos);
     assert.deepEqual(
-      [listenClient, listenPeer, listenHealth],
+      [listeners.client[0]!.at, listeners.peer[0]!.at, listenHealth],
       [
         { host, port: 2379 },
         { host, port: 2380 },
@@ -45,8 +45,8 @@ test('[::] means all addresses, and falls back to IPv4 on a machine without IPv6
 
 test('an explicit address is used as is, and an IPv6 one is advertised in brackets', () => {
   const named = resolved({ 'listen-client': '[::1]:2379', 'listen-peer': '{{interface eth0}}:2380' }, ip6);
-  assert.deepEqual(named.listenClient, { host: '::1', port: 2379 });
-  assert.deepEqual(named.listenPeer, { host: 'fd00::7', port: 2380 });
+  assert.deepEqual(named.listeners.client[0]!.at, { host: '::1', port: 2379 });
+  assert.deepEqual(named.listeners.peer[0]!.at, { host: 'fd00::7', port: 2380 });
   assert.equal(named.advertiseClientUrl, 'http://[::1]:2379');
   assert.equal(named.advertisePeer, '[fd00::7]:2380');
 });

@@ -118,7 +118,7 @@ export function startClientPort({
         gateway.endStreams();
       },
     },
-    listen: addresses.listenClient,
+    listen: addresses.listeners.client[0]!.at,
     tls:
       clientTls === null
         ? null

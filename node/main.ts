@@ -237,7 +237,7 @@ function createObserver(log: Log, metrics: Metrics): Observer {
 
 function createNetwork(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): Network {
   return createTcpNetwork({
-    listen: addresses.listenPeer,
+    listen: addresses.listeners.peer[0]!.at,
     tls,
     sendQueueLimitBytes: SEND_QUEUE_BYTES,
     maxFrameBytes: MAX_FRAME_BYTES,

@@ -45,7 +45,7 @@ export type ClientCertificates = 'None' | 'Request' | 'Require';
 
 export type HttpServerOptions = {
   readonly api: HttpApi;
-  readonly listen: { readonly host: string; readonly port: number };
+  readonly listen: { readonly host: string; readonly port: number } | { readonly path: string };
   readonly tls: ServerTls | null;
   /** Accepts HTTP/2 connections. Absent if HTTP/2 is not served. */
   readonly http2?: Http2Acceptor;
@@ -93,7 +93,7 @@ export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOpt
   server.on('clientError', answerUnreadable);
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(listen.port, listen.host, () => {
+    server.listen(listen, () => {
       server.off('error', reject);
       resolve();
     });

@@ -2,6 +2,7 @@
 import type { z } from 'zod';
 import { type ApiPolicies, type AutoCompaction, nodeApiPolicies, nodeAutoCompaction } from './api-policies.ts';
 import type { EtcdImport } from './etcd-data.ts';
+import type { NetworkConfig } from './listeners.ts';
 import { type MembershipPolicy, NODE_MEMBERSHIP_POLICY, type PeerBootstrap } from './membership.ts';
 import { aboutSetting, type SettingName, type Settings, settings } from './settings.ts';
 import type { NamedUrl } from './values.ts';
@@ -15,16 +16,9 @@ export type BootstrapMode =
   | { readonly kind: 'Join'; readonly urls: readonly string[]; readonly replace: number | null }
   | PeerBootstrap;
 
-export type PeerTls = { readonly certFile: string; readonly keyFile: string; readonly caFile: string };
-
-export type ClientTls = {
-  readonly certFile: string;
-  readonly keyFile: string;
-  readonly caFile: string | null;
-  readonly requireClientCert: boolean;
-};
-
 type Regrouped =
+  | 'listenClient'
+  | 'listenPeer'
   | 'advertiseClientUrl'
   | 'advertisePeer'
   | 'initialCluster'
@@ -41,17 +35,14 @@ type Regrouped =
  */
 export type Config = ApiPolicies & {
   readonly [Name in SettingName as Name extends Regrouped ? never : Name]: Settings[Name];
-} & {
-  readonly advertiseClientUrl: string;
-  readonly advertisePeer: string;
-  readonly formation: BootstrapMode;
-  readonly autoCompaction: AutoCompaction;
-  /** Null if a directory with etcd's data is refused. */
-  readonly etcdImport: EtcdImport | null;
-  readonly membership: MembershipPolicy;
-  readonly peerTls: PeerTls | null;
-  readonly clientTls: ClientTls | null;
-};
+} & NetworkConfig & {
+    readonly advertisePeer: string;
+    readonly formation: BootstrapMode;
+    readonly autoCompaction: AutoCompaction;
+    /** Null if a directory with etcd's data is refused. */
+    readonly etcdImport: EtcdImport | null;
+    readonly membership: MembershipPolicy;
+  };
 
 export const configSchema: z.ZodType<Config> = settings.superRefine(refuseContradictions).transform(assemble);
 
@@ -126,13 +117,27 @@ function isWildcard(address: string): boolean {
 
 function assemble(all: Settings): Config {
   const { initialCluster, bootstrapExpect, join, replace, historyRetentionMs, ...others } = all;
-  const { peerTlsCert, peerTlsKey, peerTlsCa, ...withoutPeerTls } = others;
+  const { peerTlsCert, peerTlsKey, peerTlsCa, listenClient, listenPeer, ...withoutPeerTls } = others;
   const { clientTlsCert, clientTlsKey, clientTlsCa, clientTlsRequireClientCert, ...rest } = withoutPeerTls;
   return deepFreeze({
     ...rest,
     ...nodeApiPolicies,
     autoCompaction: nodeAutoCompaction(historyRetentionMs),
     advertiseClientUrl: all.advertiseClientUrl ?? `${clientTlsCert === null ? 'http' : 'https'}://${all.listenClient}`,
+    listeners: {
+      client: [
+        {
+          flag: '--listen-client',
+          at: listenClient,
+          security: clientTlsCert === null ? 'Plain' : 'Tls',
+          serves: 'All',
+        },
+      ],
+      peer: [{ flag: '--listen-peer', at: listenPeer }],
+      metrics: [],
+    },
+    otherClientUrls: [],
+    etcdAccess: null,
     advertisePeer: all.advertisePeer ?? all.listenPeer,
     formation: bootstrapModeOf(all),
     etcdImport: null,
@@ -140,7 +145,7 @@ function assemble(all: Settings): Config {
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null
         ? null
-        : { certFile: peerTlsCert, keyFile: peerTlsKey, caFile: peerTlsCa },
+        : { certFile: peerTlsCert, keyFile: peerTlsKey, caFile: peerTlsCa, requireClientCert: true },
     clientTls:
       clientTlsCert === null || clientTlsKey === null
         ? null

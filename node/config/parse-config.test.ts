@@ -218,7 +218,7 @@ test('a value that YAML would misparse is rejected with advice on quoting', () =
   for (const file of ['listen-client: {{private}}:2379', 'listen-client: [::1]:2379', 'name: {{hostname}}']) {
     assert.match(refusal({ file }), /needs quotes, as in listen-client: '\{\{private\}\}:2379'/, file);
   }
-  assert.equal(parse({ file: "listen-client: '[::1]:2379'" }).listenClient, '[::1]:2379');
+  assert.equal(parse({ file: "listen-client: '[::1]:2379'" }).listeners.client[0]!.at, '[::1]:2379');
 });
 
 test('a path with quotes or unexpanded shell syntax is rejected, unless it is already in use', () => {

@@ -3,7 +3,18 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { freePorts } from '../../test/harness/free-ports.ts';
+import type { HostPort } from '../transport/address.ts';
 import { assertCanListen } from './port-check.ts';
+
+type Ports = { listenClient: HostPort | { path: string }; listenPeer: HostPort; listenHealth: HostPort | null };
+
+function check({ listenClient, listenPeer, listenHealth }: Ports): Promise<void> {
+  const client = [{ flag: '--listen-client', at: listenClient, security: 'Plain', serves: 'All' } as const];
+  return assertCanListen({
+    listeners: { client, peer: [{ flag: '--listen-peer', at: listenPeer }], metrics: [] },
+    listenHealth,
+  });
+}
 
 test('two listeners on the same address are rejected, however the address is written', async () => {
   const port = await freePorts(2);
@@ -18,11 +29,11 @@ test('two listeners on the same address are rejected, however the address is wri
     const said = new RegExp(
       `^--listen-peer: '${other}:${port}' is already used by --listen-client: choose another port$`,
     );
-    await assert.rejects(assertCanListen({ listenClient: first!, listenPeer: second!, listenHealth: null }), {
+    await assert.rejects(check({ listenClient: first!, listenPeer: second!, listenHealth: null }), {
       name: 'ConfigError',
       message: said,
     });
-    await assert.rejects(assertCanListen({ listenClient: first!, listenPeer: free, listenHealth: second! }), {
+    await assert.rejects(check({ listenClient: first!, listenPeer: free, listenHealth: second! }), {
       message: /^--listen-health: .* is already used by --listen-client/,
     });
   }
@@ -35,11 +46,11 @@ test('a port in use is reported as such, and all other ports are released', asyn
   await using taken = createServer().listen(third!.port, '127.0.0.1');
   await once(taken, 'listening');
   const inUse = new RegExp(`^cannot listen on 127.0.0.1:${port + 2}: the port is in use.* --listen-health$`);
-  await assert.rejects(assertCanListen(all), { message: inUse });
-  await assert.rejects(assertCanListen({ ...all, listenPeer: third! }), { message: /in use.* --listen-peer$/ });
+  await assert.rejects(check(all), { message: inUse });
+  await assert.rejects(check({ ...all, listenPeer: third! }), { message: /in use.* --listen-peer$/ });
   await taken[Symbol.asyncDispose]();
-  await assertCanListen(all);
-  await assertCanListen(all);
+  await check(all);
+  await check(all);
 });
 
 test('a connection during the port check does not block startup', async () => {
@@ -58,7 +69,7 @@ test('a connection during the port check does not block startup', async () => {
     // Names are resolved while the ports are open, so the connection is established by then.
     const [listenClient, listenPeer] = [0, 1].map((more) => ({ host: 'localhost', port: port + more }));
     for (let n = 0; n < 40; n += 1)
-      await assertCanListen({ listenClient: listenClient!, listenPeer: listenPeer!, listenHealth: null });
+      await check({ listenClient: listenClient!, listenPeer: listenPeer!, listenHealth: null });
   } finally {
     isOver = true;
     dialled!.destroy();

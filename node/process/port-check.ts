@@ -3,7 +3,8 @@
  * cluster. Without this check, a member that cannot open that port would be added to the cluster, but would never
  * respond.
  */
-import { createServer, type Server } from 'node:net';
+import { lstat, unlink } from 'node:fs/promises';
+import { connect, createServer, type Server } from 'node:net';
 import type { Addresses } from '../addresses.ts';
 import { ConfigError } from '../config/parse-config.ts';
 import { formatAddress, type HostPort } from '../transport/address.ts';
@@ -15,15 +16,15 @@ type Listener = { readonly flag: string; readonly at: HostPort };
  * differently
  */
 export async function assertCanListen({
-  listenClient,
-  listenPeer,
+  listeners: { client, peer, metrics },
   listenHealth,
-}: Pick<Addresses, 'listenClient' | 'listenPeer' | 'listenHealth'>): Promise<void> {
-  const listeners: Listener[] = [
-    { flag: '--listen-client', at: listenClient },
-    { flag: '--listen-peer', at: listenPeer },
-  ];
-  if (listenHealth !== null) listeners.push({ flag: '--listen-health', at: listenHealth });
+}: Pick<Addresses, 'listeners' | 'listenHealth'>): Promise<void> {
+  const health = listenHealth === null ? [] : [{ flag: '--listen-health', at: listenHealth }];
+  const listeners: Listener[] = [];
+  for (const { flag, at } of [...client, ...peer, ...metrics, ...health]) {
+    if ('path' in at) await claimSocketFile(flag, at.path);
+    else listeners.push({ flag, at });
+  }
   // Bind all addresses at once, because only the OS knows whether `localhost` and 127.0.0.1, or [::] and any address,
   // conflict.
   const held: Server[] = [];
@@ -41,6 +42,28 @@ export async function assertCanListen({
   } finally {
     await Promise.all(held.map(close));
   }
+}
+
+/** Removes the socket file that a killed process left behind, and checks that a new one can be created. */
+async function claimSocketFile(flag: string, path: string): Promise<void> {
+  // If the removal fails, listening reports the problem.
+  if (await isStaleSocket(path)) await unlink(path).catch(() => undefined);
+  const outcome = await listen({ path });
+  if (typeof outcome !== 'string') return close(outcome);
+  const why = outcome === 'EADDRINUSE' ? 'another process listens on it, or it is not a socket' : outcome;
+  throw new ConfigError([`cannot listen on the Unix socket ${path}: ${why}. Choose another path with ${flag}`]);
+}
+
+async function isStaleSocket(path: string): Promise<boolean> {
+  const stats = await lstat(path).catch(() => null);
+  if (stats?.isSocket() !== true) return false;
+  return new Promise((resolve) => {
+    const socket = connect({ path }, () => {
+      socket.destroy();
+      resolve(false);
+    });
+    socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'));
+  });
 }
 
 function clash({ flag, at }: Listener, other: Listener): ConfigError {
@@ -72,12 +95,12 @@ async function isFree(at: HostPort): Promise<boolean> {
 }
 
 /** Listens on an address. Returns the error code on failure. */
-function listen({ host, port }: HostPort): Promise<Server | string> {
+function listen(at: HostPort | { readonly path: string }): Promise<Server | string> {
   return new Promise((resolve) => {
     // Peers keep dialing. A connection that is accepted but never read would prevent this server from closing.
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-    server.listen(port, host, () => resolve(server));
+    server.listen(at, () => resolve(server));
   });
 }
 

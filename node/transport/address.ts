@@ -3,12 +3,16 @@ import type { MemberId } from '../raft/types.ts';
 /** Parses and formats host:port addresses. */
 export type HostPort = { readonly host: string; readonly port: number };
 
-/** Splits host:port. An IPv6 host must be in brackets: "[::1]:2380". On failure, the error names the address. */
-export function parseAddress(address: string): HostPort {
+/**
+ * Splits host:port. An IPv6 host must be in brackets: "[::1]:2380". On failure, the error names the address.
+ *
+ * @param lowestPort 0 for a listen address, where port 0 selects a free port
+ */
+export function parseAddress(address: string, lowestPort = 1): HostPort {
   const match = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^:[\]/\s]+)):(\d{1,5})$/.exec(address);
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
-  if (host === undefined || !(port > 0 && port < 65536)) {
+  if (host === undefined || !(port >= lowestPort && port < 65536)) {
     throw new Error(`"${address}" is not an address: use HOST:PORT, with an IPv6 host in brackets`);
   }
   return { host, port };
