@@ -7,8 +7,10 @@ var path = require('path');
 var launcher = require('./launch.cjs');
 
 var args = process.argv.slice(2);
+// A symbolic link named etcd replaces etcd. The package installs none, so that it cannot shadow a real etcd unasked.
+if (path.basename(process.argv[1]) === 'etcd') args.unshift('etcd');
 // Only these commands need RocksDB. Client commands work without it.
-var opensStore = args[0] === 'up' || args[0] === 'node' || (args[0] === 'snapshot' && args[1] === 'restore');
+var opensStore = ['up', 'node', 'etcd'].indexOf(args[0]) >= 0 || (args[0] === 'snapshot' && args[1] === 'restore');
 var asksForHelp = args.indexOf('--help') >= 0 || args.indexOf('-h') >= 0;
 
 // A checkout has the source. The npm package has compiled code, because Node does not run TypeScript inside

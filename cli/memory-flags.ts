@@ -50,7 +50,8 @@ function limitMiB(): number {
  * loaded before this call are loaded twice.
  */
 export function applyMemoryFlags(command: string | undefined): void {
-  const flags = command === 'node' ? memberNodeFlags : command === 'operator' ? operatorNodeFlags : [];
+  const isMember = command === 'node' || command === 'etcd';
+  const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags : [];
   const given = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')];
   const missing = missingFlags(flags, given, limitMiB());
   if (missing.length === 0 || process.execve === undefined) return;

@@ -21,6 +21,12 @@ const definitions: readonly Definition[] = [
   { name: 'up', summary: 'run a local cluster on this machine', group: RUN, load: () => import('./commands/up.ts') },
   { name: 'node', summary: 'run one cluster member', group: RUN, load: () => import('./commands/node.ts') },
   {
+    name: 'etcd',
+    summary: "run one cluster member with etcd's flags",
+    group: RUN,
+    load: () => import('./commands/etcd.ts'),
+  },
+  {
     name: 'operator',
     summary: 'run the Kubernetes operator for RaftClusters',
     group: RUN,
@@ -159,6 +165,7 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
     for (const [name, value] of Object.entries(process.env)) {
       if (name.startsWith('QUORATE_') && value === '') delete process.env[name];
     }
+    if (args[0] === 'etcd') return await (await import('./etcd/run.ts')).runEtcd(args.slice(1));
     const wanted = args.find((arg) => definitions.some(({ name }) => name === arg));
     const program = await quorateProgram((name) => name === wanted);
     await program.parseAsync([...args], { from: 'user' });

@@ -25,6 +25,7 @@ import { openDirectory } from './open-data-directory.ts';
 import { BufferGc } from './process/buffer-gc.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
 import { createLogger, type Logger } from './process/logging.ts';
+import { logOutputs } from './process/log-output.ts';
 import { assertCanListen } from './process/port-check.ts';
 import { collectAfterStart } from './process/startup-gc.ts';
 import { clientCredentials, reloadingTls } from './process/tls-files.ts';
@@ -52,12 +53,32 @@ const DRAIN_MS = 2000;
 const HAND_OVER_TIMEOUT_MS = 2000;
 /** How long a stopping member keeps serving accepted requests before it stops participating in the cluster. */
 const FINISH_REQUESTS_MS = 1000;
+const READY_POLL_MS = 20;
 
-type Log = Observer['log'];
+export type Log = Observer['log'];
+
+/** What a command line adds to the member's life cycle. */
+export type MemberHooks = {
+  /** Returns the file descriptors to log to. The default is standard error. */
+  readonly openLogOutputs?: () => readonly number[];
+  /** Called before anything else is logged. */
+  readonly onStart: (log: Log) => void;
+  /** Called once, when the member serves clients and has caught up with a leader. */
+  readonly onReady?: (log: Log) => void;
+};
 
 /** Exit codes, for the process supervisor. */
 const CLEAN_STOP = 0;
 const FATAL = 70;
+
+/** Runs a member with the settings of `quorate node`. */
+export async function runMember(flags: Flags, env: Environment): Promise<number> {
+  const config = parseConfig(flags, env, (file) => documentText(readFileSync(file), 'it'), isInUse);
+  const onStart = (log: Log): void => {
+    for (const ignored of ignoredEtcdVariables(env, settingVariables)) log('warn', 'etcd_variable_ignored', ignored);
+  };
+  return runConfiguredMember(config, { onStart });
+}
 
 /**
  * Runs until SIGTERM or SIGINT, then shuts down gracefully. A second signal terminates the process immediately.
@@ -66,13 +87,12 @@ const FATAL = 70;
  * @throws DataDirectoryInUse; ConfigError for invalid settings, including an unusable address or data directory. In
  * both cases, nothing is left running.
  */
-export async function runMember(flags: Flags, env: Environment): Promise<number> {
-  const config = parseConfig(flags, env, (file) => documentText(readFileSync(file), 'it'), isInUse);
+export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
   const tokens = authTokens(config.authToken);
-  const logger = createLogger({ level: config.logLevel, member: addresses.name });
-  for (const ignored of ignoredEtcdVariables(env, settingVariables))
-    logger.log('warn', 'etcd_variable_ignored', ignored);
+  const destination = logOutputs(hooks.openLogOutputs?.());
+  const logger = createLogger({ level: config.logLevel, member: addresses.name, destination });
+  hooks.onStart(logger.log);
   const peerTls = config.peerTls === null ? null : reloadingTls('peer', config.peerTls, logger.log);
   const clientTls = config.clientTls === null ? null : reloadingTls('client', config.clientTls, logger.log);
   const ending = Promise.withResolvers<number>();
@@ -136,6 +156,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
     if (member.phase.state === 'Parked' && member.phase.reason === 'NoData' && addresses.formation.kind !== 'Wait') {
       autoBootstrap(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
     }
+    const { onReady } = hooks;
+    if (onReady !== undefined) whenReady(member, forming.signal, () => onReady(logger.log));
     return await ending.promise;
   } finally {
     forming.abort();
@@ -267,6 +289,14 @@ async function startHealth(
     drainMs: DRAIN_MS,
     onPrestop: (answer) => log('info', 'may_be_stopped', { ...answer }),
   });
+}
+
+/** Unlike /readyz, this disregards alarms, so that a supervisor does not restart a member that needs repair. */
+function whenReady(member: LocalMember, signal: AbortSignal, onReady: () => void): void {
+  if (signal.aborted) return;
+  const { phase } = member;
+  if (phase.state === 'Member' && phase.replica.hasCaughtUp && !phase.replica.leader.isLost) onReady();
+  else setTimeout(whenReady, READY_POLL_MS, member, signal, onReady).unref();
 }
 
 /** Transfers leadership while all ports still serve, so that clients of a stopping leader see only a leader change. */

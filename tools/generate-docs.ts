@@ -1,4 +1,5 @@
-/** `npm run docs`: generates the configuration and metrics references. `--check` only verifies them. */
+/** `npm run docs`: generates the configuration, etcd flag and metrics references. `--check` only verifies them. */
+import { etcdFlagsPage } from './etcd-flags-page.ts';
 import { writeGeneratedFile } from './generated-file.ts';
 import { metricsPage } from './metrics-page.ts';
 import { settingsPage } from './settings-page.ts';
@@ -8,6 +9,7 @@ writeGeneratedFile(
   settingsPage(),
   'does not match the schema in node/config/settings.ts',
 );
+writeGeneratedFile('docs/reference/etcd-flags.md', etcdFlagsPage(), 'does not match cli/etcd/flag-table.ts');
 writeGeneratedFile(
   'docs/reference/metrics.md',
   await metricsPage(),

@@ -68,8 +68,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'client/types.ts',
     ],
   },
-  'node/process/logging.ts': { allowed: ['node/server/observer.ts', 'node/process/standard-error.ts'] },
-  'node/process/standard-error.ts': { allowed: [] },
+  'node/process/logging.ts': { allowed: ['node/server/observer.ts', 'node/process/log-output.ts'] },
+  'node/process/log-output.ts': { allowed: [] },
   'node/file-error-reason.ts': { allowed: [], packages: [] },
   'node/time-of-day.ts': { allowed: [], packages: [] },
   'node/utf8.ts': { allowed: [], packages: ['node:buffer'] },
@@ -211,6 +211,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/api/',
       'operator/metrics.ts',
       'cli/compile-cache.ts',
+      'cli/etcd/',
     ],
   },
 };

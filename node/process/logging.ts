@@ -4,7 +4,7 @@
  */
 import { type DestinationStream, type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import type { Observer } from '../server/observer.ts';
-import { StandardError } from './standard-error.ts';
+import { logOutputs } from './log-output.ts';
 
 export type Logger = {
   readonly log: Observer['log'];
@@ -33,7 +33,7 @@ export function createLogger({ level, member, destination: stream }: LoggerOptio
 export function openLines(
   level: LoggerOptions['level'],
   base: Readonly<Record<string, string>> | null,
-  stream: NonNullable<LoggerOptions['destination']> = new StandardError(),
+  stream: NonNullable<LoggerOptions['destination']> = logOutputs(),
 ): { readonly lines: PinoLogger; readonly flush: () => void } {
   const lines = pino(
     {

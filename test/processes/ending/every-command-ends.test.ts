@@ -23,7 +23,7 @@ const RUNNER = fileURLToPath(new URL('./run-commands.ts', import.meta.url));
 const BOUND_MS = 30_000;
 
 /** These commands re-execute their process, so each runs in a separate process. */
-const OWN_PROCESS = new Set(['quorate up', 'quorate node', 'quorate operator']);
+const OWN_PROCESS = new Set(['quorate up', 'quorate node', 'quorate etcd', 'quorate operator']);
 /** These commands keep running without the server until Ctrl-C, as their help says. */
 const STAYING = new Set([
   'quorate watch',

@@ -1,5 +1,5 @@
 /**
- * Writes log lines to standard error asynchronously, because a slow pipe reader would otherwise block heartbeats or the
+ * Writes log lines asynchronously, because a slow pipe reader would otherwise block heartbeats or the
  * operator's lease renewal. Pino's own destination is asynchronous too, but its final synchronous write retries forever
  * if the reader has stopped, so the process never exits.
  */
@@ -13,11 +13,31 @@ const RETRY_MS = 10;
 /** How long an exiting process waits for a stalled reader, if the descriptor is nonblocking. */
 const MAX_FLUSH_MS = 1000;
 
-export class StandardError {
+type Destination = { write(lines: string): void; flushSync(): void };
+
+/** A destination that writes every line to each of the file descriptors. */
+export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): Destination {
+  const outputs = descriptors.map((descriptor) => new LogOutput(descriptor));
+  return {
+    write: (lines) => {
+      for (const output of outputs) output.write(lines);
+    },
+    flushSync: () => {
+      for (const output of outputs) output.flushSync();
+    },
+  };
+}
+
+class LogOutput {
+  readonly #descriptor: number;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #isWriting = false;
   #isClosed = false;
+
+  constructor(descriptor: number) {
+    this.#descriptor = descriptor;
+  }
 
   write(lines: string): void {
     if (this.#isClosed || this.#waitingBytes + lines.length > MAX_WAITING_BYTES) return;
@@ -34,7 +54,7 @@ export class StandardError {
     const deadlineMs = performance.now() + MAX_FLUSH_MS;
     while (bytes.length > 0 && !this.#isClosed) {
       try {
-        bytes = bytes.subarray(writeSync(STANDARD_ERROR, bytes));
+        bytes = bytes.subarray(writeSync(this.#descriptor, bytes));
       } catch (error) {
         if (!isFull(error) || performance.now() > deadlineMs) this.#isClosed = true;
         else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
@@ -45,7 +65,7 @@ export class StandardError {
   #writeWaiting(): void {
     const bytes = this.#take();
     if (bytes.length === 0 || this.#isClosed) this.#isWriting = false;
-    else write(STANDARD_ERROR, bytes, (error, written) => this.#wrote(bytes, error, written));
+    else write(this.#descriptor, bytes, (error, written) => this.#wrote(bytes, error, written));
   }
 
   #wrote(bytes: Buffer, error: Error | null, written: number): void {

@@ -1,0 +1,8 @@
+/** `quorate etcd` */
+import type { Command } from 'commander';
+import { helpText } from '../etcd/help.ts';
+
+/** Defines only the help. `runQuorate` passes the arguments to `runEtcd`, because they do not have commander's syntax. */
+export function define(command: Command): void {
+  command.configureHelp({ formatHelp: helpText });
+}

@@ -1,0 +1,252 @@
+/**
+ * Every flag of etcd 3.5, 3.6 and 3.7, and what Quorate does with it. The parser, `--help` and
+ * docs/reference/etcd-flags.md are generated from this table. A flag that restricts access is never ignored.
+ */
+import type { FlagType } from './flag-types.ts';
+import { bool, duration, featureGates, file, int, list, obsolete, oneOf, text, uint, urls } from './flag-types.ts';
+
+export type EtcdFlag<T = unknown> = {
+  readonly type: FlagType<T>;
+  /** etcd's default, as a user would write it. */
+  readonly fallback: string;
+  /**
+   * Mapped: translated into the member's configuration. Ignored: logged, and without effect. Refused: any value but the
+   * default prevents the start.
+   */
+  readonly handling: 'Mapped' | 'Ignored' | 'Refused';
+  /** The effect of a mapped flag, or the reason for ignoring or refusing one. */
+  readonly help: string;
+};
+
+const row =
+  (handling: EtcdFlag['handling']) =>
+  <T>(type: FlagType<T>, fallback: string, help: string): EtcdFlag<T> => ({ type, fallback, handling, help });
+const mapped = row('Mapped');
+const ignored = row('Ignored');
+const refused = row('Refused');
+
+const BBOLT = 'Quorate stores its data in RocksDB, not in bbolt.';
+const LOG_SIZE = 'Quorate truncates the Raft log by size. See QUORATE_MAX_LOG_SIZE and QUORATE_LOG_TAIL_SIZE.';
+const COMPACTION = 'Quorate paces compaction automatically.';
+const CORRUPTION = 'Quorate always verifies checksums and compares the hashes of its members.';
+const KEEPALIVE = 'Quorate uses fixed keepalive settings.';
+const SOCKETS = 'Quorate always sets SO_REUSEADDR, and never shares a port with another process.';
+const TRACING = 'Quorate does not export traces.';
+const SLOW_REQUESTS = 'Quorate reports latency in its metrics.';
+const ROTATION = 'Quorate does not rotate log files. Use logrotate with copytruncate.';
+const LEASES = 'Quorate has no settings for lease checkpoints.';
+const DOWNGRADE = "Quorate does not use etcd's downgrade protocol.";
+const MLOCK = 'Quorate does not lock its memory.';
+const NO_DISCOVERY = 'Quorate has no discovery. List the members in --initial-cluster.';
+const DISCOVERY_ONLY = 'It applies only to discovery, which Quorate does not have.';
+const NO_V2 = 'Quorate serves only the v3 API, like etcd 3.6. Move your clients to v3, and remove the setting.';
+const PROXY_ONLY = 'It applies only to the v2 proxy, which Quorate does not have.';
+const OBSOLETE = 'etcd ignores it too.';
+
+const current = {
+  // Member
+  'config-file': mapped(file, '', 'YAML configuration file. If set, all other flags and ETCD_* variables are ignored.'),
+  version: mapped(bool, 'false', 'Print the versions of Quorate and of the etcd API that it serves, and exit.'),
+  name: mapped(text('NAME'), 'default', 'Name of this member.'),
+  'data-dir': mapped(text('DIR'), '', 'Data directory. Defaults to NAME.etcd in the working directory.'),
+  'wal-dir': mapped(text('DIR'), '', "Directory of etcd's WAL, for the import. Quorate keeps its Raft log in --data-dir."),
+  'heartbeat-interval': mapped(uint, '100', 'Interval between leader heartbeats, in milliseconds.'),
+  'election-timeout': mapped(uint, '1000', 'Time without a leader before an election starts, in milliseconds.'),
+  'initial-election-tick-advance': ignored(bool, 'true', 'Quorate has no setting for the first election.'),
+  'pre-vote': ignored(bool, 'true', 'Pre-vote is always on.'),
+  'raft-read-timeout': ignored(duration, '5s', KEEPALIVE),
+  'raft-write-timeout': ignored(duration, '5s', KEEPALIVE),
+
+  // Addresses
+  'listen-client-urls': mapped(urls, 'http://localhost:2379', 'URLs to listen on for client traffic.'),
+  'listen-client-http-urls': mapped(urls, '', 'URLs to listen on for HTTP. --listen-client-urls then serves only gRPC.'),
+  'listen-peer-urls': mapped(urls, 'http://localhost:2380', 'URLs to listen on for peer traffic.'),
+  'listen-metrics-urls': mapped(urls, '', 'Additional URLs that serve only metrics and health checks.'),
+  'advertise-client-urls': mapped(urls, 'http://localhost:2379', 'Client URLs that this member advertises.'),
+  'initial-advertise-peer-urls': mapped(urls, 'http://localhost:2380', 'Peer URLs that this member advertises.'),
+  'socket-reuse-address': ignored(bool, 'false', SOCKETS),
+  'socket-reuse-port': ignored(bool, 'false', SOCKETS),
+  'grpc-keepalive-interval': ignored(duration, '2h', KEEPALIVE),
+  'grpc-keepalive-min-time': ignored(duration, '5s', KEEPALIVE),
+  'grpc-keepalive-timeout': ignored(duration, '20s', KEEPALIVE),
+
+  // Bootstrap and membership
+  'initial-cluster': mapped(text('NAME=URL,…'), '', 'Initial members and their peer URLs. Defaults to this member.'),
+  'initial-cluster-state': mapped(oneOf('new', 'existing'), 'new', 'Whether to bootstrap a cluster or to join one.'),
+  'initial-cluster-token': mapped(text('TOKEN'), 'etcd-cluster', 'Token that all initial members must share.'),
+  'force-new-cluster': mapped(bool, 'false', 'Keep the data, and make this member the only member of its cluster.'),
+  'strict-reconfig-check': mapped(bool, 'true', 'Reject membership changes that could cause a loss of quorum.'),
+  'max-learners': mapped(int, '1', 'Maximum number of learners.'),
+  discovery: refused(text('URL'), '', NO_DISCOVERY),
+  'discovery-endpoints': refused(list, '', NO_DISCOVERY),
+  'discovery-token': refused(text('TOKEN'), '', NO_DISCOVERY),
+  'discovery-srv': refused(text('DOMAIN'), '', NO_DISCOVERY),
+  'discovery-srv-name': refused(text('NAME'), '', NO_DISCOVERY),
+  'discovery-cacert': ignored(file, '', DISCOVERY_ONLY),
+  'discovery-cert': ignored(file, '', DISCOVERY_ONLY),
+  'discovery-dial-timeout': ignored(duration, '2s', DISCOVERY_ONLY),
+  'discovery-fallback': ignored(oneOf('exit', 'proxy'), 'exit', DISCOVERY_ONLY),
+  'discovery-insecure-skip-tls-verify': ignored(bool, 'false', DISCOVERY_ONLY),
+  'discovery-insecure-transport': ignored(bool, 'true', DISCOVERY_ONLY),
+  'discovery-keepalive-time': ignored(duration, '2s', DISCOVERY_ONLY),
+  'discovery-keepalive-timeout': ignored(duration, '6s', DISCOVERY_ONLY),
+  'discovery-key': ignored(file, '', DISCOVERY_ONLY),
+  'discovery-password': ignored(text('PASSWORD'), '', DISCOVERY_ONLY),
+  'discovery-proxy': ignored(text('URL'), '', DISCOVERY_ONLY),
+  'discovery-request-timeout': ignored(duration, '5s', DISCOVERY_ONLY),
+  'discovery-user': ignored(text('NAME'), '', DISCOVERY_ONLY),
+
+  // TLS
+  'cert-file': mapped(file, '', 'Certificate for https client URLs.'),
+  'key-file': mapped(file, '', 'Private key for --cert-file.'),
+  'trusted-ca-file': mapped(file, '', 'CA certificates for verifying clients, which must then present a certificate.'),
+  'client-cert-auth': mapped(bool, 'false', 'Require a client certificate, and use its common name as the user name.'),
+  'client-cert-file': mapped(file, '', 'Certificate for calls to client URLs. Defaults to --cert-file.'),
+  'client-key-file': mapped(file, '', 'Private key for --client-cert-file.'),
+  'client-crl-file': mapped(file, '', 'Revocation list for client certificates.'),
+  'client-cert-allowed-hostname': mapped(list, '', 'Host names, one of which a client certificate must be valid for.'),
+  'auto-tls': mapped(bool, 'false', 'Generate a self-signed certificate for https client URLs.'),
+  'peer-cert-file': mapped(file, '', 'Certificate for https peer URLs.'),
+  'peer-key-file': mapped(file, '', 'Private key for --peer-cert-file.'),
+  'peer-trusted-ca-file': mapped(file, '', 'CA certificates for verifying peers.'),
+  'peer-client-cert-auth': mapped(bool, 'false', 'Require a peer certificate issued by --peer-trusted-ca-file.'),
+  'peer-client-cert-file': mapped(file, '', 'Certificate for connections to peers. Defaults to --peer-cert-file.'),
+  'peer-client-key-file': mapped(file, '', 'Private key for --peer-client-cert-file.'),
+  'peer-crl-file': mapped(file, '', 'Revocation list for peer certificates.'),
+  'peer-cert-allowed-cn': mapped(list, '', 'Common names, one of which a peer certificate must have.'),
+  'peer-cert-allowed-hostname': mapped(list, '', 'Host names, one of which a peer certificate must be valid for.'),
+  'peer-skip-client-san-verification': mapped(bool, 'false', "Accept a certificate that does not name the peer's address."),
+  'peer-auto-tls': mapped(bool, 'false', 'Generate a self-signed certificate for https peer URLs.'),
+  'self-signed-cert-validity': mapped(uint, '1', 'Lifetime of generated certificates, in years.'),
+  'cipher-suites': mapped(list, '', 'Allowed cipher suites for TLS 1.2, by their IANA names.'),
+  'tls-min-version': mapped(text('VERSION'), 'TLS1.2', 'Oldest allowed TLS version: TLS1.2 or TLS1.3.'),
+  'tls-max-version': mapped(text('VERSION'), '', 'Newest allowed TLS version: TLS1.2 or TLS1.3.'),
+
+  // Access
+  cors: mapped(list, '*', 'Origins whose pages may call the JSON gateway.'),
+  'host-whitelist': mapped(list, '*', 'Hosts that HTTP requests without TLS may name.'),
+  'enable-grpc-gateway': mapped(bool, 'true', 'Serve the JSON gateway under /v3.'),
+  'auth-token': mapped(text('KIND'), 'simple', 'Type of authentication tokens: simple, or jwt with its options.'),
+  'auth-token-ttl': mapped(uint, '300', 'Time after which an unused simple token expires, in seconds.'),
+  'bcrypt-cost': mapped(uint, '10', 'Cost of bcrypt password hashes, from 4 to 31.'),
+
+  // Limits
+  'max-request-bytes': mapped(uint, '1572864', 'Maximum size of a request, in bytes. Capped at 64 MiB.'),
+  'max-txn-ops': mapped(uint, '128', 'Maximum number of operations in a transaction. Capped at 65536.'),
+  'max-concurrent-streams': mapped(uint, '4294967295', 'Maximum number of streams per connection. It can only lower the built-in limit.'),
+  'quota-backend-bytes': mapped(int, '0', 'Database size that raises the NOSPACE alarm. 0 means 2 GiB, and -1 no quota.'),
+  'watch-progress-notify-interval': mapped(duration, '10m', 'Interval between progress notifications on idle watches.'),
+
+  // Storage
+  'auto-compaction-mode': mapped(text('periodic|revision'), 'periodic', 'Unit of --auto-compaction-retention.'),
+  'auto-compaction-retention': mapped(
+    text('AMOUNT'),
+    '0',
+    'History to retain: a duration, a number of hours, or a number of revisions. 0 disables auto-compaction.',
+  ),
+  'compaction-batch-limit': ignored(int, '1000', COMPACTION),
+  'compaction-sleep-interval': ignored(duration, '10ms', COMPACTION),
+  'snapshot-count': ignored(uint, '10000', LOG_SIZE),
+  'snapshot-catchup-entries': ignored(uint, '5000', LOG_SIZE),
+  'max-snapshots': ignored(uint, '5', LOG_SIZE),
+  'max-wals': ignored(uint, '5', LOG_SIZE),
+  'backend-batch-interval': ignored(duration, '0', BBOLT),
+  'backend-batch-limit': ignored(int, '0', BBOLT),
+  'backend-bbolt-freelist-type': ignored(text('TYPE'), 'map', BBOLT),
+  'bootstrap-defrag-threshold-megabytes': ignored(uint, '0', BBOLT),
+  'memory-mlock': ignored(bool, 'false', MLOCK),
+  'unsafe-no-fsync': ignored(bool, 'false', 'Quorate always syncs the Raft log to disk.'),
+  'corrupt-check-time': ignored(duration, '0', CORRUPTION),
+  'compact-hash-check-time': ignored(duration, '1m', CORRUPTION),
+  'downgrade-check-time': ignored(duration, '5s', DOWNGRADE),
+  'feature-gates': ignored(featureGates, '', "etcd's feature gates tune internals that Quorate does not have."),
+
+  // Observability
+  'log-level': mapped(text('LEVEL'), 'info', 'Minimum log level: debug, info, warn, error, panic or fatal.'),
+  'log-outputs': mapped(list, 'default', 'Log destinations: stderr, stdout or files. The default is stderr.'),
+  'log-format': ignored(text('FORMAT'), 'json', 'Quorate always logs JSON.'),
+  logger: ignored(text('NAME'), 'zap', 'Quorate always logs JSON.'),
+  'enable-log-rotation': ignored(bool, 'false', ROTATION),
+  'log-rotation-config-json': ignored(text('JSON'), '', ROTATION),
+  'warning-apply-duration': ignored(duration, '100ms', SLOW_REQUESTS),
+  'warning-unary-request-duration': ignored(duration, '300ms', SLOW_REQUESTS),
+  metrics: ignored(text('basic|extensive'), 'basic', 'Quorate always serves the same metrics.'),
+  'enable-pprof': ignored(bool, 'false', 'Quorate is not a Go program, and has no pprof endpoints.'),
+  'enable-distributed-tracing': ignored(bool, 'false', TRACING),
+  'distributed-tracing-address': ignored(text('ADDRESS'), 'localhost:4317', TRACING),
+  'distributed-tracing-instance-id': ignored(text('ID'), '', TRACING),
+  'distributed-tracing-sampling-rate': ignored(int, '0', TRACING),
+  'distributed-tracing-service-name': ignored(text('NAME'), 'etcd', TRACING),
+
+  // The v2 API
+  'enable-v2': refused(bool, 'false', NO_V2),
+  'experimental-enable-v2v3': refused(text('PREFIX'), '', NO_V2),
+  'v2-deprecation': ignored(text('STAGE'), 'write-only', 'Quorate has no v2 store.'),
+  proxy: refused(oneOf('off', 'readonly', 'on'), 'off', 'Quorate has no v2 proxy. Connect clients to the members.'),
+  'proxy-dial-timeout': ignored(uint, '1000', PROXY_ONLY),
+  'proxy-failure-wait': ignored(uint, '5000', PROXY_ONLY),
+  'proxy-read-timeout': ignored(uint, '0', PROXY_ONLY),
+  'proxy-refresh-interval': ignored(uint, '30000', PROXY_ONLY),
+  'proxy-write-timeout': ignored(uint, '5000', PROXY_ONLY),
+
+  // Flags that became feature gates
+  'experimental-compact-hash-check-enabled': ignored(bool, 'false', CORRUPTION),
+  'experimental-enable-lease-checkpoint': ignored(bool, 'false', LEASES),
+  'experimental-enable-lease-checkpoint-persist': ignored(bool, 'false', LEASES),
+  'experimental-initial-corrupt-check': ignored(bool, 'false', CORRUPTION),
+  'experimental-stop-grpc-service-on-defrag': ignored(bool, 'false', 'Defragmentation does not block requests.'),
+  'experimental-txn-mode-write-with-shared-buffer': ignored(bool, 'true', BBOLT),
+
+  // Flags of etcd 0.4 and of etcd's test builds
+  'cluster-active-size': ignored(obsolete, '', OBSOLETE),
+  'cluster-remove-delay': ignored(obsolete, '', OBSOLETE),
+  'cluster-sync-interval': ignored(obsolete, '', OBSOLETE),
+  config: ignored(obsolete, '', OBSOLETE),
+  force: ignored(obsolete, '', OBSOLETE),
+  'max-result-buffer': ignored(obsolete, '', OBSOLETE),
+  'max-retry-attempts': ignored(obsolete, '', OBSOLETE),
+  'peer-election-timeout': ignored(obsolete, '', OBSOLETE),
+  'peer-heartbeat-interval': ignored(obsolete, '', OBSOLETE),
+  'retry-interval': ignored(obsolete, '', OBSOLETE),
+  snapshot: ignored(obsolete, '', OBSOLETE),
+  'test.coverprofile': ignored(obsolete, '', OBSOLETE),
+  'test.outputdir': ignored(obsolete, '', OBSOLETE),
+  v: ignored(obsolete, '', OBSOLETE),
+  vv: ignored(obsolete, '', OBSOLETE),
+};
+
+export type FlagName = keyof typeof current;
+
+/** The value of every flag, whether given or default. */
+export type FlagValues = { readonly [Name in FlagName]: (typeof current)[Name] extends EtcdFlag<infer T> ? T : never };
+
+export const etcdFlags: Readonly<Record<FlagName, EtcdFlag>> = current;
+
+export const flagNames: readonly FlagName[] = Object.keys(current) as FlagName[];
+
+/** The flags that etcd 3.5 or 3.6 also accepts with the prefix `experimental-`. */
+export const onceExperimental: readonly FlagName[] = [
+  'bootstrap-defrag-threshold-megabytes',
+  'compact-hash-check-time',
+  'compaction-batch-limit',
+  'compaction-sleep-interval',
+  'corrupt-check-time',
+  'distributed-tracing-address',
+  'distributed-tracing-instance-id',
+  'distributed-tracing-sampling-rate',
+  'distributed-tracing-service-name',
+  'downgrade-check-time',
+  'enable-distributed-tracing',
+  'memory-mlock',
+  'peer-skip-client-san-verification',
+  'snapshot-catchup-entries',
+  'warning-apply-duration',
+  'warning-unary-request-duration',
+  'watch-progress-notify-interval',
+];
+
+/** Maps every spelling that etcd accepts to the flag's current name. */
+export const spellings: ReadonlyMap<string, FlagName> = new Map([
+  ...flagNames.map((name) => [name, name] as const),
+  ...onceExperimental.map((name) => [`experimental-${name}`, name] as const),
+]);

@@ -1,0 +1,42 @@
+/** The `QUORATE_*` variables under `quorate etcd`. They set only what etcd has no flag for. */
+import type { Config } from '../../node/config/config.ts';
+import { type Environment, parseConfig } from '../../node/config/parse-config.ts';
+import { aboutSetting, type SettingName, settingVariables, variableOf } from '../../node/config/settings.ts';
+import { UserError } from '../user-error.ts';
+
+const ownSettings: readonly SettingName[] = [
+  'requestTimeoutMs',
+  'stopTimeoutMs',
+  'maxProposalsInFlight',
+  'maxProposalBytesInFlight',
+  'maxUncommittedBytes',
+  'maxEntriesBytesPerMessage',
+  'maxInflightMessages',
+  'maxInflightBytes',
+  'watcherQueueBytes',
+  'snapshotBytesPerSecond',
+  'maxLogBytes',
+  'logTailBytes',
+  'logArchiveBytes',
+  'minFreeBytes',
+  'resumeFreeBytes',
+  'adminTokenFile',
+  'terminationLog',
+];
+
+export const ownVariables: readonly string[] = ownSettings.map((name) => variableOf(aboutSetting(name).flag));
+
+/**
+ * Quorate's default configuration, with those variables applied.
+ *
+ * @throws UserError or ConfigError. Other settings are refused rather than ignored, because some restrict access.
+ */
+export function baseConfig(env: Environment): Config {
+  // The image sets QUORATE_DATA_DIR for `quorate node`.
+  const { QUORATE_DATA_DIR: _, ...variables } = env;
+  const others = settingVariables.filter((variable) => variables[variable] && !ownVariables.includes(variable));
+  if (others.length > 0) {
+    throw new UserError(`${others.join(', ')} cannot be combined with etcd's command line: use etcd's flags instead`);
+  }
+  return parseConfig({}, variables, () => '');
+}

@@ -1,0 +1,56 @@
+/** Runs a member from etcd's command line. */
+import { openSync, readFileSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
+import { resolve } from 'node:path';
+import { reasonOf } from '../../node/file-error-reason.ts';
+import type { Log } from '../../node/main.ts';
+import { documentText } from '../../node/utf8.ts';
+import { endWhileLoading } from '../end-while-loading.ts';
+import type { Flags } from './given-flags.ts';
+import { helpText, versionText } from './help.ts';
+import { parseInvocation } from './invocation.ts';
+import { thisMachine } from './machine.ts';
+import { notifySystemd } from './systemd.ts';
+
+/** @throws UserError or ConfigError before anything is written, if the settings are invalid */
+export async function runEtcd(args: readonly string[]): Promise<void> {
+  const invocation = parseInvocation(args, process.env, (file) => documentText(readFileSync(file), 'it'));
+  if (invocation.kind !== 'Run') {
+    process.stdout.write(invocation.kind === 'Help' ? helpText() : versionText);
+    return;
+  }
+  const { flags } = invocation;
+  process.exitCode = await endWhileLoading(async () => {
+    const { translate } = await import('./translate.ts');
+    const { config, warnings } = translate(flags, process.env, thisMachine());
+    const { runConfiguredMember } = await import('../../node/main.ts');
+    flushCompileCache();
+    const onStart = (log: Log): void => {
+      for (const { event, fields } of [...invocation.warnings, ...warnings]) log('warn', event, fields);
+      if (flags.values['data-dir'] === '') log('warn', 'data_dir_not_set', { data_dir: resolve(config.dataDir) });
+    };
+    return () => runConfiguredMember(config, { openLogOutputs: () => openLogOutputs(flags), onStart, onReady });
+  });
+}
+
+function onReady(log: Log): void {
+  // Scripts and test frameworks wait for these words.
+  log('info', 'ready', { msg: 'ready to serve client requests' });
+  const socket = process.env['NOTIFY_SOCKET'];
+  if (!socket) return;
+  notifySystemd(socket, 'READY=1').catch((error: Error) => log('error', 'systemd_not_notified', { why: error.message }));
+}
+
+/** Returns the file descriptors of `--log-outputs`. Under systemd, standard error leads to the journal. */
+function openLogOutputs(flags: Flags): number[] {
+  const descriptors = flags.values['log-outputs'].map((output) => {
+    if (['default', 'stderr', 'systemd/journal', '/dev/stderr'].includes(output)) return 2;
+    if (['stdout', '/dev/stdout'].includes(output)) return 1;
+    try {
+      return openSync(output, 'a');
+    } catch (error) {
+      throw flags.invalid('log-outputs', `names a file that cannot be opened (${reasonOf(error)})`);
+    }
+  });
+  return descriptors.length === 0 ? [2] : [...new Set(descriptors)];
+}

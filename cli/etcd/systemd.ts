@@ -1,0 +1,57 @@
+/**
+ * systemd's notification protocol, for units with `Type=notify`. By default, systemd accepts a notification only from
+ * the unit's main process, so `systemd-notify` would not do. Node.js has no Unix datagram sockets, so this calls libc.
+ */
+import { endianness } from 'node:os';
+
+const AF_UNIX = 1;
+const SOCK_DGRAM = 2;
+const MSG_DONTWAIT = 0x40;
+const MAX_PATH_BYTES = 108;
+
+/**
+ * @param socket the value of NOTIFY_SOCKET: a path, or an abstract name that starts with `@`
+ * @throws Error if the message was not sent
+ */
+export async function notifySystemd(socket: string, message: string): Promise<void> {
+  const address = socketAddress(socket);
+  const { lib, functions } = (await loadFfi()).dlopen(null, {
+    socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
+    sendto: { arguments: ['i32', 'buffer', 'u64', 'i32', 'buffer', 'u32'], return: 'i64' },
+    close: { arguments: ['i32'], return: 'i32' },
+  });
+  try {
+    const descriptor = functions.socket(AF_UNIX, SOCK_DGRAM, 0);
+    if (descriptor < 0) throw new Error('cannot create a Unix socket');
+    const bytes = Buffer.from(message);
+    const sent = functions.sendto(descriptor, bytes, BigInt(bytes.length), MSG_DONTWAIT, address, address.length);
+    functions.close(descriptor);
+    if (sent < 0) throw new Error(`cannot send to NOTIFY_SOCKET ${socket}: check that it exists and is writable`);
+  } finally {
+    lib.close();
+  }
+}
+
+/** A `struct sockaddr_un` without padding, which would become part of an abstract name. */
+function socketAddress(socket: string): Buffer {
+  const path = Buffer.from(socket.replace(/^@/, '\0'));
+  if (!/^[/@]/.test(socket) || path.length > MAX_PATH_BYTES) {
+    throw new Error(`NOTIFY_SOCKET ${socket} is not the address of a Unix socket`);
+  }
+  return Buffer.concat([Buffer.from(endianness() === 'LE' ? [AF_UNIX, 0] : [0, AF_UNIX]), path]);
+}
+
+/** Loads the module without its warning that it is experimental, which would be the only log line that is not JSON. */
+async function loadFfi(): Promise<typeof import('node:ffi')> {
+  const listeners = process.listeners('warning');
+  process.removeAllListeners('warning');
+  try {
+    return await import('node:ffi');
+  } catch {
+    throw new Error(`Node.js ${process.version} has no node:ffi: use Node.js 26.15 or later, or Type=exec`);
+  } finally {
+    // Node.js emits the warning on the next tick.
+    await new Promise(setImmediate);
+    for (const listener of listeners) process.on('warning', listener);
+  }
+}
