@@ -1,5 +1,6 @@
 # One image for both members and the operator:
 #   docker run IMAGE                      a member (`node`), which waits for a request to bootstrap or join a cluster
+#   docker run IMAGE etcd …               a member with etcd's flags; also available as /usr/local/bin/etcd
 #   docker run IMAGE operator …           the operator
 # It contains only Node, the compiled program, their libraries and an init process. It has no shell or package manager.
 # It runs as user 65532, writes only to /data, and supports a read-only root file system.
@@ -45,7 +46,8 @@ USER 65532:65532
 WORKDIR /data
 # If Node were PID 1, it would ignore a SIGTERM that arrives before its first line runs, and would not stop.
 ENTRYPOINT ["/usr/local/bin/tini", "--", "/usr/local/bin/node", "/app/cli/main.js"]
-CMD ["node"]
+# `node`, or `etcd` if only etcd's variables configure the container.
+CMD ["auto"]
 EXPOSE 2379 2380
 LABEL org.opencontainers.image.title="Quorate" \
       org.opencontainers.image.description="A replicated key-value store (Raft on RocksDB) and the Kubernetes operator that runs it" \

@@ -4,10 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { memberNodeFlags } from '../../cli/memory-flags.ts';
 import { type ImageParts, writeImage } from '../../tools/image/image.ts';
 import { fetchImageParts } from '../../tools/image/image-parts.ts';
 import { linkedLibraries } from '../../tools/image/libraries.ts';
@@ -83,6 +84,15 @@ describe('the image', () => {
     };
     assert.match(run('cli/main.js', '--version'), /^\d+\.\d+\.\d+$/);
     assert.equal(run('--eval', 'console.log(typeof require("rocksdb-native"))'), 'function');
+
+    // The kernel runs the interpreter with its argument, then the path of the script, and then the script's arguments.
+    const etcd = path.join(root, 'usr/local/bin/etcd');
+    assert.equal(statSync(etcd).mode & 0o111, 0o111);
+    const [interpreter, program] = readFileSync(etcd, 'utf8').split('\n')[0]!.split(' ');
+    assert.equal(interpreter, '#!/usr/local/bin/node');
+    // With its memory flags already set, the program does not re-execute itself, which would bypass the loader.
+    const version = run(...memberNodeFlags, path.join(root, program!), '/usr/local/bin/etcd', '--version');
+    assert.match(version, /^etcd Version: /);
   });
 
   test('is annotated with the name to import it under', () => {

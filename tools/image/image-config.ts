@@ -13,7 +13,7 @@ export const imageConfig = {
   // tini is PID 1. If Node were PID 1, it would ignore a SIGTERM that arrives before its first line runs, and would not
   // stop.
   Entrypoint: ['/usr/local/bin/tini', '--', '/usr/local/bin/node', '/app/cli/main.js'],
-  Cmd: ['node'],
+  Cmd: ['auto'],
   WorkingDir: '/data',
 } as const;
 
