@@ -50,6 +50,7 @@ const compat: Suite = {
   'test/etcd/ipv6.test.ts': ['ipv6'],
   'test/etcd/kube-apiserver.test.ts': ['kube-apiserver', 'kubectl'],
   'test/etcd/python.test.ts': ['python'],
+  'test/etcd/systemd.test.ts': ['python'],
   'test/gitops/': ['go'],
   'test/upgrade/': ['git-history'],
   'test/upgrade/offered/': ['git-history', 'helm'],

@@ -101,6 +101,7 @@ describe('every command exits', { concurrency: 3 }, () => {
     const lines = [
       ['up', '--data-dir=/dev/null/data'],
       ['node', `--data-dir=${directory}/node`, '--client-tls-cert=/none', '--client-tls-key=/none'],
+      ['etcd', '--config-file=/none'],
       ['operator', '--kubeconfig=/none'],
     ];
     assert.deepEqual(

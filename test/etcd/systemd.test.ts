@@ -1,0 +1,79 @@
+/** Starts the launcher under the name `etcd`, as a unit with `Type=notify` does. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { test } from 'node:test';
+import { notifySystemd } from '../../cli/etcd/systemd.ts';
+import { Program } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { freePorts } from '../harness/free-ports.ts';
+
+/** Prints each datagram after the PID of its sender, which is what systemd checks. */
+const RECEIVER = `
+import socket, struct, sys
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+s.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+s.bind(sys.argv[1].replace('@', '\\0'))
+print('bound', flush=True)
+while True:
+    data, [(_, _, credentials)], _, _ = s.recvmsg(1024, 1024)
+    print(struct.unpack('3i', credentials)[0], data.decode(), flush=True)
+`;
+
+async function listen(socket: string): Promise<AsyncDisposable & { next(): Promise<unknown> }> {
+  const child = spawn('python3', ['-c', RECEIVER, socket], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const ended = once(child, 'close');
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const next = async (): Promise<unknown> => (await lines.next()).value;
+  assert.equal(await next(), 'bound');
+  return {
+    next,
+    [Symbol.asyncDispose]: async () => {
+      child.kill();
+      await ended;
+    },
+  };
+}
+
+test('the main process notifies systemd once it accepts writes, and stops cleanly', { timeout: 120_000 }, async () => {
+  await using directory = await temporaryDirectory();
+  const [link, socket, logFile] = ['etcd', 'notify', 'log'].map((name) => join(directory.path, name));
+  symlinkSync(join(import.meta.dirname, '../../bin/quorate.cjs'), link!);
+  await using systemd = await listen(socket!);
+  const port = await freePorts(2);
+  const [client, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
+  const args = ['-name', 'a', '-listen-client-urls', client, '-advertise-client-urls', client, '--snapshot-count=5'];
+  const env = {
+    NOTIFY_SOCKET: socket!,
+    ETCD_DATA_DIR: join(directory.path, 'data'),
+    ETCD_LISTEN_PEER_URLS: peer,
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: peer,
+    ETCD_LOG_OUTPUTS: `stderr,${logFile}`,
+  };
+  await using member = new Program(link!, args, { env });
+
+  assert.equal(await Promise.race([systemd.next(), member.ended]), `${member.child.pid} READY=1`);
+  const put = await fetch(`${client}/v3/kv/put`, { method: 'POST', body: '{"key": "YQ==", "value": "Yg=="}' });
+  assert.equal(put.status, 200, await put.text());
+  assert.match(readFileSync(`/proc/${member.child.pid}/cmdline`, 'utf8'), /--max-old-space-size=/);
+
+  member.child.kill('SIGTERM');
+  const { code, stderr } = await member.ended;
+  assert.equal(code, 0, stderr);
+  for (const log of [stderr, readFileSync(logFile!, 'utf8')]) {
+    const lines = log.trimEnd().split('\n').map((line) => JSON.parse(line));
+    assert.equal(lines.filter(({ flag }) => flag === '--snapshot-count').length, 1);
+    assert.equal(lines.filter(({ msg }) => msg === 'ready to serve client requests').length, 1);
+  }
+});
+
+test('an abstract socket is notified, and a missing one is an error', async () => {
+  const socket = `@quorate-test-${process.pid}`;
+  await assert.rejects(notifySystemd(socket, 'READY=1'), /cannot send to NOTIFY_SOCKET/);
+  await using systemd = await listen(socket);
+  await notifySystemd(socket, 'READY=1');
+  assert.equal(await systemd.next(), `${process.pid} READY=1`);
+});
