@@ -20,7 +20,8 @@ function isSetUpAsEtcd(env: Environment, exists: (path: string) => boolean): boo
   if (!env['ETCD_LISTEN_CLIENT_URLS'] && !env['ETCD_CONFIG_FILE']) return false;
   // Bitnami's startup script enables authentication with this password. Without the script, the store would be open.
   if (env['ETCD_ROOT_PASSWORD'] || env['ETCD_ROOT_PASSWORD_FILE']) return false;
-  const nodeSetting = /^QUORATE_(?:CONFIG|NAME|JOIN|INITIAL_CLUSTER|BOOTSTRAP_EXPECT|(?:LISTEN|ADVERTISE|\w+_TLS)_\w+)$/;
+  const nodeSetting =
+    /^QUORATE_(?:CONFIG|NAME|JOIN|INITIAL_CLUSTER|BOOTSTRAP_EXPECT|(?:LISTEN|ADVERTISE|\w+_TLS)_\w+)$/;
   if (Object.keys(env).some((name) => nodeSetting.test(name) && env[name])) return false;
   const mayShareDirectory = Boolean(env['ETCD_DATA_DIR'] || env['ETCD_CONFIG_FILE']);
   return mayShareDirectory || !exists(join(env['QUORATE_DATA_DIR'] ?? '', 'identity'));

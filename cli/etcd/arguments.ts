@@ -35,6 +35,8 @@ function unknownFlag(spelling: string): UserError {
 
 function notAFlag(argument: string, previous: Given | undefined): UserError {
   const followsBoolean = previous !== undefined && etcdFlags[previous.name].type.placeholder === null;
-  const advice = followsBoolean ? `to set a value, write ${previous.where}=${argument}` : 'use --help to list the flags';
+  const advice = followsBoolean
+    ? `to set a value, write ${previous.where}=${argument}`
+    : 'use --help to list the flags';
   return new UserError(`'${argument}' is not a valid flag; ${advice}`);
 }

@@ -59,7 +59,8 @@ export function readConfigFile(file: string, readFile: (file: string) => string)
       throw new UserError(`${where} is not supported: restrict clients with allowed-hostname, or with users and roles`);
     }
     const name = keys.get(key);
-    if (name === undefined) warnings.push({ event: 'etcd_flag_ignored', fields: { flag: where, why: whyUnknown(key) } });
+    if (name === undefined)
+      warnings.push({ event: 'etcd_flag_ignored', fields: { flag: where, why: whyUnknown(key) } });
     else given.push(checked({ name, text: flagText(name, value, where), where }, 1));
   }
   return { given, warnings };

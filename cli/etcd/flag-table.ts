@@ -49,7 +49,11 @@ const current = {
   version: mapped(bool, 'false', 'Print the versions of Quorate and of the etcd API that it serves, and exit.'),
   name: mapped(text('NAME'), 'default', 'Name of this member.'),
   'data-dir': mapped(text('DIR'), '', 'Data directory. Defaults to NAME.etcd in the working directory.'),
-  'wal-dir': mapped(text('DIR'), '', "Directory of etcd's WAL, for the import. Quorate keeps its Raft log in --data-dir."),
+  'wal-dir': mapped(
+    text('DIR'),
+    '',
+    "Directory of etcd's WAL, for the import. Quorate keeps its Raft log in --data-dir.",
+  ),
   'heartbeat-interval': mapped(uint, '100', 'Interval between leader heartbeats, in milliseconds.'),
   'election-timeout': mapped(uint, '1000', 'Time without a leader before an election starts, in milliseconds.'),
   'initial-election-tick-advance': ignored(bool, 'true', 'Quorate has no setting for the first election.'),
@@ -59,7 +63,11 @@ const current = {
 
   // Addresses
   'listen-client-urls': mapped(urls, 'http://localhost:2379', 'URLs to listen on for client traffic.'),
-  'listen-client-http-urls': mapped(urls, '', 'URLs to listen on for HTTP. --listen-client-urls then serves only gRPC.'),
+  'listen-client-http-urls': mapped(
+    urls,
+    '',
+    'URLs to listen on for HTTP. --listen-client-urls then serves only gRPC.',
+  ),
   'listen-peer-urls': mapped(urls, 'http://localhost:2380', 'URLs to listen on for peer traffic.'),
   'listen-metrics-urls': mapped(urls, '', 'Additional URLs that serve only metrics and health checks.'),
   'advertise-client-urls': mapped(urls, 'http://localhost:2379', 'Client URLs that this member advertises.'),
@@ -115,7 +123,11 @@ const current = {
   'peer-crl-file': mapped(file, '', 'Revocation list for peer certificates.'),
   'peer-cert-allowed-cn': mapped(list, '', 'Common names, one of which a peer certificate must have.'),
   'peer-cert-allowed-hostname': mapped(list, '', 'Host names, one of which a peer certificate must be valid for.'),
-  'peer-skip-client-san-verification': mapped(bool, 'false', "Accept a certificate that does not name the peer's address."),
+  'peer-skip-client-san-verification': mapped(
+    bool,
+    'false',
+    "Accept a certificate that does not name the peer's address.",
+  ),
   'peer-auto-tls': mapped(bool, 'false', 'Generate a self-signed certificate for https peer URLs.'),
   'self-signed-cert-validity': mapped(uint, '1', 'Lifetime of generated certificates, in years.'),
   'cipher-suites': mapped(list, '', 'Allowed cipher suites for TLS 1.2, by their IANA names.'),
@@ -133,8 +145,16 @@ const current = {
   // Limits
   'max-request-bytes': mapped(uint, '1572864', 'Maximum size of a request, in bytes. Capped at 64 MiB.'),
   'max-txn-ops': mapped(uint, '128', 'Maximum number of operations in a transaction. Capped at 65536.'),
-  'max-concurrent-streams': mapped(uint, '4294967295', 'Maximum number of streams per connection. It can only lower the built-in limit.'),
-  'quota-backend-bytes': mapped(int, '0', 'Database size that raises the NOSPACE alarm. 0 means 2 GiB, and -1 no quota.'),
+  'max-concurrent-streams': mapped(
+    uint,
+    '4294967295',
+    'Maximum number of streams per connection. It can only lower the built-in limit.',
+  ),
+  'quota-backend-bytes': mapped(
+    int,
+    '0',
+    'Database size that raises the NOSPACE alarm. 0 means 2 GiB, and -1 no quota.',
+  ),
   'watch-progress-notify-interval': mapped(duration, '10m', 'Interval between progress notifications on idle watches.'),
 
   // Storage

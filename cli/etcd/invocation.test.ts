@@ -22,7 +22,8 @@ test('every default is a value of its type', () => {
 
 test('no flag that restricts access is ignored', () => {
   const restricting = flagNames.filter(
-    (name) => /tls|cert|crl|cipher|ca-file|auth|cors|whitelist|gateway|listen/.test(name) && !/^discovery/.test(name),
+    (name) =>
+      /tls|cert|crl|cipher|ca-file|auth|cors|whitelist|gateway|listen/.test(name) && !name.startsWith('discovery'),
   );
   assert.ok(restricting.length > 25);
   for (const name of restricting) assert.notEqual(etcdFlags[name].handling, 'Ignored', name);

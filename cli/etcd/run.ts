@@ -38,7 +38,9 @@ function onReady(log: Log): void {
   log('info', 'ready', { msg: 'ready to serve client requests' });
   const socket = process.env['NOTIFY_SOCKET'];
   if (!socket) return;
-  notifySystemd(socket, 'READY=1').catch((error: Error) => log('error', 'systemd_not_notified', { why: error.message }));
+  notifySystemd(socket, 'READY=1').catch((error: Error) =>
+    log('error', 'systemd_not_notified', { why: error.message }),
+  );
 }
 
 /** Returns the file descriptors of `--log-outputs`. Under systemd, standard error leads to the journal. */

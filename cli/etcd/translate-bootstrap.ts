@@ -24,7 +24,10 @@ function initialMembers(flags: Flags): InitialPeer[] {
     const [name = '', text = ''] = item.split(/=(.*)/s);
     const url = parseUrl(text);
     if (url !== undefined) return { name: name.trim(), url };
-    throw flags.invalid('initial-cluster', 'must be a comma-separated list of NAME=URL, such as a=http://10.0.0.1:2380');
+    throw flags.invalid(
+      'initial-cluster',
+      'must be a comma-separated list of NAME=URL, such as a=http://10.0.0.1:2380',
+    );
   });
   return [...Map.groupBy(pairs, ({ name }) => name)].map(([name, own]) => ({
     name,
@@ -45,7 +48,10 @@ function verify(flags: Flags, members: readonly InitialPeer[], self: Self): void
     listed.peerUrls.every((url) => self.peerUrls.some((own) => mayBeSame(url, own)));
   if (flags.values['initial-cluster-state'] === 'new' && !matches) {
     const advertise = flags.where('initial-advertise-peer-urls');
-    throw flags.invalid('initial-cluster', `must give '${self.name}' the URLs of ${advertise} (${self.peerUrls.join(',')})`);
+    throw flags.invalid(
+      'initial-cluster',
+      `must give '${self.name}' the URLs of ${advertise} (${self.peerUrls.join(',')})`,
+    );
   }
 }
 

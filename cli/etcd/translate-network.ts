@@ -86,7 +86,10 @@ function clientListeners(flags: Flags): ClientListener[] {
   if (main.length === 0) throw flags.invalid('listen-client-urls', 'must have at least one URL');
   const taken = flags.values['listen-client-urls'].map(addressOf);
   if (flags.values['listen-client-http-urls'].some((url) => taken.includes(addressOf(url)))) {
-    throw flags.invalid('listen-client-http-urls', `must not share an address with ${flags.where('listen-client-urls')}`);
+    throw flags.invalid(
+      'listen-client-http-urls',
+      `must not share an address with ${flags.where('listen-client-urls')}`,
+    );
   }
   return [
     ...main.map((listener) => ({ ...listener, serves: http.length === 0 ? 'All' : 'Grpc' }) as const),
@@ -134,7 +137,10 @@ function tlsFor(
     .join(', ');
   const served = listenFlags.filter((name) => name !== 'listen-metrics-urls').flatMap((name) => flags.values[name]);
   const plain = served.filter((url) => !hasTls(url));
-  const fields = { urls: plain.join(','), why: `As in etcd, these URLs have no TLS and are exempt from ${restrictions}.` };
+  const fields = {
+    urls: plain.join(','),
+    why: `As in etcd, these URLs have no TLS and are exempt from ${restrictions}.`,
+  };
   const warnings = restrictions === '' || plain.length === 0 ? [] : [{ event: 'listener_without_tls', fields }];
   const urlsFlag = listenFlags.find((name) => flags.values[name].some(hasTls));
   if (urlsFlag === undefined) return { tls: null, warnings };

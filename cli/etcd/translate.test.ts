@@ -41,7 +41,10 @@ test("the defaults are etcd's", () => {
 
 test("a member that listens on 0.0.0.0 advertises the machine's address instead of the default", () => {
   assert.equal(configOf('--listen-peer-urls=http://0.0.0.0:7000').advertisePeer, '10.0.0.7:7000');
-  assert.equal(configOf('--listen-peer-urls=http://0.0.0.0:2380', { defaultHost: null }).advertisePeer, 'localhost:2380');
+  assert.equal(
+    configOf('--listen-peer-urls=http://0.0.0.0:2380', { defaultHost: null }).advertisePeer,
+    'localhost:2380',
+  );
 });
 
 test('each address gets one listener', () => {
@@ -59,7 +62,10 @@ test('each address gets one listener', () => {
 
 test('the retention is in hours, a duration or revisions', () => {
   const compaction = (args: string): object => {
-    const { intervalMs: _, ...rest } = { intervalMs: 0, ...configOf(`--auto-compaction-retention=${args}`).autoCompaction };
+    const { intervalMs: _, ...rest } = {
+      intervalMs: 0,
+      ...configOf(`--auto-compaction-retention=${args}`).autoCompaction,
+    };
     return rest;
   };
   assert.deepEqual(compaction('2'), { kind: 'Periodic', retentionMs: 7_200_000 });
@@ -94,7 +100,10 @@ test('a CA alone makes client certificates mandatory, but does not make them nam
 
 test('a restriction that a URL without TLS escapes causes a warning', () => {
   const { warnings } = translated('--peer-client-cert-auth');
-  assert.deepEqual([warnings[0]?.event, warnings[0]?.fields['urls']], ['listener_without_tls', 'http://localhost:2380']);
+  assert.deepEqual(
+    [warnings[0]?.event, warnings[0]?.fields['urls']],
+    ['listener_without_tls', 'http://localhost:2380'],
+  );
 });
 
 test('cipher suites get the names that OpenSSL knows', () => {

@@ -97,7 +97,9 @@ function cappedLimits(flags: Flags): Warning[] {
     .map((name) => ({ event: 'etcd_flag_capped', fields: { flag: flags.where(name), limit: String(CAPS[name]) } }));
 }
 
-function authentication(flags: Flags): Pick<Config, 'authToken' | 'simpleTokenTtlMs' | 'bcryptCost' | 'anonymousStatus'> {
+function authentication(
+  flags: Flags,
+): Pick<Config, 'authToken' | 'simpleTokenTtlMs' | 'bcryptCost' | 'anonymousStatus'> {
   const { 'auth-token': kind, 'auth-token-ttl': ttlSeconds, 'bcrypt-cost': cost } = flags.values;
   const token = authToken.safeParse(kind);
   if (!token.success) throw flags.invalid('auth-token', token.error.issues[0]!.message);

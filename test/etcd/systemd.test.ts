@@ -64,7 +64,10 @@ test('the main process notifies systemd once it accepts writes, and stops cleanl
   const { code, stderr } = await member.ended;
   assert.equal(code, 0, stderr);
   for (const log of [stderr, readFileSync(logFile!, 'utf8')]) {
-    const lines = log.trimEnd().split('\n').map((line) => JSON.parse(line));
+    const lines = log
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line));
     assert.equal(lines.filter(({ flag }) => flag === '--snapshot-count').length, 1);
     assert.equal(lines.filter(({ msg }) => msg === 'ready to serve client requests').length, 1);
   }
