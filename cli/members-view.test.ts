@@ -27,10 +27,10 @@ test('rows show the lag behind the newest commit, and why a member is unhealthy'
   const parked: ApiStatus = { ...bare, name: 'm3', state: 'Parked', reason: 'NoData' };
   assert.deepEqual(
     statusRows([
-      { endpoint: 'http://a', status, trouble: null },
-      { endpoint: 'http://b', status: behind, trouble: 'no leader' },
-      { endpoint: 'http://c', status: parked, trouble: 'parked: NoData' },
-      { endpoint: 'http://d', status: null, trouble: 'connection refused' },
+      { endpoint: 'http://a', status, problem: null },
+      { endpoint: 'http://b', status: behind, problem: 'no leader' },
+      { endpoint: 'http://c', status: parked, problem: 'parked: NoData' },
+      { endpoint: 'http://d', status: null, problem: 'connection refused' },
     ]),
     [
       ['m1', 'http://a', 'Leader', 3, 120, 118, 2, '2.0 KiB', 'yes'],
@@ -65,7 +65,7 @@ test('queries each discovered member once', async () => {
   );
   const views = await viewMembers(createClient({ endpoints: [first.url] }));
   assert.deepEqual(
-    views.map(({ endpoint, trouble }) => [endpoint, trouble]),
+    views.map(({ endpoint, problem }) => [endpoint, problem]),
     [
       [first.url, null],
       [second.url, 'no leader known'],

@@ -7,7 +7,7 @@ export type MemberView = {
   readonly endpoint: string;
   readonly status: ApiStatus | null;
   /** Why the member is not ready or does not respond; null if it is healthy. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
 };
 
 /** Queries the endpoints, and any other members that they know. */
@@ -22,26 +22,26 @@ export async function viewMembers(client: Client): Promise<MemberView[]> {
       .flatMap(({ client_url }) => client_url ?? []),
   );
   const more = [...others].filter((url) => !known.has(url)).map(async (url) => (await client.at(url).statuses())[0]!);
-  return Promise.all([...asked, ...(await Promise.all(more))].map((one) => withTrouble(client, one)));
+  return Promise.all([...asked, ...(await Promise.all(more))].map((one) => withProblem(client, one)));
 }
 
-async function withTrouble(client: Client, one: EndpointStatus): Promise<MemberView> {
+async function withProblem(client: Client, one: EndpointStatus): Promise<MemberView> {
   const { endpoint } = one;
   if ('error' in one)
     return {
       endpoint,
       status: null,
-      trouble: one.error.message.replace(/^no member answered: /, '').replace(`${endpoint}: `, ''),
+      problem: one.error.message.replace(/^no member answered: /, '').replace(`${endpoint}: `, ''),
     };
   const { status } = one;
   if (status.state === 'Parked')
     return {
       endpoint,
       status,
-      trouble: `parked: ${status.reason}${status.message === undefined ? '' : `, ${status.message}`}`,
+      problem: `parked: ${status.reason}${status.message === undefined ? '' : `, ${status.message}`}`,
     };
-  const trouble = await notReady(client.at(endpoint));
-  return { endpoint, status, trouble: trouble ?? troubleWithData(status) };
+  const problem = await notReady(client.at(endpoint));
+  return { endpoint, status, problem: problem ?? dataProblemOf(status) };
 }
 
 async function notReady(member: Client): Promise<string | null> {
@@ -53,7 +53,7 @@ async function notReady(member: Client): Promise<string | null> {
   }
 }
 
-function troubleWithData(status: ApiStatus): string | null {
+function dataProblemOf(status: ApiStatus): string | null {
   if ((status.corrupt_members ?? []).length > 0)
     return 'data corruption detected: members have different keys, so writes are rejected';
   if (status.replication?.state === 'Diverged') return 'the standby has diverged from its source';
@@ -78,8 +78,8 @@ export const statusHeaders: readonly string[] = [
 
 export function statusRows(views: readonly MemberView[]): Cell[][] {
   const newestCommit = Math.max(0, ...views.map(({ status }) => status?.commit ?? 0));
-  return views.map(({ endpoint, status, trouble }) => {
-    const healthy = trouble === null ? 'yes' : `no: ${trouble}`;
+  return views.map(({ endpoint, status, problem }) => {
+    const healthy = problem === null ? 'yes' : `no: ${problem}`;
     if (status === null) return [null, endpoint, null, null, null, null, null, null, healthy];
     const { name, term, commit, applied, db_size_bytes: size } = status;
     const lag = applied === undefined ? null : newestCommit - applied;

@@ -216,7 +216,7 @@ const words: ErrorTexts = {
   hintFor: ({ code, message }) => {
     if (code === 'unauthenticated') return 'check --user, --token-file, or --cert and --key';
     // Suggest starting a cluster only if the connection was refused, because that would not fix any other failure.
-    const isNobodyThere = code === 'unreachable' && /^no member answered: .*: connection refused$/.test(message);
-    return isNobodyThere ? 'is the cluster running? Start one with: quorate up' : null;
+    const isConnectionRefused = code === 'unreachable' && /^no member answered: .*: connection refused$/.test(message);
+    return isConnectionRefused ? 'is the cluster running? Start one with: quorate up' : null;
   },
 };

@@ -96,8 +96,8 @@ export async function nextBootstrapStep(founders: readonly InitialMemberView[]):
   }
   const disagreement = findDisagreement(members);
   if (disagreement !== null) return refuse(disagreement);
-  const away = views.filter((founder) => founder.status === null);
-  if (away.length > 0) return { kind: 'Wait', message: `waiting for ${away.map(nameOf).join(', ')}` };
+  const unavailable = views.filter((founder) => founder.status === null);
+  if (unavailable.length > 0) return { kind: 'Wait', message: `waiting for ${unavailable.map(nameOf).join(', ')}` };
 
   const granted = members.filter(({ status }) => status.cluster_id !== undefined);
   const empty = members.filter(({ status }) => status.cluster_id === undefined);

@@ -179,8 +179,8 @@ export class Caller {
       if (result.certainty === 'Unknown') this.leave(endpoint);
       if (!mayRetry) throw result.error;
       const delayMs = delayBeforeRetryMs(result, attempts, this.endpoints.length, Math.random());
-      const isAnybodyThere = findings.hasResponse || attempts < this.endpoints.length;
-      if (performance.now() + delayMs >= (isAnybodyThere ? deadlineMs : silenceDeadlineMs)) {
+      const mayBeReachable = findings.hasResponse || attempts < this.endpoints.length;
+      if (performance.now() + delayMs >= (mayBeReachable ? deadlineMs : silenceDeadlineMs)) {
         if (result.error.code === 'unreachable')
           result.error.message = whyUnreachable([...reasons.values()], findings, beforeTokenMs, timeoutMs);
         throw result.error;

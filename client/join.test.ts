@@ -5,7 +5,7 @@ import { joinCluster, nextJoinStep } from './join.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
 import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 
-const newcomer: ApiStatus = {
+const newMember: ApiStatus = {
   name: 'm3',
   incarnation: 'new',
   peer_address: 'm3:2380',
@@ -25,12 +25,12 @@ function clusterOf(...members: ApiMember[]): ApiCluster {
   return { cluster_id: 'aaaaaaaaaaaaaaaa', config_index: 12, members };
 }
 
-const joined: ApiStatus = { ...newcomer, state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
+const joined: ApiStatus = { ...newMember, state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
 
 test('an empty member is added, sent its join record, caught up and promoted, in that order', () => {
-  assert.deepEqual(nextJoinStep(newcomer, clusterOf(member(1)), 9, {}), { kind: 'Add' });
+  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1)), 9, {}), { kind: 'Add' });
   const cluster = clusterOf(member(1), member(3, 'Learner', 'new'));
-  assert.deepEqual(nextJoinStep(newcomer, cluster, 9, {}), { kind: 'Tell', id: 3 });
+  assert.deepEqual(nextJoinStep(newMember, cluster, 9, {}), { kind: 'Tell', id: 3 });
   assert.deepEqual(nextJoinStep({ ...joined, state: 'Joining' }, cluster, 9, {}), { kind: 'CatchUp', id: 3 });
   assert.deepEqual(nextJoinStep({ ...joined, applied: 10 }, cluster, 90_000, {}), { kind: 'CatchUp', id: 3 });
   assert.deepEqual(nextJoinStep({ ...joined, applied: 89_990 }, cluster, 90_000, {}), { kind: 'Promote', id: 3 });
@@ -44,17 +44,17 @@ test('an empty member is added, sent its join record, caught up and promoted, in
 
 test('a joining member claims an entry that was added by address only', () => {
   const place = { ...member(3, 'Learner', ''), name: '' };
-  assert.deepEqual(nextJoinStep(newcomer, clusterOf(member(1), place), 9, {}), { kind: 'Add' });
+  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1), place), 9, {}), { kind: 'Add' });
 });
 
 test('a name or address held by another data directory is rejected unless replace is set', () => {
-  const byName = nextJoinStep(newcomer, clusterOf(member(1), member(3)), 9, {});
+  const byName = nextJoinStep(newMember, clusterOf(member(1), member(3)), 9, {});
   assert.ok(byName.kind === 'Refuse');
   assert.match(byName.message, /name 'm3' is in use by member 3.*remove member 3 first, or use --replace 3/);
-  const byAddress = nextJoinStep({ ...newcomer, name: 'x' }, clusterOf(member(1), member(3)), 9, { replace: 1 });
+  const byAddress = nextJoinStep({ ...newMember, name: 'x' }, clusterOf(member(1), member(3)), 9, { replace: 1 });
   assert.ok(byAddress.kind === 'Refuse');
   assert.match(byAddress.message, /address m3:2380 is in use by member 3/);
-  assert.deepEqual(nextJoinStep(newcomer, clusterOf(member(1), member(3)), 9, { replace: 3 }), {
+  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1), member(3)), 9, { replace: 3 }), {
     kind: 'Remove',
     id: 3,
   });
@@ -64,7 +64,7 @@ test('members of other clusters, removed members and damaged members cannot join
   for (const [status, message] of [
     [{ ...joined, cluster_id: 'bbbbbbbbbbbbbbbb' }, /belongs to cluster b+/],
     [joined, /was removed from cluster a+/],
-    [{ ...newcomer, reason: 'Damaged', message: 'look' }, /parked \(Damaged\): look/],
+    [{ ...newMember, reason: 'Damaged', message: 'look' }, /parked \(Damaged\): look/],
   ] as [ApiStatus, RegExp][]) {
     const step = nextJoinStep(status, clusterOf(member(1)), 9, {});
     assert.ok(step.kind === 'Refuse');
@@ -74,7 +74,7 @@ test('members of other clusters, removed members and damaged members cannot join
 
 test('joinCluster succeeds after a lost add response and a premature promotion', async () => {
   let cluster = clusterOf(member(1));
-  let status: ApiStatus = newcomer;
+  let status: ApiStatus = newMember;
   let promotions = 0;
   await using running = await FakeMember.start((response, asked) => {
     if (asked.path === '/v1/status') return json(200, { ...joined, name: 'm1', commit: 9 })(response, asked);
@@ -108,7 +108,7 @@ test('joinCluster succeeds after a lost add response and a premature promotion',
 });
 
 test('joinCluster waits for a new member that is stopping', async () => {
-  await using fresh = await FakeMember.start(json(200, { ...newcomer, reason: 'Stopped' }));
+  await using fresh = await FakeMember.start(json(200, { ...newMember, reason: 'Stopped' }));
   const ending = new AbortController();
   const waits: string[] = [];
   const joining = joinCluster(createClient({ endpoints: ['http://a'] }), createClient({ endpoints: [fresh.url] }), {
@@ -123,7 +123,7 @@ test('joinCluster waits for a new member that is stopping', async () => {
 });
 
 test('joinCluster reports once that it is waiting for an unreachable cluster', async () => {
-  await using fresh = await FakeMember.start(json(200, newcomer));
+  await using fresh = await FakeMember.start(json(200, newMember));
   let tries = 0;
   const ending = new AbortController();
   const fetch = async () => {

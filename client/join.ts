@@ -61,20 +61,20 @@ const NEARLY_CAUGHT_UP_ENTRIES = 1_000;
  * @param newcomer a client whose only endpoint is the new member
  * @throws {QuorateError} `member_exists` if the member cannot join; the message says what to do
  */
-export async function joinCluster(cluster: Client, newcomer: Client, options: JoinOptions = {}): Promise<number> {
+export async function joinCluster(cluster: Client, newMember: Client, options: JoinOptions = {}): Promise<number> {
   checkOptions(options, joinOptions);
   const { signal, patienceMs = Number.POSITIVE_INFINITY, onProgress } = options;
-  let lastTrouble = '';
+  let lastProblem = '';
   for (let lastSeenMs = performance.now(); ; ) {
-    const view = await look(cluster, newcomer, signal);
+    const view = await look(cluster, newMember, signal);
     if (view instanceof QuorateError) {
       if (performance.now() - lastSeenMs > patienceMs) throw view;
-      if (view.message !== lastTrouble) options.onWait?.(`waiting to join: ${view.message}`);
-      lastTrouble = view.message;
+      if (view.message !== lastProblem) options.onWait?.(`waiting to join: ${view.message}`);
+      lastProblem = view.message;
       continue;
     }
     lastSeenMs = performance.now();
-    lastTrouble = '';
+    lastProblem = '';
     const { status, membership, commit } = view;
     const step = nextJoinStep(status, membership, commit, options);
     const expected = { expected_config_index: membership.config_index };
@@ -92,7 +92,7 @@ export async function joinCluster(cluster: Client, newcomer: Client, options: Jo
         await attempt(() => cluster.addMember({ ...identity(status), ...expected }, { signal }), signal);
         break;
       case 'Tell':
-        await attempt(() => newcomer.join(invitation(status, membership, step.id), { signal }), signal);
+        await attempt(() => newMember.join(invitation(status, membership, step.id), { signal }), signal);
         break;
       case 'CatchUp':
         onProgress?.({ step: 'CatchingUp', id: step.id, applied: status.applied ?? 0, commit });
@@ -111,11 +111,11 @@ export async function joinCluster(cluster: Client, newcomer: Client, options: Jo
  */
 async function look(
   cluster: Client,
-  newcomer: Client,
+  newMember: Client,
   signal: AbortSignal | undefined,
 ): Promise<{ status: ApiStatus; membership: ApiCluster; commit: number } | QuorateError> {
   try {
-    const status = await newcomer.status({ signal });
+    const status = await newMember.status({ signal });
     if (isBetweenRuns(status)) throw new QuorateError('unreachable', `'${status.name}' is starting or stopping`);
     const membership = await cluster.cluster({ signal });
     return { status, membership, commit: (await cluster.status({ signal })).commit ?? 0 };
@@ -128,12 +128,12 @@ async function look(
 
 /** Decides the next step from the status of the new member. */
 export function nextJoinStep(
-  newcomer: ApiStatus,
+  newMember: ApiStatus,
   cluster: ApiCluster,
   commit: number,
   options: Pick<JoinOptions, 'replace' | 'asLearner'>,
 ): JoinStep {
-  const { name, peer_address, incarnation, cluster_id, state, reason } = newcomer;
+  const { name, peer_address, incarnation, cluster_id, state, reason } = newMember;
   if (cluster_id !== undefined && cluster_id !== cluster.cluster_id) {
     return refuse(
       `'${name}' belongs to cluster ${cluster_id}, not to ${cluster.cluster_id}; only a member with an empty ` +
@@ -141,9 +141,9 @@ export function nextJoinStep(
     );
   }
   if (state === 'Parked' && reason !== 'NoData')
-    return refuse(`'${name}' is parked (${reason}): ${newcomer.message ?? ''}`);
+    return refuse(`'${name}' is parked (${reason}): ${newMember.message ?? ''}`);
   const place = cluster.members.find((member) => member.incarnation === incarnation);
-  if (place !== undefined) return stepInPlace(newcomer, place, commit, options);
+  if (place !== undefined) return stepInPlace(newMember, place, commit, options);
 
   if (cluster_id !== undefined)
     return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data directory`);
@@ -160,15 +160,15 @@ export function nextJoinStep(
 }
 
 function stepInPlace(
-  newcomer: ApiStatus,
+  newMember: ApiStatus,
   place: ApiMember,
   commit: number,
   options: Pick<JoinOptions, 'asLearner'>,
 ): JoinStep {
   const { id, role } = place;
-  if (newcomer.state === 'Parked') return { kind: 'Tell', id };
+  if (newMember.state === 'Parked') return { kind: 'Tell', id };
   if (role === 'Voter') return { kind: 'Joined', id };
-  if (newcomer.state === 'Joining' || (newcomer.applied ?? 0) + NEARLY_CAUGHT_UP_ENTRIES < commit)
+  if (newMember.state === 'Joining' || (newMember.applied ?? 0) + NEARLY_CAUGHT_UP_ENTRIES < commit)
     return { kind: 'CatchUp', id };
   return options.asLearner === true ? { kind: 'Joined', id } : { kind: 'Promote', id };
 }
@@ -185,11 +185,11 @@ function identity({ name, peer_address, incarnation }: ApiStatus): {
   return { name, peer_address, incarnation };
 }
 
-function invitation(newcomer: ApiStatus, cluster: ApiCluster, id: number): Parameters<Client['join']>[0] {
+function invitation(newMember: ApiStatus, cluster: ApiCluster, id: number): Parameters<Client['join']>[0] {
   const peers = cluster.members
     .filter((member) => member.id !== id && member.incarnation !== '')
     .map(({ id, peer_address, incarnation }) => ({ id, peer_address, incarnation }));
-  return { cluster_id: cluster.cluster_id, member_id: id, incarnation: newcomer.incarnation, peers };
+  return { cluster_id: cluster.cluster_id, member_id: id, incarnation: newMember.incarnation, peers };
 }
 
 /**

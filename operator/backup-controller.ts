@@ -103,21 +103,23 @@ export class BackupController {
     }
     const runs = await this.#runsOf({ namespace, name }, backups);
     if (cluster === null) {
-      for (const telling of decideOrphans(name, runs, clock.wallMs())) await this.#tell(namespace, telling, fence);
+      for (const event of decideOrphans(name, runs, clock.wallMs())) await this.#updateStatus(namespace, event, fence);
       return {};
     }
     if (cluster.spec.backup === undefined && cluster.status.backup === undefined && runs.length === 0) return {};
     const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
     for (const step of steps) await this.#run(step, cluster, fence);
-    const told =
+    const backupStatus =
       summary === undefined
         ? undefined
         : withLog(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
-    await writeStatus(cluster, withBackup(cluster, told), this.#parts.api, fence);
+    await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, fence);
     const isRefused = ({ uid, refused }: BackupRun): boolean =>
       refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
     if (runs.some(isRefused)) return { againAfterMs: STALE_VIEW_MS };
-    return { againAfterMs: told?.log?.archived === false ? Math.min(againAfterMs, LOG_AGAIN_MS) : againAfterMs };
+    return {
+      againAfterMs: backupStatus?.log?.archived === false ? Math.min(againAfterMs, LOG_AGAIN_MS) : againAfterMs,
+    };
   }
 
   async #runsOf({ namespace, name }: ObjectName, { runs, jobs }: BackupCaches): Promise<readonly BackupRun[]> {
@@ -164,8 +166,8 @@ export class BackupController {
         return;
       case 'Start':
         return this.#start(step.run, cluster, fence);
-      case 'Tell': {
-        await this.#tell(namespace, step, fence);
+      case 'UpdateStatus': {
+        await this.#updateStatus(namespace, step, fence);
         const { event } = step;
         if (event === null) return;
         this.#record(cluster, event);
@@ -233,7 +235,7 @@ export class BackupController {
     return { words, isNameTaken: true };
   }
 
-  async #tell(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {
+  async #updateStatus(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {
     const { name, uid, resourceVersion } = run;
     const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
     await this.#parts.api.patch(raftBackupKind, { namespace, name }, { status }, options);

@@ -202,8 +202,8 @@ function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
   const isAvailable = conditions?.find(({ type }) => type === 'Available')?.status === 'True';
   const hasReadyVoter = members?.some(({ ready, role }) => ready && (role === 'Leader' || role === 'Follower'));
   const { uid, generation } = cluster?.metadata ?? {};
-  const hasNewRights = plan?.action === 'SetAuthentication';
-  return JSON.stringify([uid, generation, clusterID, isAvailable, hasReadyVoter, hasNewRights, follow?.state]);
+  const isAuthChanged = plan?.action === 'SetAuthentication';
+  return JSON.stringify([uid, generation, clusterID, isAvailable, hasReadyVoter, isAuthChanged, follow?.state]);
 }
 
 /**

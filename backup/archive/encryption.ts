@@ -19,7 +19,7 @@ export const encryptionSchema = z.object({
 });
 type Encryption = z.infer<typeof encryptionSchema>;
 
-const PIECE_BYTES = 64 << 10;
+const CHUNK_BYTES = 64 << 10;
 const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
 
@@ -58,7 +58,7 @@ export async function* encrypt(
   header: Buffer,
 ): AsyncGenerator<Uint8Array, void> {
   const objectKey = derived(key, Buffer.from(salt, 'hex'), 'object', 32);
-  for await (const { part, nonce } of numbered(inParts(content, PIECE_BYTES))) {
+  for await (const { part, nonce } of numbered(inParts(content, CHUNK_BYTES))) {
     const cipher = createCipheriv('aes-256-gcm', objectKey, nonce).setAAD(header);
     yield Buffer.concat([cipher.update(part), cipher.final(), cipher.getAuthTag()]);
   }
@@ -72,7 +72,7 @@ export async function* decrypt(
   header: Buffer,
 ): AsyncGenerator<Uint8Array, void> {
   const objectKey = derived(key, Buffer.from(salt, 'hex'), 'object', 32);
-  for await (const { part, nonce } of numbered(inParts(content, PIECE_BYTES + TAG_BYTES))) {
+  for await (const { part, nonce } of numbered(inParts(content, CHUNK_BYTES + TAG_BYTES))) {
     if (part.length < TAG_BYTES) throw new BackupError('the object is corrupt: its encrypted data is truncated');
     const decipher = createDecipheriv('aes-256-gcm', objectKey, nonce).setAAD(header);
     decipher.setAuthTag(part.subarray(-TAG_BYTES));

@@ -4,7 +4,7 @@
  * Committed entries are the same on every member, so it is safe for concurrent archivers to write overlapping objects.
  */
 import type { Entry } from '../../node/raft/types.ts';
-import { encodePiece, readPieces } from '../../node/storage/log/piece-codec.ts';
+import { encodeLogChunk, readLogChunks } from '../../node/storage/log/chunk-codec.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -13,7 +13,7 @@ import { BackupError } from '../error.ts';
 import { chainAfter, firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
 
 /** Entries are packed and read in batches of about this size. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 /** A busy day produces 17,000 objects. Deleting them one by one would take ten minutes. */
 const REMOVALS_AT_ONCE = 32;
 const NAME = /^(\d{16})-(\d{16})\.entries$/;
@@ -67,7 +67,7 @@ export class ArchivedLog {
   async add(entries: readonly Entry[]): Promise<void> {
     const name = this.#nameOf({ first: entries[0]!.index, last: entries.at(-1)!.index });
     try {
-      await this.#destination.create(name, pack(piecesOf(entries), this.#keys));
+      await this.#destination.create(name, pack(chunksOf(entries), this.#keys));
     } catch (error) {
       if (!(error instanceof ObjectExists)) throw error;
     }
@@ -79,7 +79,7 @@ export class ArchivedLog {
     for (const span of chainAfter(await this.spans(), index)) {
       const name = this.#nameOf(span);
       try {
-        for await (const entries of readPieces(unpack(this.#destination.read(name), this.#keys))) {
+        for await (const entries of readLogChunks(unpack(this.#destination.read(name), this.#keys))) {
           const fresh = entries.filter((entry) => entry.index > last);
           if (fresh.length === 0) continue;
           if (fresh[0]!.index !== last + 1) break;
@@ -109,13 +109,13 @@ export class ArchivedLog {
   }
 }
 
-async function* piecesOf(entries: readonly Entry[]): AsyncGenerator<Uint8Array, void> {
+async function* chunksOf(entries: readonly Entry[]): AsyncGenerator<Uint8Array, void> {
   let number = 1;
   for (let from = 0; from < entries.length; ) {
     let through = from;
-    for (let bytes = 0; through < entries.length && bytes < PIECE_BYTES; through++)
+    for (let bytes = 0; through < entries.length && bytes < CHUNK_BYTES; through++)
       bytes += entries[through]!.data.length;
-    yield encodePiece(entries.slice(from, through), number++);
+    yield encodeLogChunk(entries.slice(from, through), number++);
     from = through;
   }
 }

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { QuorateError } from '../../client/errors.ts';
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { encodePiece } from '../../node/storage/log/piece-codec.ts';
+import { encodeLogChunk } from '../../node/storage/log/chunk-codec.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { compared } from '../catalog/testing/records.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
@@ -33,17 +33,17 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   const archive = new ArchivedLog(catalog);
   const ending = new AbortController();
   const messages: string[] = [];
-  const troubles: (string | null)[] = [];
+  const problems: (string | null)[] = [];
   const asked: string[] = [];
   /** A hook that runs before each store call. */
-  const store = { trouble: async (_call: 'list' | 'create'): Promise<void> => {} };
-  const troubled: Destination = {
+  const store = { problem: async (_call: 'list' | 'create'): Promise<void> => {} };
+  const unhealthy: Destination = {
     list: async (name) => {
-      await store.trouble('list');
+      await store.problem('list');
       return destination.list(name);
     },
     create: async (name, content) => {
-      await store.trouble('create');
+      await store.problem('create');
       return destination.create(name, content);
     },
     read: (name) => destination.read(name),
@@ -75,7 +75,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
           chunks: (async function* () {
             openStreams++;
             try {
-              yield encodePiece(entries, 1);
+              yield encodeLogChunk(entries, 1);
             } finally {
               openStreams--;
             }
@@ -88,12 +88,12 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   const followUntil = async (holds: () => Promise<boolean>): Promise<void> => {
     const following = archiveLog({
       client,
-      destination: troubled,
+      destination: unhealthy,
       keys,
       takeBackup,
       onMessage: (line) => void messages.push(line),
-      onProblem: (_task, trouble) => {
-        if (trouble !== troubles.at(-1)) troubles.push(trouble);
+      onProblem: (_task, problem) => {
+        if (problem !== problems.at(-1)) problems.push(problem);
       },
       signal: ending.signal,
     });
@@ -110,7 +110,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     archive,
     asked,
     messages,
-    troubles,
+    problems,
     store,
     takeBackup,
     followUntil,
@@ -175,12 +175,12 @@ test('any base backup after the gap is enough', async (t) => {
 });
 
 test('a store failure at any step only delays archiving', async (t) => {
-  const { archive, catalog, messages, troubles, store, asked, takeBackup, followUntil } = await start(t, {
+  const { archive, catalog, messages, problems, store, asked, takeBackup, followUntil } = await start(t, {
     a: { first: 1, last: 3 },
   });
   await catalog.add(compared({ cluster_id: clusterId, index: 1 }));
   const failures = ['list', 'create'];
-  store.trouble = async (call) => {
+  store.problem = async (call) => {
     if (call !== failures[0]) return;
     failures.shift();
     throw new Error(`cannot ${call}: connection refused`);
@@ -197,7 +197,7 @@ test('a store failure at any step only delays archiving', async (t) => {
     `${failing} create: connection refused; retrying`,
     'log archiving has resumed',
   ]);
-  assert.deepEqual(troubles, [`${failing} list: connection refused`, `${failing} create: connection refused`, null]);
+  assert.deepEqual(problems, [`${failing} list: connection refused`, `${failing} create: connection refused`, null]);
   assert.equal(takeBackup.mock.callCount(), 0);
 });
 
@@ -220,7 +220,7 @@ test('a permanent error ends archiving and closes all log streams', async (t) =>
   );
   assert.equal(ofBackup.openStreams(), 0);
   const ofLog = await start(t, { a: { first: 1, last: 10 } });
-  ofLog.store.trouble = async (call) => {
+  ofLog.store.problem = async (call) => {
     if (call === 'create') throw new PermanentError('the region is missing');
   };
   await assert.rejects(

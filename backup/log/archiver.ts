@@ -9,7 +9,7 @@ import { QuorateError } from '../../client/errors.ts';
 import { isTransientError } from '../../client/retry.ts';
 import type { LogStream } from '../../client/streams.ts';
 import { NewerFormat } from '../../node/storage/errors.ts';
-import { readPieces } from '../../node/storage/log/piece-codec.ts';
+import { readLogChunks } from '../../node/storage/log/chunk-codec.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import { Backoff } from '../backoff.ts';
 import { Catalog } from '../catalog/catalog.ts';
@@ -147,7 +147,7 @@ async function archiveFromMember(
     // the latest archived entry, each reconnect during the backup would raise that index and trigger another backup.
     beginBackup(firstBefore(spans, log.after) - 1);
   }
-  await archiveEntries(readPieces(log.chunks), {
+  await archiveEntries(readLogChunks(log.chunks), {
     // Hold received entries until the store accepts them, because the member may truncate them soon.
     add: (entries) => archiving.until(() => archive.add(entries)),
     onSilence: (silentMs) =>

@@ -72,13 +72,13 @@ async function list(options: ConnectionOptions): Promise<void> {
 async function add(url: string, options: AddOptions): Promise<void> {
   const { joinCluster } = await import('../../client/join.ts');
   const client = await connect(options);
-  const newcomer = client.at(url);
-  const { name } = await newcomer.status().catch((error: unknown) => {
+  const newMember = client.at(url);
+  const { name } = await newMember.status().catch((error: unknown) => {
     if (!(error instanceof QuorateError) || error.code !== 'unreachable') throw error;
     throw new UserError(`the new member does not respond; start it before you add it: ${error.message}`);
   });
   const progress = new Progress();
-  const id = await joinCluster(client, newcomer, {
+  const id = await joinCluster(client, newMember, {
     replace: options.replace,
     asLearner: options.learner,
     patienceMs: options.timeout,

@@ -5,7 +5,7 @@ import { ifDiskIsFull } from '../../backup/full-disk.ts';
 import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { compressionOf, decompress } from '../../node/etcd/snapshot-file/compressed.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/etcd/snapshot-file/etcd-snapshot.ts';
-import type { MovedIn } from '../../node/etcd/snapshot-file/from-etcd.ts';
+import type { ConversionSummary } from '../../node/etcd/snapshot-file/from-etcd.ts';
 import { withTemporary } from '../atomic-files.ts';
 import { formatBytes } from '../table.ts';
 import { UserError } from '../user-error.ts';
@@ -43,27 +43,29 @@ export async function withDecompressed<T>(
 /**
  * Calls `use` with the file, after converting it if it is an etcd snapshot.
  * @param directory the directory for temporary files, which are about as large as the snapshot
- * @param goesOn whether to keep etcd's revisions without a revision bump (--go-on)
+ * @param keepsRevisions whether to keep etcd's revisions without a revision bump (--go-on)
  */
 export async function withConverted<T>(
   file: string,
   directory: string,
-  goesOn: boolean,
+  keepsRevisions: boolean,
   use: (file: string) => Promise<T>,
 ): Promise<T> {
   if (!(await isOfEtcd(file))) {
-    if (!goesOn) return use(file);
+    if (!keepsRevisions) return use(file);
     throw new UserError(`--go-on applies only to etcd snapshots, and ${file} is not one: remove the flag`, 2);
   }
   // Load the RocksDB binding only when a conversion needs it.
   const { convertEtcdSnapshot } = await import('../../node/etcd/snapshot-file/from-etcd.ts');
   return withTemporary(join(directory, 'of-etcd'), (converted) =>
     withTemporary(`${converted}-scratch`, async (scratchDirectory) => {
-      const moved = await convertEtcdSnapshot(file, converted, { goesOn, scratchDirectory }).catch((error: unknown) => {
-        const noRoom = `${directory}: not enough disk space to convert ${file}, which temporarily needs up to twice its size`;
-        throw ifDiskIsFull(error, `${noRoom}. Free some space and try again`);
-      });
-      process.stderr.write(`${describe(moved, goesOn).join('\n')}\n`);
+      const moved = await convertEtcdSnapshot(file, converted, { keepsRevisions, scratchDirectory }).catch(
+        (error: unknown) => {
+          const noRoom = `${directory}: not enough disk space to convert ${file}, which temporarily needs up to twice its size`;
+          throw ifDiskIsFull(error, `${noRoom}. Free some space and try again`);
+        },
+      );
+      process.stderr.write(`${describe(moved, keepsRevisions).join('\n')}\n`);
       return use(converted);
     }),
   );
@@ -83,19 +85,20 @@ export async function verifyEtcdSnapshot(file: string): Promise<void> {
 }
 
 /** Converts the file in place to an uncompressed Quorate snapshot. */
-export function convertInPlace(file: string, goesOn: boolean): Promise<void> {
+export function convertInPlace(file: string, keepsRevisions: boolean): Promise<void> {
   return withDecompressed(file, dirname(file), (plain) =>
-    withConverted(plain, dirname(file), goesOn, async (own) => {
+    withConverted(plain, dirname(file), keepsRevisions, async (own) => {
       if (own !== file) await rename(own, file);
     }),
   );
 }
 
-function describe(moved: MovedIn, goesOn: boolean): readonly string[] {
+function describe(moved: ConversionSummary, keepsRevisions: boolean): readonly string[] {
   const { revision, keyCount, leaseCount, userCount, keysOfGoneLeases, largestValueBytes } = moved;
   const counts = `keys ${keyCount}, leases ${leaseCount}, users ${userCount}`;
   const lines = [`etcd snapshot at revision ${revision}: ${counts}`];
-  if (goesOn) lines.push(`revisions continue after ${revision}: the source etcd must not accept any more writes`);
+  if (keepsRevisions)
+    lines.push(`revisions continue after ${revision}: the source etcd must not accept any more writes`);
   if (keysOfGoneLeases > 0)
     lines.push(
       `${keysOfGoneLeases} keys were imported without a lease, because their lease no longer existed or had a ` +

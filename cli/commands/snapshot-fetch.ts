@@ -41,7 +41,7 @@ async function download(url: string, file: string): Promise<void> {
   const { signal } = new AbortController();
   const forgetProxy = useProxy();
   try {
-    await downloadSnapshot({ source: url, downloadTo: file, signal, log: tell });
+    await downloadSnapshot({ source: url, downloadTo: file, signal, log: printDownloadEvent });
   } catch (error) {
     throw new UserError((error as Error).message);
   } finally {
@@ -60,6 +60,6 @@ function useProxy(): () => void {
   }
 }
 
-function tell(_level: string, event: string, fields: Readonly<Record<string, unknown>>): void {
+function printDownloadEvent(_level: string, event: string, fields: Readonly<Record<string, unknown>>): void {
   process.stderr.write(`quorate: ${event.replaceAll('_', ' ')}: ${JSON.stringify(fields)}\n`);
 }

@@ -27,7 +27,7 @@ async function status(options: ConnectionOptions): Promise<void> {
   const views = await viewMembers(await connect(options));
   if (options.json) printJson(views);
   else printLines([...renderTable(statusHeaders, statusRows(views)), ...replicationLines(views)]);
-  if (views.some(({ trouble }) => trouble !== null)) process.exitCode = 1;
+  if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
 
 function replicationLines(views: readonly MemberView[]): string[] {

@@ -96,7 +96,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
   };
   onEvent({ kind: 'Began', time_ms: Date.now(), writers, members });
   const looking = setInterval(() => gaps.look(performance.now()), LOOK_EVERY_MS);
-  const telling = setInterval(() => {
+  const progressTimer = setInterval(() => {
     onEvent({ kind: 'Progress', time_ms: Date.now(), ...done });
     const gap = gaps.lasting(performance.now(), Date.now());
     if (gap !== null) onEvent({ kind: 'NoWrite', ...gap });
@@ -117,7 +117,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
     return verifyKeys(client, keys, lease);
   });
   clearInterval(looking);
-  clearInterval(telling);
+  clearInterval(progressTimer);
   const report: Report = {
     ...outcome,
     cluster_id: cluster.cluster_id,

@@ -5,13 +5,13 @@ import type { Gap } from './gaps.ts';
 
 const at = new Date(2026, 0, 1, 12, 0, 30).getTime();
 const gap = { time_ms: at, gap_ms: 60, stalled_ms: 0, errors: [] };
-const told = (given: Partial<Gap>) => linesOf({ kind: 'Gap', ...gap, ...given });
+const lastReported = (given: Partial<Gap>) => linesOf({ kind: 'Gap', ...gap, ...given });
 
 test('prints only notable gaps', () => {
-  assert.deepEqual(told({}), []);
-  assert.deepEqual(told({ gap_ms: 900, stalled_ms: 850 }), []);
-  assert.deepEqual(told({ errors: ['refused'] }), ['12:00:30  no write for 60 ms; refused']);
-  assert.deepEqual(told({ gap_ms: 900 }), ['12:00:30  no write for 900 ms']);
+  assert.deepEqual(lastReported({}), []);
+  assert.deepEqual(lastReported({ gap_ms: 900, stalled_ms: 850 }), []);
+  assert.deepEqual(lastReported({ errors: ['refused'] }), ['12:00:30  no write for 60 ms; refused']);
+  assert.deepEqual(lastReported({ gap_ms: 900 }), ['12:00:30  no write for 900 ms']);
 });
 
 test('prints an outage while it lasts', () => {

@@ -2,7 +2,7 @@
  * The events and the final report of a drill, as JSON and as text. A "gap" is an interval without an acknowledged
  * write.
  */
-import { type Gap, gapLength, isNotable } from './gaps.ts';
+import { type Gap, gapLength, isSignificant } from './gaps.ts';
 
 export type DrillEvent =
   /** Sent while the drill waits for healthy members. */
@@ -45,7 +45,7 @@ export function linesOf(event: DrillEvent): readonly string[] {
     case 'NoWrite':
       return [`${clock(event.time_ms)}  no write since ${clock(event.time_ms - event.gap_ms)}${circumstances(event)}`];
     case 'Gap':
-      return isNotable(event)
+      return isSignificant(event)
         ? [`${clock(event.time_ms)}  no write for ${event.gap_ms} ms${circumstances(event)}`]
         : [];
     case 'LeaderAsked':

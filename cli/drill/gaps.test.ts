@@ -42,12 +42,12 @@ test('keeps only the longest gaps', () => {
 test('reports an ongoing gap after a second, and whenever it doubles', () => {
   const gaps = begun();
   gaps.noteError('refused');
-  const told = [];
+  const lastReported = [];
   for (let ms = 500; ms <= 20_000; ms += 500) {
     const gap = gaps.lasting(ms, ms);
-    if (gap !== null) told.push([ms, ...gap.errors]);
+    if (gap !== null) lastReported.push([ms, ...gap.errors]);
   }
-  assert.deepEqual(told, [[1000, 'refused'], [2000], [4000], [8000], [16_000]]);
+  assert.deepEqual(lastReported, [[1000, 'refused'], [2000], [4000], [8000], [16_000]]);
   assert.deepEqual(gaps.end(20_500, 20_500)?.errors, ['refused']);
   assert.equal(gaps.lasting(21_000, 21_000), null);
   assert.equal(gaps.lasting(21_500, 21_500)?.gap_ms, 1000);

@@ -20,7 +20,7 @@ const REPORTED_GAP_MS = 50;
  * A gap that is shorter than this and has no errors is attributed to a busy machine. The loss of a leader would have
  * caused errors.
  */
-const NOTABLE_GAP_MS = 250;
+const SIGNIFICANT_GAP_MS = 250;
 /** An ongoing gap is reported after this long, and again whenever its length doubles. */
 const LASTING_GAP_MS = 1_000;
 /** How often to call `look`. */
@@ -39,8 +39,8 @@ export function gapLength(gap: Pick<Gap, 'gap_ms'> | null): string {
 }
 
 /** Whether the cluster, rather than the client machine, caused the gap. */
-export function isNotable({ gap_ms, stalled_ms, errors }: Gap): boolean {
-  return errors.length > 0 || gap_ms - stalled_ms >= NOTABLE_GAP_MS;
+export function isSignificant({ gap_ms, stalled_ms, errors }: Gap): boolean {
+  return errors.length > 0 || gap_ms - stalled_ms >= SIGNIFICANT_GAP_MS;
 }
 
 export class Gaps {
@@ -49,8 +49,8 @@ export class Gaps {
   #endedMs = Number.NaN;
   #lookedMs = Number.NaN;
   #stalledMs = 0;
-  #tellAfterMs = LASTING_GAP_MS;
-  #toldErrors = 0;
+  #reportAfterMs = LASTING_GAP_MS;
+  #reportedErrors = 0;
   readonly #errors = new Set<string>();
 
   /** The longest gap and the gaps that the cluster caused (see `isNotable`), longest first. */
@@ -78,10 +78,10 @@ export class Gaps {
    */
   lasting(nowMs: number, timeMs: number): Gap | null {
     const gap = this.#until(nowMs, timeMs);
-    if (!(gap.gap_ms >= this.#tellAfterMs)) return null;
-    this.#tellAfterMs = 2 * gap.gap_ms;
-    const errors = gap.errors.slice(this.#toldErrors);
-    this.#toldErrors = gap.errors.length;
+    if (!(gap.gap_ms >= this.#reportAfterMs)) return null;
+    this.#reportAfterMs = 2 * gap.gap_ms;
+    const errors = gap.errors.slice(this.#reportedErrors);
+    this.#reportedErrors = gap.errors.length;
     return { ...gap, errors };
   }
 
@@ -97,13 +97,13 @@ export class Gaps {
     const gap = this.#until(nowMs, timeMs);
     this.#endedMs = nowMs;
     this.#stalledMs = 0;
-    this.#tellAfterMs = LASTING_GAP_MS;
-    this.#toldErrors = 0;
+    this.#reportAfterMs = LASTING_GAP_MS;
+    this.#reportedErrors = 0;
     this.#errors.clear();
     if (!(gap.gap_ms >= REPORTED_GAP_MS)) return null;
     this.#kept = [...this.#kept, gap]
       .sort((a, b) => b.gap_ms - a.gap_ms)
-      .filter((one, place) => place === 0 || isNotable(one))
+      .filter((one, place) => place === 0 || isSignificant(one))
       .slice(0, KEPT_GAPS);
     return gap;
   }

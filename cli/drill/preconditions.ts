@@ -28,14 +28,14 @@ export async function waitUntilHealthy(
   { forMs, interrupted, onWait }: WaitOptions,
 ): Promise<ApiCluster> {
   const endMs = performance.now() + forMs;
-  for (let told: string | null = null; ; ) {
+  for (let lastReported: string | null = null; ; ) {
     try {
       return await clusterIfHealthy(client, Math.max(1, Math.min(ANSWER_MS, endMs - performance.now())));
     } catch (error) {
       const mayPass = error instanceof UserError || (error instanceof QuorateError && isTransientError(error));
       if (!mayPass || interrupted.aborted || performance.now() + LOOK_AGAIN_MS >= endMs) throw error;
-      if (error.message !== told) onWait(error.message);
-      told = error.message;
+      if (error.message !== lastReported) onWait(error.message);
+      lastReported = error.message;
     }
     await waitMs(LOOK_AGAIN_MS, interrupted).catch(() => undefined);
   }
@@ -45,13 +45,13 @@ async function clusterIfHealthy(client: Client, timeoutMs: number): Promise<ApiC
   const cluster = await client.cluster({ timeoutMs });
   if (cluster.leaving !== undefined) throw new UserError('cannot start a drill during a membership change');
   const views = await viewMembers(client);
-  const troubles = cluster.members.flatMap(({ id, name, client_url }) => {
+  const problems = cluster.members.flatMap(({ id, name, client_url }) => {
     const view = views.find(({ status, endpoint }) => status?.member_id === id || endpoint === client_url);
-    const trouble = view === undefined ? 'not responding' : view.trouble;
-    return trouble === null ? [] : [`${name}: ${trouble}`];
+    const problem = view === undefined ? 'not responding' : view.problem;
+    return problem === null ? [] : [`${name}: ${problem}`];
   });
-  if (troubles.length > 0)
-    throw new UserError(`cannot start a drill while a member is unhealthy: ${troubles.join('; ')}`);
+  if (problems.length > 0)
+    throw new UserError(`cannot start a drill while a member is unhealthy: ${problems.join('; ')}`);
   return cluster;
 }
 

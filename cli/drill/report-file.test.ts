@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { writeReport } from './report-file.ts';
 
 test('prints the verdict even if the report cannot be written', async () => {
-  const told: string[] = [];
-  const handing = writeReport({ verdict: 'PASSED' }, '/dev/null/report', (line) => told.push(line));
+  const lastReported: string[] = [];
+  const handing = writeReport({ verdict: 'PASSED' }, '/dev/null/report', (line) => lastReported.push(line));
   await assert.rejects(handing, /\/dev\/null\/report/);
-  assert.deepEqual(told, ['PASSED']);
+  assert.deepEqual(lastReported, ['PASSED']);
 });

@@ -15,14 +15,14 @@ export function fileNameOf(drill: string, ended: Date): string {
 export async function writeReport(
   report: Pick<Report, 'verdict'>,
   file: string,
-  tell: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<void> {
   const { verdict } = report;
   try {
     await writeFile(file, `${JSON.stringify(report, null, 2)}\n`);
   } catch (error) {
-    tell(verdict);
+    print(verdict);
     throw error;
   }
-  tell(`${verdict}, report in ${file}`);
+  print(`${verdict}, report in ${file}`);
 }

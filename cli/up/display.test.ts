@@ -11,7 +11,7 @@ function members(...roles: (ApiRole | null)[]): LocalMember[] {
     const plan = plans[index]!;
     if (role === null) return { plan, view: null };
     const status = { name: plan.name, state: 'Member', role, term: 2, commit: 7 } as ApiStatus;
-    return { plan, view: { endpoint: plan.endpoint, status, trouble: null } };
+    return { plan, view: { endpoint: plan.endpoint, status, problem: null } };
   });
 }
 

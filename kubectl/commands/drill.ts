@@ -60,7 +60,7 @@ async function drill(name: string, options: Options): Promise<void> {
     const report = await untilInterrupted((signal) => carryOut(kubernetes, cluster, options, signal));
     if (report === null) return;
     if (report.verdict === 'FAILED') process.exitCode = 1;
-    await tell(report, options);
+    await printReport(report, options);
   } finally {
     await kubernetes.close();
   }
@@ -69,9 +69,9 @@ async function drill(name: string, options: Options): Promise<void> {
 async function refuseUnlessWell(kubernetes: Kubernetes, cluster: RaftCluster, { userSecret }: Options): Promise<void> {
   const { namespace, name } = cluster.metadata;
   const operator = await operatorPresence(kubernetes.api, namespace);
-  const trouble = operator.kind === 'Absent' ? `no operator is running: ${operator.why}` : whyNotSteady(cluster);
+  const problem = operator.kind === 'Absent' ? `no operator is running: ${operator.why}` : whyNotSteady(cluster);
   const login = loginBlocker(cluster, await isAuthEnabled(kubernetes, cluster), userSecret);
-  const obstacles = [...permanentBlockers(cluster), trouble, login].filter((obstacle) => obstacle !== null);
+  const obstacles = [...permanentBlockers(cluster), problem, login].filter((obstacle) => obstacle !== null);
   if (obstacles.length > 0) throw new UserError(`cannot start a drill on ${name}: ${obstacles.join('; ')}`);
 }
 
@@ -120,7 +120,7 @@ async function transferLeader(kubernetes: Kubernetes, cluster: RaftCluster): Pro
   }
 }
 
-async function tell(report: ClusterReport, { output, reportFile }: Options): Promise<void> {
+async function printReport(report: ClusterReport, { output, reportFile }: Options): Promise<void> {
   const file = reportFile ?? (output === 'json' ? null : fileNameOf(`${report.name}-drill`, new Date()));
   const { why, writers } = report;
   if (output === 'json') printJson(report);

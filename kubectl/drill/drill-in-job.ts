@@ -51,7 +51,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   const signal = AbortSignal.any([options.signal, end.signal]);
   try {
     const pod = await startedPod(api, { namespace, name: job.name, uid: job.uid }, lookEveryMs, signal);
-    await tellRestored(options, pod);
+    await reportRestored(options, pod);
     const workload = new WorkloadProgress();
     const listening = async (): Promise<void> => {
       try {
@@ -92,7 +92,7 @@ async function untilOver(workload: WorkloadProgress, lookEveryMs: number, signal
   while (!workload.isOver) await sleep(lookEveryMs, undefined, { signal });
 }
 
-async function tellRestored({ kubernetes, onRestored, signal }: DrillInJob, pod: Stored<Pod>): Promise<void> {
+async function reportRestored({ kubernetes, onRestored, signal }: DrillInJob, pod: Stored<Pod>): Promise<void> {
   const states = pod.status?.initContainerStatuses ?? [];
   const failed = states.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
   if (failed !== undefined) {

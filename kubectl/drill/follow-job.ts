@@ -28,9 +28,9 @@ export async function startedPod(
     const pod = (await api.list(podKind, scope).catch(ignoreTransient))?.items[0];
     if (pod !== undefined && (commandState(pod)?.running !== undefined || hasEnded(pod))) return pod;
     if (pod === undefined) await throwIfRefused(api, job);
-    const trouble = pod === undefined ? `Kubernetes has not created a pod for Job ${job.name}` : problemOf(pod);
-    if (trouble !== null && performance.now() - beganMs > TIMEOUT_MS)
-      throw new UserError(`the workload cannot start: ${trouble}`);
+    const problem = pod === undefined ? `Kubernetes has not created a pod for Job ${job.name}` : problemOf(pod);
+    if (problem !== null && performance.now() - beganMs > TIMEOUT_MS)
+      throw new UserError(`the workload cannot start: ${problem}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
 }

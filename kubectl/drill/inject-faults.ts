@@ -35,9 +35,9 @@ export async function injectFaults(run: FaultRun): Promise<void> {
   const { target, voters, workload, forMs, onFaultResult } = run;
   const endMs = performance.now() + forMs;
   const tookMs = new Map<Fault, number>();
-  for (let turn = 0; ; turn++) {
+  for (let round = 0; ; round++) {
     target.signal.throwIfAborted();
-    const fault = faults[turn % faults.length]!;
+    const fault = faults[round % faults.length]!;
     const beganMs = performance.now();
     if (workload.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
     workload.takeLongestGap();
@@ -56,26 +56,26 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
   const { lookEveryMs } = target;
   const deadline = AbortSignal.timeout(timeoutPerPodMs * voters);
   const signal = AbortSignal.any([target.signal, deadline]);
-  let trouble: string | null = 'the request keeps being rejected or timing out';
+  let problem: string | null = 'the request keeps being rejected or timing out';
   try {
     const replaced = await fault.inflict({ ...target, signal });
-    while (trouble !== null && !workload.isOver) {
+    while (problem !== null && !workload.isOver) {
       await sleep(lookEveryMs, undefined, { signal });
-      trouble = await troubleNow(target, replaced);
+      problem = await currentProblem(target, replaced);
     }
-    trouble = 'no writes succeed';
+    problem = 'no writes succeed';
     // Wait for the next successful write. Gaps (pauses in writes) that are reported after that write belong to the next
     // fault.
     for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {
     if (!deadline.aborted || target.signal.aborted) throw error;
-    throw new UserError(`${fault.name}: timed out after ${(timeoutPerPodMs * voters) / 60_000} minutes: ${trouble}`);
+    throw new UserError(`${fault.name}: timed out after ${(timeoutPerPodMs * voters) / 60_000} minutes: ${problem}`);
   }
 }
 
 /** Treats a briefly unavailable API server as one more reason why the cluster has not recovered yet. */
-async function troubleNow(target: Target, replaced: readonly Stored<Pod>[]): Promise<string | null> {
+async function currentProblem(target: Target, replaced: readonly Stored<Pod>[]): Promise<string | null> {
   try {
     return await unhealed(target, replaced);
   } catch (error) {

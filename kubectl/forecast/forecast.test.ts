@@ -48,7 +48,7 @@ test('members keep reporting that authentication is enabled, including restarted
 });
 
 test('scaling from three to five adds one member at a time, each as a learner first', () => {
-  const newcomer = (ordinal: number) => [
+  const newMember = (ordinal: number) => [
     `AddLearner db-${ordinal}`,
     `MarkVolume data-db-${ordinal}`,
     `Join db-${ordinal}`,
@@ -58,8 +58,8 @@ test('scaling from three to five adds one member at a time, each as a learner fi
   assert.deepEqual(steps.slice(0, 2), ['Record db', 'ScaleSet db']);
   assert.equal(steps.at(-1), 'Done');
   for (const ordinal of [3, 4]) {
-    const actions = steps.filter((step) => newcomer(ordinal).includes(step));
-    assert.deepEqual([...new Set(actions)].sort(), newcomer(ordinal).sort());
+    const actions = steps.filter((step) => newMember(ordinal).includes(step));
+    assert.deepEqual([...new Set(actions)].sort(), newMember(ordinal).sort());
   }
   assert.ok(steps.indexOf('Promote db-3') < steps.indexOf('AddLearner db-4'));
 });

@@ -22,8 +22,8 @@ export function settle(before: Observed, decision: Decision): Observed {
   const applied = decision.desired.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
   const slots = setNames.flatMap((set) => slotsOf(applied, set));
   const withPods = { ...applied, slots, configuration: applied.configuration ?? wokenConfiguration(applied, slots) };
-  const told = { ...withPods, slots: slots.map((slot) => ({ ...slot, report: reportOf(withPods, slot) })) };
-  const after = { ...told, slots: withPeers(told) };
+  const withReports = { ...withPods, slots: slots.map((slot) => ({ ...slot, report: reportOf(withPods, slot) })) };
+  const after = { ...withReports, slots: withPeers(withReports) };
   return JSON.stringify(after) === JSON.stringify(before) ? before : after;
 }
 

@@ -59,7 +59,7 @@ export async function collect(collecting: Collecting): Promise<Collected> {
   }));
   const podsAt = (path: string): readonly Stored<Pod>[] =>
     (objects.find((one) => one.path === path)?.items ?? []) as readonly Stored<Pod>[];
-  const told = await Promise.all(
+  const memberFiles = await Promise.all(
     [
       ...wordsOf(collecting, scrub),
       ...podsAt('objects/pods.json').flatMap((pod) => [
@@ -79,7 +79,7 @@ export async function collect(collecting: Collecting): Promise<Collected> {
       }
     }),
   );
-  return { files: [...files, ...told.flat()], missing: missing.sort().map(scrub) };
+  return { files: [...files, ...memberFiles.flat()], missing: missing.sort().map(scrub) };
 }
 
 type Part = { readonly path: string; readonly read: () => Promise<string> };

@@ -29,10 +29,10 @@ const expected: Readonly<Record<Exclude<ConditionType, 'Ready'>, Condition['stat
 
 export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
   const { status, metadata } = cluster;
-  const told = new Set<string>();
-  const tell = (label: string, text: string): string[] => {
-    if (told.has(text)) return [];
-    told.add(text);
+  const printed = new Set<string>();
+  const lineOnce = (label: string, text: string): string[] => {
+    if (printed.has(text)) return [];
+    printed.add(text);
     return [`${label.padEnd(LABEL_WIDTH)}${text}`];
   };
   const ready = conditionOf(cluster, 'Ready');
@@ -50,24 +50,24 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
   const lines = [
     `${metadata.name}: ${ready.status === 'True' ? `ready. ${message}` : `not ready, ${waitsFor?.reason ?? state}`}`,
   ];
-  told.add(waitsFor?.reason ?? message);
+  printed.add(waitsFor?.reason ?? message);
   if ((status.observedGeneration ?? 0) < metadata.generation) {
     lines.push(
-      ...tell('old', 'The operator has not observed the latest spec change yet. The following may be out of date.'),
+      ...lineOnce('old', 'The operator has not observed the latest spec change yet. The following may be out of date.'),
     );
   }
   if (plan !== undefined && plan.action !== 'Steady') {
     const age = formatAge(nowMs - Date.parse(plan.since));
     if (waitsFor === null)
-      lines.push(...tell('plan', `${[plan.action, plan.subject].join(' ').trim()}, for ${age}: ${plan.reason}`));
-    else lines.push(...tell('state', `${state} (for ${age})`));
-    for (const text of [plan.reason, message]) told.add(text);
-    for (const blocker of plan.blockers) lines.push(...tell('blocked', blocker));
+      lines.push(...lineOnce('plan', `${[plan.action, plan.subject].join(' ').trim()}, for ${age}: ${plan.reason}`));
+    else lines.push(...lineOnce('state', `${state} (for ${age})`));
+    for (const text of [plan.reason, message]) printed.add(text);
+    for (const blocker of plan.blockers) lines.push(...lineOnce('blocked', blocker));
   }
   for (const [type, wanted] of Object.entries(expected)) {
     const condition = conditionOf(cluster, type as ConditionType);
     if (condition !== null && condition.status !== wanted)
-      lines.push(...tell('also', condition.message).map((line) => `${line} (${type}=${condition.status})`));
+      lines.push(...lineOnce('also', condition.message).map((line) => `${line} (${type}=${condition.status})`));
   }
   return lines;
 }

@@ -48,7 +48,7 @@ export function memberViews(
 }
 
 /** A member that the operator does not manage is shown as away after this long without contact with the leader. */
-const AWAY_AFTER_MS = 10_000;
+const UNREACHABLE_AFTER_MS = 10_000;
 
 /**
  * The members that the operator did not create, such as a learner in another region. The plugin cannot query them, so
@@ -72,7 +72,7 @@ export function outsideViews(cluster: string, reports: ReadonlyMap<string, Membe
         lag: peer === undefined ? null : Math.max(0, lastIndex - peer.match),
         version: null,
         node: null,
-        state: silentMs < AWAY_AFTER_MS ? 'outside' : 'outside, and away',
+        state: silentMs < UNREACHABLE_AFTER_MS ? 'outside' : 'outside, and away',
       };
     });
 }

@@ -26,7 +26,7 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
     ...options,
     defaults: optionDefaults(limits),
     admission: new Admission(limits),
-    streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertLed()),
+    streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
     clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
     memberEvents: new MemberEvents(member),
   };

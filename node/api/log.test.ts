@@ -8,10 +8,10 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 test('the log stream carries the cluster ID and continues until the server stops', async (t) => {
   const { request, member, api } = await startTestApi(t);
-  member.logPieces = Array.from({ length: 40 }, (_, at) => Buffer.alloc(100_000, at));
+  member.logChunks = Array.from({ length: 40 }, (_, at) => Buffer.alloc(100_000, at));
   const response = await request('/v1/log?from=7');
   assert.equal(response.headers.get('x-quorate-cluster-id'), '00000000000000c1');
-  const sent = Buffer.concat(member.logPieces);
+  const sent = Buffer.concat(member.logChunks);
   const received: Uint8Array[] = [];
   let receivedBytes = 0;
   for await (const chunk of response.body!) {
@@ -25,7 +25,7 @@ test('the log stream carries the cluster ID and continues until the server stops
 
 test('a log reader holds its slot until it disconnects', async (t) => {
   const { request, member, port } = await startTestApi(t, { limits: { maxLogStreams: 1 } });
-  member.logPieces = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
+  member.logChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
   const first = httpRequest({ host: '127.0.0.1', port, path: '/v1/log?from=1' }).end();
   await once(first, 'response');
   const refused = await errorOf(await request('/v1/log?from=1'));
@@ -37,7 +37,7 @@ test('a log reader holds its slot until it disconnects', async (t) => {
 
 test('enabling authentication ends the log stream of an unauthorized reader', async (t) => {
   const { request, member } = await startTestApi(t, { limits: { heartbeatIntervalMs: 20 } });
-  member.logPieces = [Buffer.from('entry')];
+  member.logChunks = [Buffer.from('entry')];
   const reader = (await request('/v1/log?from=1')).body!.getReader();
   assert.equal((await reader.read()).done, false);
   const changes: readonly AuthChange[] = [

@@ -10,7 +10,7 @@ export async function log(exchange: Exchange): Promise<void> {
   const { api, response, request } = exchange;
   const from = exchange.query(logParameters).integer('from', 1);
   if (from === null) throw invalid("'from' is missing: specify the first log index to read");
-  exchange.member.assertLed();
+  exchange.member.assertHasLeader();
   api.admission.enterLog();
   const ended = new AbortController();
   const end = (): void => ended.abort();

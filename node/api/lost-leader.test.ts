@@ -40,7 +40,7 @@ test('a member without a leader sends heartbeats but no progress events', async 
 
 test('losing the leader ends the log stream cleanly and rejects new ones', async (t) => {
   const { request, member } = await startTestApi(t, { limits });
-  member.logPieces = [Buffer.from('entries')];
+  member.logChunks = [Buffer.from('entries')];
   const response = await request('/v1/log?from=1');
   member.isLeaderLost = true;
   assert.equal(await response.text(), 'entries');

@@ -49,7 +49,7 @@ export async function snapshot(exchange: Exchange): Promise<void> {
     // Require a quorum. Otherwise the backup would miss all writes since the member lost contact with the leader, with
     // no sign that it is stale.
     if (options.consistency === 'linearizable') {
-      exchange.member.assertLed();
+      exchange.member.assertHasLeader();
       await exchange.member.readBarrier(options);
     }
     const source = await openBackupSnapshot(exchange.member);

@@ -13,7 +13,7 @@ export type OpenStream = {
 };
 
 /** Heartbeats are staggered over this many groups, because thousands of writes at once would block the event loop. */
-const heartbeatTurns = 16;
+const heartbeatGroups = 16;
 /**
  * The number of streams to end per batch, which takes a few milliseconds. Ending thousands at once would delay the
  * election.
@@ -21,9 +21,9 @@ const heartbeatTurns = 16;
 const endedAtOnce = 100;
 
 export class OpenStreams {
-  readonly #turns: readonly Set<OpenStream>[] = Array.from({ length: heartbeatTurns }, () => new Set<OpenStream>());
+  readonly #groups: readonly Set<OpenStream>[] = Array.from({ length: heartbeatGroups }, () => new Set<OpenStream>());
   readonly #heartbeatIntervalMs: number;
-  readonly #assertLed: () => void;
+  readonly #assertHasLeader: () => void;
   #timer: NodeJS.Timeout | null = null;
   #size = 0;
   #next = 0;
@@ -31,21 +31,21 @@ export class OpenStreams {
   /** Set during shutdown, so that responses close their connections. */
   isClosing = false;
 
-  /** @param assertLed a function that throws a `RequestError` if the member has lost its leader */
-  constructor(heartbeatIntervalMs: number, assertLed: () => void) {
+  /** @param assertHasLeader a function that throws a `RequestError` if the member has lost its leader */
+  constructor(heartbeatIntervalMs: number, assertHasLeader: () => void) {
     this.#heartbeatIntervalMs = heartbeatIntervalMs;
-    this.#assertLed = assertLed;
+    this.#assertHasLeader = assertHasLeader;
   }
 
   /** Adds a stream. Returns a function that removes it. */
   add(stream: OpenStream): () => void {
     // Join the group that got the latest heartbeat, so that the stream's first heartbeat comes after a full interval.
-    const turn = this.#turns[(this.#next + heartbeatTurns - 1) % heartbeatTurns]!;
-    turn.add(stream);
+    const group = this.#groups[(this.#next + heartbeatGroups - 1) % heartbeatGroups]!;
+    group.add(stream);
     this.#size += 1;
-    this.#timer ??= setInterval(() => this.#beat(), this.#heartbeatIntervalMs / heartbeatTurns).unref();
+    this.#timer ??= setInterval(() => this.#beat(), this.#heartbeatIntervalMs / heartbeatGroups).unref();
     return () => {
-      turn.delete(stream);
+      group.delete(stream);
       this.#size -= 1;
       if (this.#size > 0 || this.#timer === null) return;
       clearInterval(this.#timer);
@@ -56,20 +56,20 @@ export class OpenStreams {
   /** Ends all streams cleanly, so that clients can reconnect to another member. */
   close(): void {
     this.isClosing = true;
-    for (const turn of this.#turns) for (const stream of [...turn]) stream.end();
+    for (const group of this.#groups) for (const stream of [...group]) stream.end();
   }
 
   #beat(): void {
     const loss = this.#lossOfLeader();
     if (loss !== null && !this.#isEndingAll) void this.#endAll(loss);
-    const turn = this.#turns[this.#next]!;
-    this.#next = (this.#next + 1) % heartbeatTurns;
-    for (const stream of turn) stream.heartbeat();
+    const group = this.#groups[this.#next]!;
+    this.#next = (this.#next + 1) % heartbeatGroups;
+    for (const stream of group) stream.heartbeat();
   }
 
   async #endAll(loss: RequestError): Promise<void> {
     this.#isEndingAll = true;
-    for (const [n, stream] of this.#turns.flatMap((turn) => [...turn]).entries()) {
+    for (const [n, stream] of this.#groups.flatMap((group) => [...group]).entries()) {
       if (n > 0 && n % endedAtOnce === 0) await setImmediate();
       stream.leaderLost?.(loss);
     }
@@ -78,7 +78,7 @@ export class OpenStreams {
 
   #lossOfLeader(): RequestError | null {
     try {
-      this.#assertLed();
+      this.#assertHasLeader();
       return null;
     } catch (error) {
       if (error instanceof RequestError) return error;

@@ -29,7 +29,7 @@ export async function watch(exchange: Exchange): Promise<void> {
     skipPuts: query.flag('skip_puts', false),
     skipDeletes: query.flag('skip_deletes', false),
   };
-  exchange.member.assertLed();
+  exchange.member.assertHasLeader();
   const source = await exchange.member.watch(options);
   const batches = source[Symbol.asyncIterator]();
   let next = batches.next();

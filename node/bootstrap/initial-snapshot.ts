@@ -54,7 +54,7 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
       if (fetched.path !== options.source) options.log('info', 'snapshot_downloaded', { sha256 });
       return { path, sha256, release };
     }
-    const moved = await convertEtcdSnapshot(path, converted, { goesOn: false, scratchDirectory, signal });
+    const moved = await convertEtcdSnapshot(path, converted, { keepsRevisions: false, scratchDirectory, signal });
     const sha256 = await sha256OfFile(converted);
     options.log('info', 'snapshot_of_etcd_converted', { ...moved, sha256 });
     return { path: converted, sha256, release };

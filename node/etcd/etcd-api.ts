@@ -23,11 +23,11 @@ export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway };
 
 /** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
 export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
-  const { limits, member, observe: told } = options;
+  const { limits, member, observe: onCall } = options;
   const etcd = new EtcdContext(options);
   const methods = allMethods(etcd);
   const log = (cause: unknown, path: string): void => options.log.error({ err: cause, path }, 'etcd_request_failed');
-  const observe = (path: string, code: Code, seconds: number): void => told?.(path, codeName(code), seconds);
+  const observe = (path: string, code: Code, seconds: number): void => onCall?.(path, codeName(code), seconds);
   const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
   const before = (call: Call, kind: Method['kind']): void => {
     if (call.metadata('hasleader') !== 'true') return;

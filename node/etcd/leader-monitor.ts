@@ -28,7 +28,7 @@ export class LeaderMonitor {
 
   #look(): void {
     try {
-      this.#member.assertLed();
+      this.#member.assertHasLeader();
     } catch {
       for (const call of [...this.#calls]) call.cancel(etcdError('noLeader'));
     }

@@ -22,13 +22,13 @@ const CONTROL = { burst: 10_000, perSecond: 1000 };
 const EARNED = 4;
 
 export class AbuseLimits {
-  readonly #sender: { readonly dataPieces: number };
+  readonly #sender: { readonly dataChunks: number };
   readonly #now: () => number;
   readonly #resets: RateLimit;
   readonly #control: RateLimit;
-  #seenDataPieces = 0;
+  #seenDataChunks = 0;
 
-  constructor(sender: { readonly dataPieces: number }, now: () => number = () => performance.now()) {
+  constructor(sender: { readonly dataChunks: number }, now: () => number = () => performance.now()) {
     this.#sender = sender;
     this.#now = now;
     this.#resets = new RateLimit(RESETS.burst, RESETS.perSecond, now());
@@ -53,9 +53,9 @@ export class AbuseLimits {
    * @throws ConnectionError if there are too many
    */
   spendControl(count = 1): void {
-    const { dataPieces } = this.#sender;
-    this.#control.earn((dataPieces - this.#seenDataPieces) * EARNED);
-    this.#seenDataPieces = dataPieces;
+    const { dataChunks } = this.#sender;
+    this.#control.earn((dataChunks - this.#seenDataChunks) * EARNED);
+    this.#seenDataChunks = dataChunks;
     if (this.#control.spend(this.#now, count)) return;
     throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'too many control or empty frames');
   }

@@ -28,7 +28,7 @@ export type ConnectionOptions = {
   /** Handles a new request. Returns null to ignore the request body. */
   readonly onStream: (stream: Stream) => Receiver | null;
   readonly onClose: (connection: Connection) => void;
-  readonly turn: FlushScheduler;
+  readonly flushScheduler: FlushScheduler;
   /** The budget for buffered responses, shared by all connections. */
   readonly responseBudget: ResponseBudget;
   readonly maxStreams?: number;
@@ -79,8 +79,8 @@ export class Connection implements StreamOwner {
     this.#options = options;
     this.#maxStreams = options.maxStreams ?? MAX_STREAMS;
     const hold = (stream: Stream, bytes: number): BufferedResponse =>
-      options.responseBudget.hold(bytes, () => this.#breakOff(stream), { isWhole: false });
-    this.#sender = new Sender(socket, options.turn, (stream) => this.#finished(stream), hold);
+      options.responseBudget.hold(bytes, () => this.#abortStream(stream), { isWhole: false });
+    this.#sender = new Sender(socket, options.flushScheduler, (stream) => this.#finished(stream), hold);
     this.#abuse = new AbuseLimits(this.#sender);
     this.#timer = setTimeout(() => this.#settingsTimeout(), options.settingsTimeoutMs ?? SETTINGS_TIMEOUT_MS).unref();
     const { output } = this.#sender;
@@ -429,9 +429,9 @@ export class Connection implements StreamOwner {
    * stream has any, which is possible because trailers bypass flow control. Unlike a reset, trailers can say that the
    * client was not at fault and that the request may have been executed (section 8.7).
    */
-  #breakOff(stream: Stream): void {
-    if (stream.brokenOff === null) return this.reset(stream);
-    this.#sender.headers(stream.id, stream.brokenOff, true);
+  #abortStream(stream: Stream): void {
+    if (stream.aborted === null) return this.reset(stream);
+    this.#sender.headers(stream.id, stream.aborted, true);
     this.#finished(stream);
   }
 

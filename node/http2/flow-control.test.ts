@@ -181,7 +181,7 @@ test('unread responses share one budget across connections, and are aborted when
   let nowMs = 0;
   const responseBudget = new ResponseBudget(() => nowMs, 300 * KIB);
   const onStream = answering(200 * KIB, (stream) => {
-    stream.brokenOff = encodeHeaders([['why', 'no room']]);
+    stream.aborted = encodeHeaders([['why', 'no room']]);
   });
   const server = await serve(t, { onStream, responseBudget });
   const [left, read] = [

@@ -92,10 +92,10 @@ export class Http1Bridge implements Receiver {
     // Ignore the response's Connection header, which may say "close" only because a request body was rejected.
     if (this.#isDraining()) stream.session.close();
     response.on('data', (chunk: Buffer) => {
-      const room = stream.send(chunk);
-      if (room === undefined) return;
+      const drained = stream.send(chunk);
+      if (drained === undefined) return;
       response.pause();
-      void room.then(() => response.resume());
+      void drained.then(() => response.resume());
     });
     response.on('end', () => stream.finish());
     response.on('error', () => stream.reset());

@@ -82,8 +82,8 @@ export class Output {
   }
 
   /** Writes a frame header and reserves `room` bytes after it. Returns the payload's offset in the slab. */
-  #head(length: number, type: number, flags: number, streamId: number, room: number): number {
-    if (this.#slab.length - this.#end < FRAME_HEAD_BYTES + room) this.#grow(FRAME_HEAD_BYTES + room);
+  #head(length: number, type: number, flags: number, streamId: number, reservedBytes: number): number {
+    if (this.#slab.length - this.#end < FRAME_HEAD_BYTES + reservedBytes) this.#grow(FRAME_HEAD_BYTES + reservedBytes);
     const slab = this.#slab;
     const at = this.#end;
     slab[at] = length >>> 16;
@@ -92,7 +92,7 @@ export class Output {
     slab[at + 3] = type;
     slab[at + 4] = flags;
     writeUInt32(slab, at + 5, streamId);
-    this.#end = at + FRAME_HEAD_BYTES + room;
+    this.#end = at + FRAME_HEAD_BYTES + reservedBytes;
     this.#bytes += FRAME_HEAD_BYTES;
     return at + FRAME_HEAD_BYTES;
   }

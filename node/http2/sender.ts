@@ -25,13 +25,13 @@ const MAX_WRITE_BYTES = 256 * 1024;
  * Clients are assumed to read data in blocks of this size, as Go's client does, and may send control frames after each
  * block.
  */
-const PIECE_BYTES = 4096;
+const CHUNK_BYTES = 4096;
 
 export class Sender {
   /** Frames that flow control does not hold back. Call `schedule` after adding to it. */
   readonly output: Output = new Output();
   readonly #socket: Socket;
-  readonly #turn: FlushScheduler;
+  readonly #flushScheduler: FlushScheduler;
   /** Called when a stream has been completely sent. */
   readonly #onFinished: (stream: Stream) => void;
   /** Charges a slow client's buffered response to the response budget. */
@@ -41,18 +41,18 @@ export class Sender {
   /** Streams with queued data and an open stream window. */
   readonly #ready = new Set<Stream>();
   #waitingBytes = 0;
-  #dataPieces = 0;
+  #dataChunks = 0;
   #mustSendTableSize = false;
   #isScheduled = false;
 
   constructor(
     socket: Socket,
-    turn: FlushScheduler,
+    flushScheduler: FlushScheduler,
     onFinished: (stream: Stream) => void,
     hold: (stream: Stream, bytes: number) => BufferedResponse,
   ) {
     this.#socket = socket;
-    this.#turn = turn;
+    this.#flushScheduler = flushScheduler;
     this.#onFinished = onFinished;
     this.#hold = hold;
   }
@@ -68,8 +68,8 @@ export class Sender {
   }
 
   /** The total number of `PIECE_BYTES` blocks of data sent. Each DATA frame counts as at least one. */
-  get dataPieces(): number {
-    return this.#dataPieces;
+  get dataChunks(): number {
+    return this.#dataChunks;
   }
 
   /** Whether the socket is applying backpressure. */
@@ -80,7 +80,7 @@ export class Sender {
   schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#turn.schedule(this);
+    this.#flushScheduler.schedule(this);
   }
 
   /**
@@ -241,7 +241,7 @@ export class Sender {
   #frame(stream: Stream, chunk: Buffer): void {
     stream.sendWindow -= chunk.length;
     this.#window -= chunk.length;
-    this.#dataPieces += Math.max(1, Math.ceil(chunk.length / PIECE_BYTES));
+    this.#dataChunks += Math.max(1, Math.ceil(chunk.length / CHUNK_BYTES));
     this.output.frame(FrameType.Data, Flag.None, stream.id, chunk);
   }
 }

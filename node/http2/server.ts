@@ -56,7 +56,7 @@ const NO_TUNNELS = encodeHeaders([[':status', '501']]);
 export class Http2Server implements Http2Acceptor {
   readonly #options: Http2ServerOptions;
   readonly #connections = new Set<Connection>();
-  readonly #turn = new FlushScheduler();
+  readonly #flushScheduler = new FlushScheduler();
   readonly #pings: NodeJS.Timeout;
   #http1Requests = 0;
   #isClosing = false;
@@ -71,7 +71,7 @@ export class Http2Server implements Http2Acceptor {
     const connection = new Connection(socket, {
       onStream: (stream) => (service.takes(stream.head) ? service.serve(stream) : this.#serveAsHttp1(stream, http1)),
       onClose: () => this.#connections.delete(connection),
-      turn: this.#turn,
+      flushScheduler: this.#flushScheduler,
       responseBudget,
     });
     this.#connections.add(connection);

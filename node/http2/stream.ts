@@ -48,7 +48,7 @@ export class Stream {
    * The trailers to send if the response is aborted. Null if the protocol has no status in its trailers. In that case,
    * an abort resets the stream, because a truncated response would otherwise look complete.
    */
-  brokenOff: Buffer | null = null;
+  aborted: Buffer | null = null;
 
   // Only the connection modifies this field and the following ones.
   receiver: Receiver | null = null;

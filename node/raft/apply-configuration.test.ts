@@ -115,8 +115,9 @@ test('one of two voters continues alone after the other commits its own removal 
 test('a removal takes effect once the remaining members can continue without the leader', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
-  const isNews = (to: number) => (message: Message) => message.to === to && 'commit' in message && message.commit >= 3;
-  cluster.isLost = (message) => isNews(2)(message) || isNews(3)(message);
+  const hasAdvanced = (to: number) => (message: Message) =>
+    message.to === to && 'commit' in message && message.commit >= 3;
+  cluster.isLost = (message) => hasAdvanced(2)(message) || hasAdvanced(3)(message);
   cluster.changeTo(1, { voters: [1, 2, 3], learners: [] });
   cluster.tick(3);
   assert.equal(cluster.member(1).raft.status().commit, 3);
@@ -125,7 +126,7 @@ test('a removal takes effect once the remaining members can continue without the
     4,
     'only the removed member knows of the commit, so 2 and 3 would need its vote',
   );
-  cluster.isLost = isNews(3);
+  cluster.isLost = hasAdvanced(3);
   cluster.tick(3);
   assert.equal(cluster.configurationOf(1).voters.length, 3);
   cluster.crash(1);
@@ -138,8 +139,8 @@ test('a former leader does not apply a removal that only the removed member know
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
   const isCut = ({ from, to }: Message) => [1, 4].includes(from) !== [1, 4].includes(to);
-  const isNews = (message: Message) => 'commit' in message && message.commit >= 3;
-  cluster.isLost = isNews;
+  const hasAdvanced = (message: Message) => 'commit' in message && message.commit >= 3;
+  cluster.isLost = hasAdvanced;
   cluster.changeTo(1, { voters: [1, 2, 3], learners: [] });
   cluster.settle();
   assert.equal(cluster.member(1).raft.status().commit, 3);

@@ -88,12 +88,12 @@ function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, 
     index <= core.log.lastIndex,
     () => `member ${peer.id} acknowledges ${index}, but our log ends at ${core.log.lastIndex}`,
   );
-  const isNews = peer.acknowledge(index);
-  if (!isNews && !(peer.state === 'Probe' && index === peer.match)) return;
+  const hasAdvanced = peer.acknowledge(index);
+  if (!hasAdvanced && !(peer.state === 'Probe' && index === peer.match)) return;
   if (peer.state === 'Replicate') peer.inflights.freeThrough(index);
   else if (peer.state === 'Probe') peer.becomeReplicate();
   else if (peer.match >= core.log.base.index) peer.becomeReplicate(); // caught up enough to continue from our log
-  if (isNews) commitIfQuorum(core, leader);
+  if (hasAdvanced) commitIfQuorum(core, leader);
   finishTransferIfCaughtUp(core, leader, peer);
 }
 

@@ -78,7 +78,7 @@ export class LocalMember implements Member {
   readonly #lifecycle: Lifecycle;
   readonly #leaderCalls: LeaderCalls;
   readonly #renewals: LeaseRenewals;
-  readonly #turns: RangeReadLimiter;
+  readonly #rangeReads: RangeReadLimiter;
   readonly #guard = new QuotaGuard();
   #databaseBytes = 0;
 
@@ -95,7 +95,7 @@ export class LocalMember implements Member {
       () => dependencies.clock.nowMs(),
       dependencies.options.limits.maxBufferedResponseBytes,
     );
-    this.#turns = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.ensureCapacity());
+    this.#rangeReads = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.ensureCapacity());
     this.#conditions = new Conditions(dependencies.clock);
     this.#leaderCalls = new LeaderCalls({
       serving: () => this.#serving(),
@@ -167,7 +167,7 @@ export class LocalMember implements Member {
     };
   }
 
-  assertLed(): void {
+  assertHasLeader(): void {
     this.#serving().leader.assertNotLost();
   }
 
@@ -254,7 +254,7 @@ export class LocalMember implements Member {
     await this.#awaitState(replica, options);
     const read = (): Promise<RangeResult> => this.#read(replica, options, (store) => store.range(range));
     if (range.rangeEnd !== null && !range.countOnly)
-      return this.#turns.run(read, resultBytes, deadlineMs, options.isWanted);
+      return this.#rangeReads.run(read, resultBytes, deadlineMs, options.isWanted);
     const result = await read();
     // Check the budget again after the read, because thousands of concurrent reads may each have returned a large
     // value. If it is exceeded, the result is discarded.
@@ -267,7 +267,7 @@ export class LocalMember implements Member {
     const replica = this.#serving();
     await this.#awaitState(replica, options);
     const read = (): Promise<TxnResult | Failed> => this.#read(replica, options, (store) => store.read(txn));
-    return this.#turns.run(read, resultBytes, deadlineMs, options.isWanted);
+    return this.#rangeReads.run(read, resultBytes, deadlineMs, options.isWanted);
   }
 
   async history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory> {
@@ -275,7 +275,7 @@ export class LocalMember implements Member {
     const replica = this.#serving();
     await this.#awaitState(replica, options);
     const read = (): Promise<KeyHistory> => this.#read(replica, options, (store) => store.history(key, page));
-    return this.#turns.run(read, historyBytes, deadlineMs, options.isWanted);
+    return this.#rangeReads.run(read, historyBytes, deadlineMs, options.isWanted);
   }
 
   async erased(): Promise<void> {

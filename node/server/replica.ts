@@ -63,7 +63,7 @@ export class Replica {
     this.#loop = new RaftLoop({ ...dependencies, refused: (reason) => this.#refused(reason) }, store, {
       ...events,
       fatal: (error) => {
-        this.#turnClientsAway('Stopping');
+        this.#rejectClients('Stopping');
         events.fatal(error);
       },
     });
@@ -145,7 +145,7 @@ export class Replica {
     this.#loop.stop();
     snapshots.stop();
     this.committedLog.stop();
-    this.#turnClientsAway('Stopping');
+    this.#rejectClients('Stopping');
     calls.close('Stopping');
     await connections.close();
     const stateStopped = state.stop();
@@ -157,10 +157,10 @@ export class Replica {
     this.#with.events.refused(reason);
     if (reason.code !== 'Removed' || this.#wasRemoved) return;
     this.#wasRemoved = true;
-    this.#turnClientsAway('Removed');
+    this.#rejectClients('Removed');
   }
 
-  #turnClientsAway(reason: ClosedReason): void {
+  #rejectClients(reason: ClosedReason): void {
     this.writes.close(reason);
     this.reads.close(reason);
   }

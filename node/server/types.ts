@@ -99,7 +99,7 @@ export interface Member {
    * updates from this member for an idle cluster.
    * @throws RequestError
    */
-  assertLed(): void;
+  assertHasLeader(): void;
   /** The users and roles that this member has applied. Empty while it has no state. */
   auth(): AuthState;
   onEvent(listener: (event: MemberEvent) => void): () => void;

@@ -12,7 +12,7 @@ import type { EngineReader, ReclaimOptions } from '../store/engine.ts';
 import { CompactionsStopped } from '../store/errors.ts';
 
 /** Approximate input size of one compaction. */
-const PIECE_BYTES = 128 * 1024 * 1024;
+const CHUNK_BYTES = 128 * 1024 * 1024;
 /** RocksDB's maximum compaction size, 25 files of 64 MiB, unless a single file overlaps more. */
 const MAX_COMPACTION_BYTES = 25 * 64 * 1024 * 1024;
 const BOTTOM_LEVEL = 6;
@@ -102,14 +102,14 @@ async function bytesOfRows(reader: EngineReader, from: Boundary, to: Boundary): 
  * possible.
  */
 async function endOfPiece(db: RocksDB, from: Boundary): Promise<Boundary> {
-  if ((await db.approximateSize(from, END)) <= PIECE_BYTES) return END;
+  if ((await db.approximateSize(from, END)) <= CHUNK_BYTES) return END;
   let [low, high] = [from, END];
   for (;;) {
     const middle = boundaryBetween(low, high);
     if (middle === null) return high;
     const bytes = await db.approximateSize(from, middle);
-    if (bytes > PIECE_BYTES) high = middle;
-    else if (bytes < PIECE_BYTES / 2) low = middle;
+    if (bytes > CHUNK_BYTES) high = middle;
+    else if (bytes < CHUNK_BYTES / 2) low = middle;
     else return middle;
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { EngineReader } from '../store/engine.ts';
 import type { Disk } from './disk.ts';
-import { PieceWriter, piecesOf } from './file-pieces.ts';
+import { ChunkWriter, chunksOf } from './file-chunks.ts';
 import type { ArrivingState } from './incoming-snapshot.ts';
 import { RowChunks } from './snapshot-source.ts';
 import type { StagedState, StateDirectories } from './state-directories.ts';
@@ -46,7 +46,7 @@ export async function keepFiles(
     const { files, found } = await engineFiles.keep(states.pathOf(current), path, headerOf);
     if (found !== null) {
       const header = { ...found, filesBytes: files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) };
-      const pieces = new RowChunks(header, (first) => piecesOf(disk, path, files, first));
+      const pieces = new RowChunks(header, (first) => chunksOf(disk, path, files, first));
       return { id, header, chunks: (from) => pieces.chunks(from), close };
     }
   } catch (error) {
@@ -60,7 +60,7 @@ export async function keepFiles(
 export async function receiveFiles({ disk, states, engineFiles }: FilesPlace): Promise<ArrivingState> {
   const stateDirectory = await states.make();
   const path = states.pathOf(stateDirectory);
-  const writer = new PieceWriter(disk, path);
+  const writer = new ChunkWriter(disk, path);
   let staged: StagedState | null = null;
   const close = (): Promise<void> => staged?.engine.close() ?? writer.close();
   return {

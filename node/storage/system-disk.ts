@@ -90,7 +90,7 @@ class SystemFile implements DiskFile {
     let rest = chunks;
     let at = position;
     while (rest.length > 0) {
-      const bytesWritten = this.#isBlocking ? this.#writeBlocking(rest, at) : await this.#writeAway(rest, at);
+      const bytesWritten = this.#isBlocking ? this.#writeBlocking(rest, at) : await this.#writeChunks(rest, at);
       at += bytesWritten;
       rest = withoutFirst(rest, bytesWritten);
       if (bytesWritten === 0 && rest.length > 0)
@@ -142,7 +142,7 @@ class SystemFile implements DiskFile {
     return result;
   }
 
-  async #writeAway(chunks: readonly Uint8Array[], position: number): Promise<number> {
+  async #writeChunks(chunks: readonly Uint8Array[], position: number): Promise<number> {
     const first = chunks[0]!;
     const { bytesWritten } =
       chunks.length === 1

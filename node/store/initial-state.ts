@@ -50,7 +50,7 @@ const BOOTSTRAPPED: Applied = {
 };
 
 /** Makes a cluster that is restored from this state keep its revisions and history. */
-export function goingOn(): EngineOperation {
+export function keepRevisionsRow(): EngineOperation {
   return { kind: 'Put', key: KEEP_REVISIONS_ROW, value: Buffer.alloc(0) };
 }
 
@@ -80,9 +80,9 @@ export async function restoredRows(
 ): Promise<EngineOperation[]> {
   const { applied, cluster } = await readMeta(reader);
   invariant(membership.configIndex === 1, 'the initial membership must have index 1');
-  const goesOn = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
+  const keepsRevisions = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
   return [
-    putApplied({ ...(goesOn ? applied : raised(applied, cluster)), index: 1, term: 1 }),
+    putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
     putCluster({ clusterId, format: cluster.format, membership }),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.

@@ -183,17 +183,17 @@ async function bootstrap(
   action: Extract<Action, { kind: 'Bootstrap' }>,
   { members, fence }: ActionContext,
 ): Promise<undefined> {
-  const tell = (slot: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
+  const sendRecord = (slot: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
     fence.check('bootstrap the cluster');
     return members.bootstrap(slot, record);
   };
   let { record, slots } = action;
   const [first] = slots;
   if (first !== undefined && record.snapshot_path !== undefined && record.snapshot_sha256 === undefined) {
-    record = await tell(first, record);
+    record = await sendRecord(first, record);
     slots = slots.slice(1);
   }
-  const answers = await Promise.allSettled(slots.map(async (slot) => tell(slot, record)));
+  const answers = await Promise.allSettled(slots.map(async (slot) => sendRecord(slot, record)));
   for (const answer of answers) if (answer.status === 'rejected') throw answer.reason;
 }
 

@@ -15,8 +15,8 @@ import { objectOf, type ResourceWrite, type RoleLabel, type SecretIssue } from '
 export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEvent[] {
   const byVerb = Map.groupBy(done, (write) => write.verb);
   return [...byVerb].flatMap(([of, writes]) => {
-    const tell = eventBuilders[of] as (writes: readonly ResourceWrite[]) => ActionEvent | null;
-    return tell(writes) ?? [];
+    const build = eventBuilders[of] as (writes: readonly ResourceWrite[]) => ActionEvent | null;
+    return build(writes) ?? [];
   });
 }
 
@@ -67,8 +67,8 @@ const eventBuilders: {
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
   // Omit updates to the leader Service: they follow an election, which is reported as LeaderChanged.
   Change: (writes) => {
-    const told = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);
-    return told.length === 0 ? null : normal('ObjectsChanged', `Updated ${listed(told.map(withFields))}`);
+    const reportable = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);
+    return reportable.length === 0 ? null : normal('ObjectsChanged', `Updated ${listed(reportable.map(withFields))}`);
   },
   PutBack: (writes) => ({
     type: 'Warning',

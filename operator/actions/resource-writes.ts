@@ -12,7 +12,7 @@ import type { KubeApi } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
 import { appliedHash, type ChildWrite, type KeptChild, writeChild } from './children.ts';
 import type { Fence } from './fence.ts';
-import { type DueSecrets, type Surroundings, writeSecrets } from './secrets.ts';
+import { type DueSecrets, type Environment, writeSecrets } from './secrets.ts';
 
 export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel;
 
@@ -41,7 +41,7 @@ export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'rol
 export async function applyResourceWrite(
   write: ResourceWrite,
   cluster: RaftCluster,
-  { api, fence, around }: { readonly api: KubeApi; readonly fence: Fence; readonly around: Surroundings },
+  { api, fence, around }: { readonly api: KubeApi; readonly fence: Fence; readonly around: Environment },
 ): Promise<KeptChild | null> {
   switch (write.verb) {
     case 'Issue':

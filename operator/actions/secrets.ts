@@ -35,7 +35,7 @@ import type { Fence } from './fence.ts';
 export type ReadSecret = (name: string) => Stored<Secret> | null;
 
 /** The inputs for issuing certificates, other than the RaftCluster. */
-export type Surroundings = {
+export type Environment = {
   readonly nowMs: number;
   /** The DNS domain of the Kubernetes cluster. */
   readonly clusterDomain: string;
@@ -61,12 +61,12 @@ export type SecretsState = {
 };
 
 /** Finds the Secrets that are missing or due for renewal. Pure: only `writeSecrets` issues them. */
-export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Surroundings): SecretsState {
+export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Environment): SecretsState {
   const { name } = cluster.metadata;
   const due: DueSecrets[] = [];
   const token = read(adminTokenSecret(name));
   const needsPatch = (secret: Stored<Secret> | null): boolean =>
-    isLetGo(secret) || templatePatch(cluster, secret) !== null;
+    isReleased(secret) || templatePatch(cluster, secret) !== null;
   if (token === null || needsPatch(token)) due.push({ group: 'token', names: [adminTokenSecret(name)] });
   const certificates: { name: string; notAfter: string }[] = [];
   for (const use of managedUses(cluster)) {
@@ -92,7 +92,7 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Sur
 export async function writeSecrets(
   cluster: RaftCluster,
   group: SecretGroup,
-  around: Surroundings,
+  around: Environment,
   api: KubeApi,
   fence: Fence,
 ): Promise<void> {
@@ -100,7 +100,7 @@ export async function writeSecrets(
   const present = new Map<string, Stored<Secret>>();
   for (const secret of group === 'token' ? [adminTokenSecret(name)] : [caSecret(name, group), tlsSecret(name, group)]) {
     const found = await api.get(secretKind, { namespace, name: secret });
-    if (found !== null) present.set(secret, isLetGo(found) ? await takeOver(cluster, found, api, fence) : found);
+    if (found !== null) present.set(secret, isReleased(found) ? await takeOver(cluster, found, api, fence) : found);
   }
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
   if (group === 'token') {
@@ -126,7 +126,7 @@ export async function writeSecrets(
  * Whether the Secret was orphaned along with the pods of a deleted RaftCluster. Without a new owner it would never be
  * garbage collected.
  */
-function isLetGo(secret: Stored<Secret> | null): boolean {
+function isReleased(secret: Stored<Secret> | null): boolean {
   return (
     secret !== null &&
     controllerOf(secret.metadata) === undefined &&
@@ -172,7 +172,7 @@ function managedUses({ spec }: RaftCluster): readonly Use[] {
   return uses.filter((use) => spec.tls[use].mode === 'OperatorManaged');
 }
 
-function requestOf(cluster: RaftCluster, use: Use, { nowMs, clusterDomain }: Surroundings): CertificateRequest {
+function requestOf(cluster: RaftCluster, use: Use, { nowMs, clusterDomain }: Environment): CertificateRequest {
   return { commonName: `${cluster.metadata.name} ${use}`, hosts: hostsOf(cluster, use, clusterDomain), nowMs };
 }
 

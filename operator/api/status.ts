@@ -65,7 +65,7 @@ const member = z.object({
     .describe("Time when the node with the member's local disk went missing or out of service (RFC 3339)."),
 });
 
-const founder = z.object({
+const initialMember = z.object({
   id: generation.describe('ID of the member.'),
   name: z.string().describe('Name of the member.'),
   peer_address: z.string().describe('Peer address of the member.'),
@@ -177,7 +177,7 @@ export const raftClusterStatus = z.object({
   founding: z
     .object({
       cluster_id: z.string().describe('ID of the new cluster.'),
-      founders: z.array(founder).describe('The initial members of the cluster.'),
+      founders: z.array(initialMember).describe('The initial members of the cluster.'),
       snapshot_path: z.string().optional().describe('Path of the snapshot to restore, inside the pods.'),
       standby: z.boolean().optional().describe('True if the cluster starts as a standby that rejects writes.'),
     })

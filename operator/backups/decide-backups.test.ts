@@ -107,9 +107,9 @@ test('the schedule follows its time zone, including daylight saving time', () =>
 test('backups run one at a time, oldest first', () => {
   const first = runOf('first', { createdMs: nowMs - 1 });
   const second = runOf('second', { dueMs: null });
-  assert.deepEqual(kinds(decide([second, first])), ['Tell second', 'Start first']);
+  assert.deepEqual(kinds(decide([second, first])), ['UpdateStatus second', 'Start first']);
   const running = decide([{ ...first, job: jobOf() }, second]);
-  assert.deepEqual(kinds(running), ['Tell first', 'Tell second']);
+  assert.deepEqual(kinds(running), ['UpdateStatus first', 'UpdateStatus second']);
   assert.equal(running.againAfterMs, 10_000);
 });
 
@@ -130,7 +130,7 @@ test('no backup starts for a paused, hibernated, deleted, unbootstrapped, copyin
     const { steps } = decide([run], nowMs, spec, status);
     assert.equal(steps.length, 1);
     const [step] = steps;
-    assert.match((step?.kind === 'Tell' && step.status.conditions?.[0]?.message) || '', why);
+    assert.match((step?.kind === 'UpdateStatus' && step.status.conditions?.[0]?.message) || '', why);
   }
   const [orphan] = decideOrphans('typo', [run], nowMs);
   assert.match(orphan?.status.conditions?.[0]?.message ?? '', /RaftCluster typo does not exist in this namespace/);
@@ -150,7 +150,7 @@ test('a verified backup reports its contents, and the cluster reports its restor
   const done = runOf('done', { job: jobOf({ outcome: 'Complete', isActive: false, report: reportOf(takenAt) }) });
   const { steps, summary } = decide([done], nowMs + 5000);
   const [step] = steps;
-  assert.ok(step?.kind === 'Tell');
+  assert.ok(step?.kind === 'UpdateStatus');
   assert.deepEqual([step.status.revision, step.status.proof, step.event?.reason], [7, 'Compared', 'BackupProved']);
   const provedAt = new Date(nowMs + 5000).toISOString();
   const lastProved = { name: 'done', revision: 7, takenAt, provedAt, proof: 'Compared' };
@@ -163,7 +163,7 @@ test('a failure reports the termination message until a later backup succeeds', 
   const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: words }) });
   const before = runOf('before', proved(nowMs - 1000));
   const { steps, summary } = decide([before, failed]);
-  assert.ok(steps[0]?.kind === 'Tell');
+  assert.ok(steps[0]?.kind === 'UpdateStatus');
   assert.equal(steps[0].event?.reason, 'BackupFailed');
   assert.deepEqual(summary?.failure, { name: 'failed', message: `${words}.` });
   assert.equal(summary?.lastProved?.name, 'before');
@@ -181,8 +181,11 @@ test('a pod waiting for a Secret is reported immediately and eventually gives up
   const waitingFor = 'CreateContainerConfigError: secret "typo" not found';
   const run = runOf('stuck', { job: jobOf({ hasStarted: false, waitingFor }) });
   const early = decide([run]).steps[0];
-  assert.match((early?.kind === 'Tell' && early.status.conditions?.[0]?.message) || '', /secret "typo" not found/);
-  assert.deepEqual(kinds(decide([run], nowMs + 16 * 60_000)), ['Tell stuck', 'GiveUp stuck']);
+  assert.match(
+    (early?.kind === 'UpdateStatus' && early.status.conditions?.[0]?.message) || '',
+    /secret "typo" not found/,
+  );
+  assert.deepEqual(kinds(decide([run], nowMs + 16 * 60_000)), ['UpdateStatus stuck', 'GiveUp stuck']);
 });
 
 test('a run whose Job is refused reports why, lets other runs go first and eventually fails', () => {
@@ -190,18 +193,18 @@ test('a run whose Job is refused reports why, lets other runs go first and event
   const refused = { words, isNameTaken: false, sinceMs: nowMs, triedMs: nowMs };
   const first = runOf('first', { createdMs: nowMs - 1, refused });
   const { steps, summary, againAfterMs } = decide([first, runOf('second')]);
-  assert.deepEqual(kinds({ steps } as BackupPlan), ['Tell first', 'Start second']);
+  assert.deepEqual(kinds({ steps } as BackupPlan), ['UpdateStatus first', 'Start second']);
   assert.deepEqual(summary?.failure, { name: 'first', message: `The Job cannot be created: ${words}.` });
   assert.equal(againAfterMs, 10_000);
   assert.deepEqual(kinds(decide([first], nowMs + 10_000)), ['Start first']);
   const [inTheEnd] = decide([first], nowMs + 16 * 60_000).steps;
-  assert.equal(inTheEnd?.kind === 'Tell' && inTheEnd.event?.reason, 'BackupFailed');
+  assert.equal(inTheEnd?.kind === 'UpdateStatus' && inTheEnd.event?.reason, 'BackupFailed');
 });
 
 test('a recreated pod gets the full start timeout', () => {
   const job = jobOf({ hasStarted: false, startingSinceMs: nowMs + 3_600_000, terminationMessage: null });
   assert.deepEqual(kinds(decide([runOf('moved', { job })], nowMs + 3_600_000 + 16 * 60_000)), [
-    'Tell moved',
+    'UpdateStatus moved',
     'GiveUp moved',
   ]);
 });

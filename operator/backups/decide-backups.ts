@@ -27,7 +27,7 @@ export type BackupStep =
 
 /** Updates the status of a run. */
 export type BackupEvent = {
-  readonly kind: 'Tell';
+  readonly kind: 'UpdateStatus';
   readonly run: BackupRun;
   readonly status: RaftBackupStatus;
   readonly event: ActionEvent | null;
@@ -51,28 +51,28 @@ const LONGEST_WAIT_MS = 60_000;
 /** @param runs the runs that refer to this RaftCluster */
 export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], nowMs: number): BackupPlan {
   const blocker = blockerOf(cluster);
-  const told = runs
+  const updated = runs
     .filter(({ isTerminating }) => !isTerminating)
     .map((run) => ({ ...run, next: nextStatus(run, blocker, nowMs) }));
-  const open = told.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
+  const open = updated.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
   const isBusy = open.some(({ job }) => job !== null);
   const next = blocker === null && !isBusy ? open.find((run) => mayStart(run, nowMs)) : undefined;
   const dueMs = blocker === null ? dueTimeMs(cluster, runs, nowMs) : null;
   const isDue = dueMs !== null && dueMs <= nowMs && open.every((run) => run.dueMs === null);
   const steps: BackupStep[] = [
-    ...told.flatMap((run): BackupStep[] => [
+    ...updated.flatMap((run): BackupStep[] => [
       ...(isSame(run.status, run.next) || run === next
         ? []
-        : [{ kind: 'Tell' as const, run, status: run.next, event: eventOf(run.name, run.next) }]),
+        : [{ kind: 'UpdateStatus' as const, run, status: run.next, event: eventOf(run.name, run.next) }]),
       ...(isOver(run.next) && run.job?.isActive ? [{ kind: 'GiveUp' as const, run }] : []),
     ]),
     ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next }]),
     ...(isDue ? [{ kind: 'Schedule' as const, name: nameOf(cluster, dueMs), dueMs }] : []),
-    ...expiredRuns(told, cluster).map((run) => ({ kind: 'Forget' as const, run })),
+    ...expiredRuns(updated, cluster).map((run) => ({ kind: 'Forget' as const, run })),
   ];
   return {
     steps,
-    summary: cluster.spec.backup === undefined ? undefined : summaryOf(told, cluster.status.backup ?? {}, nowMs),
+    summary: cluster.spec.backup === undefined ? undefined : summaryOf(updated, cluster.status.backup ?? {}, nowMs),
     againAfterMs: open.some(({ job, refused }) => job !== null || refused !== null)
       ? RUNNING_MS
       : Math.min(Math.max((dueMs ?? nowMs + LONGEST_WAIT_MS) - nowMs, 1000), LONGEST_WAIT_MS),
@@ -92,7 +92,7 @@ export function decideOrphans(clusterName: string, runs: readonly BackupRun[], n
   const blocker = `RaftCluster ${clusterName} does not exist in this namespace`;
   return runs.flatMap((run) => {
     const status = nextStatus({ ...run, job: null }, blocker, nowMs);
-    return run.isTerminating || isSame(run.status, status) ? [] : [{ kind: 'Tell', run, status, event: null }];
+    return run.isTerminating || isSame(run.status, status) ? [] : [{ kind: 'UpdateStatus', run, status, event: null }];
   });
 }
 

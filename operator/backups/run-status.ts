@@ -34,8 +34,8 @@ export function nextStatus(
   };
   if (job === null) {
     if (refused === null || blocker !== null) return say('Waiting', blocker ?? 'queued: backups run one at a time');
-    const isHopeless = refused.isNameTaken || nowMs - refused.sinceMs > START_LIMIT_MS;
-    return say(isHopeless ? 'Failed' : 'Waiting', `the Job cannot be created: ${refused.words}`);
+    const cannotStart = refused.isNameTaken || nowMs - refused.sinceMs > START_LIMIT_MS;
+    return say(cannotStart ? 'Failed' : 'Waiting', `the Job cannot be created: ${refused.words}`);
   }
   if (job.outcome === 'Failed')
     return say('Failed', job.terminationMessage ?? job.givenUpFor ?? 'the backup pod no longer exists');
@@ -69,10 +69,10 @@ export function nextStatus(
       ...(everyRevisionSince === undefined ? {} : { everyRevisionSince }),
     });
   }
-  const trouble = problemOf(job, nowMs);
-  if (trouble !== null && !job.hasStarted && nowMs - job.startingSinceMs > START_LIMIT_MS)
-    return say('Failed', trouble);
-  return say('Running', trouble ?? (job.hasStarted ? 'the backup is in progress' : 'the backup pod is starting'));
+  const problem = problemOf(job, nowMs);
+  if (problem !== null && !job.hasStarted && nowMs - job.startingSinceMs > START_LIMIT_MS)
+    return say('Failed', problem);
+  return say('Running', problem ?? (job.hasStarted ? 'the backup is in progress' : 'the backup pod is starting'));
 }
 
 /** What keeps an unfinished Job from completing; null if it is making progress. */

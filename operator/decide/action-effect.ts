@@ -55,7 +55,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
       return { kind: 'ClusterGone' };
     case 'Bootstrap': {
       const { record, slots } = action;
-      const members = record.founders.map((founder): ApiMember => ({ ...founder, role: 'Voter' }));
+      const members = record.founders.map((initialMember): ApiMember => ({ ...initialMember, role: 'Voter' }));
       return { kind: 'Formed', record, members, slots };
     }
     case 'AddLearner': {

@@ -39,8 +39,8 @@ function mostPending({ voters, target }: ClusterView): number {
 
 function addFirst(view: ConfiguredView, instances: readonly Instance[]): Outcome {
   const { configuration } = view;
-  const newcomers = instances.filter(({ isWanted, member }) => isWanted && member === null);
-  const next = newcomers.find((instance) => isMarkedEmpty(instance) && !isTooSmallToJoin(view, instance));
+  const newMembers = instances.filter(({ isWanted, member }) => isWanted && member === null);
+  const next = newMembers.find((instance) => isMarkedEmpty(instance) && !isTooSmallToJoin(view, instance));
   if (next !== undefined && next.incarnation !== null) {
     const { name, peerAddress, incarnation } = next;
     return action(
@@ -49,7 +49,7 @@ function addFirst(view: ConfiguredView, instances: readonly Instance[]): Outcome
       'the pod is empty and the spec requires another member',
     );
   }
-  const late = newcomers.filter((instance) => !isEmpty(instance) || isTooSmallToJoin(view, instance));
+  const late = newMembers.filter((instance) => !isEmpty(instance) || isTooSmallToJoin(view, instance));
   return firstOf(late.map((instance) => note(whyLate(view, instance), SOON_MS)));
 }
 

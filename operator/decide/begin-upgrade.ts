@@ -17,15 +17,15 @@ export const beginUpgrade: Rule = (view) => {
   const { status, observed } = view;
   const wanted = wantedImage(view);
   if (status.image === wanted) return skip;
-  const objection = refusedVersion(view);
-  if (objection !== null) return externalBlocker(objection);
+  const blocker = refusedVersion(view);
+  if (blocker !== null) return externalBlocker(blocker);
   const reason = whyAtOnce(view);
   if (reason !== null) return choose(view, wanted, reason);
   const closed = closedWindow(view);
   // No requeue delay is needed: the window may be days away, and the cluster is polled in the meantime.
   if (closed !== null) return externalBlocker(closed.why);
   if (observed.rollingElsewhere !== null) {
-    const advice = adviceMeanwhile(view);
+    const advice = interimAdvice(view);
     return externalBlocker(
       `waiting for ${observed.rollingElsewhere} to be healthy with the operator's image${advice}`,
       30_000,
@@ -70,7 +70,7 @@ function whyAtOnce(view: ClusterView): string | null {
 }
 
 /** Advice for the user if members are down while the upgrade waits for another cluster; empty if there is none. */
-function adviceMeanwhile(view: ClusterView): string {
+function interimAdvice(view: ClusterView): string {
   const { image, lastGoodImage } = view.status;
   if (lastGoodImage === undefined || lastGoodImage === image || !needsAnotherImage(view)) return '';
   return `; to roll back now, set spec.image to ${lastGoodImage}, the last image with which all members were healthy`;

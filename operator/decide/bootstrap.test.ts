@@ -27,8 +27,8 @@ const restore = { bootstrap: { restore: { url: source } } };
 const founding = {
   cluster_id: clusterId,
   founders: [0, 1, 2].map((ordinal) => {
-    const { role: _, ...founder } = memberOf(ordinal);
-    return founder;
+    const { role: _, ...initialMember } = memberOf(ordinal);
+    return initialMember;
   }),
   snapshot_path: '/restore/snapshot',
 };

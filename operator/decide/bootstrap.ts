@@ -26,7 +26,7 @@ import {
 import { digest } from './digest.ts';
 import { whyUnresponsive } from './pod-diagnosis.ts';
 import { recordRestore } from './record-restore.ts';
-import { objectionToBootstrap } from './refused-writes.ts';
+import { bootstrapBlocker } from './refused-writes.ts';
 import { action, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { sizeText } from './size-text.ts';
@@ -55,9 +55,9 @@ export const bootstrapCluster: Rule = (view) => {
 export const finishBootstrap: Rule = (view) => {
   const founding = bootstrapRecordOf(view);
   if (founding === undefined || founding.cluster_id !== view.status.clusterID) return skip;
-  const late = founding.founders.filter((founder) => {
-    const instance = instanceNamed(view, founder.name);
-    if (instance === null || !isEmpty(instance) || instance.incarnation !== founder.incarnation) return false;
+  const late = founding.founders.filter((initialMember) => {
+    const instance = instanceNamed(view, initialMember.name);
+    if (instance === null || !isEmpty(instance) || instance.incarnation !== initialMember.incarnation) return false;
     // The pod was recreated without the snapshot, so the `heal` rule replaces the member.
     if (founding.snapshot_path !== undefined && instance.pod?.snapshot == null) return false;
     return view.configuration === null || instance.isMember;
@@ -105,8 +105,8 @@ function recordInitialMembers(view: ClusterView): Outcome {
       'the pod was created without the snapshot to restore',
     );
   }
-  const objection = objectionToBootstrap(view, peerService(view.cluster.metadata.name));
-  if (objection !== null) return wait(objection, []);
+  const blocker = bootstrapBlocker(view, peerService(view.cluster.metadata.name));
+  if (blocker !== null) return wait(blocker, []);
   const ending = deletePodOfTerminatingVolume(view.instances);
   if (ending.kind === 'Action') return ending;
   if (blockers.length > 0) return wait('waiting for all initial members', blockers, { requeueAfterMs: SOON_MS });
@@ -160,10 +160,10 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
     if (isExact(record)) return bootstrap(record, ready, 'the bootstrap record is saved in the status');
     return readSnapshotFirst(view, record, ready);
   }
-  const lost = founding.founders.filter((founder) => !ready.includes(founder));
+  const lost = founding.founders.filter((initialMember) => !ready.includes(initialMember));
   return wait(
     'too few initial members respond with the data directory in the bootstrap record',
-    lost.map(({ name }) => describeFounder(instanceNamed(view, name), name)),
+    lost.map(({ name }) => describeInitialMember(instanceNamed(view, name), name)),
   );
 }
 
@@ -186,7 +186,7 @@ function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: reado
       },
     );
   }
-  const others = ready.filter((founder) => founder !== first);
+  const others = ready.filter((initialMember) => initialMember !== first);
   return bootstrap(record, [first, ...others], 'the bootstrap record is saved in the status');
 }
 
@@ -204,7 +204,7 @@ function snapshotSha256(
   return accepted.find((founding) => founding?.snapshot_sha256 !== undefined)?.snapshot_sha256 ?? null;
 }
 
-function describeFounder(instance: Instance | null, name: string): string {
+function describeInitialMember(instance: Instance | null, name: string): string {
   if (instance?.status === undefined || instance.status === null) return `${name} is not responding`;
   return (
     `the data directory of ${name} was replaced after bootstrap began: if a quorum of the initial members does ` +

@@ -156,7 +156,7 @@ export function healthyVotersExcept(view: ClusterView, name: string | null): num
 }
 
 /** Why the voter must not be removed; null if a quorum of healthy voters remains without it. */
-export function objectionToRemoval(view: ClusterView, member: ApiMember): string | null {
+export function removalBlocker(view: ClusterView, member: ApiMember): string | null {
   if (member.role !== 'Voter') return null;
   const left = view.voters.filter(({ id }) => id !== member.id).length;
   if (left === 0) return `${member.name} is the last voter`;
@@ -166,7 +166,7 @@ export function objectionToRemoval(view: ClusterView, member: ApiMember): string
 }
 
 /** Why the voter must not restart; null if the other voters maintain quorum. */
-export function objectionToRestart(view: ClusterView, instance: Instance): string | null {
+export function restartBlocker(view: ClusterView, instance: Instance): string | null {
   if (instance.member?.role !== 'Voter') return null;
   const healthy = healthyVotersExcept(view, instance.name);
   const needed = quorumOf(view.voters.length);
@@ -224,8 +224,9 @@ export function pendingVoters(view: ClusterView): readonly Instance[] {
 
 /** The bootstrap record. If a recreated RaftCluster adopted existing volumes, the record comes from the members. */
 export function bootstrapRecordOf({ status, instances }: ClusterView): ClusterView['status']['founding'] {
-  const told = instances.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status?.founding;
-  return status.founding ?? told;
+  const reportedRecord = instances.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status
+    ?.founding;
+  return status.founding ?? reportedRecord;
 }
 
 /** One more than the highest ordinal in this StatefulSet that has a member in the Raft configuration. */

@@ -38,9 +38,10 @@ export const deletion: Rule = (view) => {
     }
     return { ...externalBlocker(heldBack), isConsequence: true };
   }
-  if (isOrphaning(view)) return letGo(view, 'its pods and volumes are orphaned, as the deletion requested', true);
+  if (isOrphaning(view))
+    return releaseResources(view, 'its pods and volumes are orphaned, as the deletion requested', true);
   if (view.spec.storage.reclaimPolicy === 'Retain') {
-    return letGo(view, 'its volumes are retained because spec.storage.reclaimPolicy is Retain');
+    return releaseResources(view, 'its volumes are retained because spec.storage.reclaimPolicy is Retain');
   }
   return deleteVolumes(view);
 };
@@ -94,14 +95,14 @@ function deleteVolumes(view: ClusterView): Outcome {
       'the RaftCluster is being deleted, and spec.storage.reclaimPolicy is Delete',
     );
   }
-  return letGo(view, 'its volumes are deleted');
+  return releaseResources(view, 'its volumes are deleted');
 }
 
 /**
  * Removes the finalizer. Kubernetes then deletes the StatefulSet, unless the deletion orphans the pods. The StatefulSet
  * is left in place until then, because Argo CD could prune the retained volumes once it is gone.
  */
-function letGo(view: ClusterView, reason: string, podsStay = false): Outcome {
+function releaseResources(view: ClusterView, reason: string, podsStay = false): Outcome {
   const toShield = unshieldedVolumes(view).map(ref);
   return action({ kind: 'RemoveFinalizer', toShield, podsStay }, view.cluster.metadata.name, reason);
 }

@@ -13,13 +13,13 @@ import {
   pendingVoters,
   quorumOf,
 } from './cluster-view.ts';
-import { objectionToVoters } from './refused-writes.ts';
+import { votersBlocker } from './refused-writes.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 
 export const finishJoins: Rule<ConfiguredView> = (view) =>
-  firstOf([...view.instances.map((instance) => tell(view, instance)), promote(view)]);
+  firstOf([...view.instances.map((instance) => requestJoin(view, instance)), promote(view)]);
 
-function tell(view: ConfiguredView, instance: Instance): Outcome {
+function requestJoin(view: ConfiguredView, instance: Instance): Outcome {
   const { configuration } = view;
   const { member, isMember, isWanted, volume } = instance;
   if (member === null || !isMember || !isWanted || !isEmpty(instance)) return skip;
@@ -42,9 +42,9 @@ function promote(view: ConfiguredView): Outcome {
   if (learners.length === 0) return skip;
   const expectedConfigIndex = configuration.config_index;
   const isPair = voters.length === 1 && target.Voters >= 3;
-  const objection = objectionToVoters(view, voters.length + (isPair ? 2 : 1));
-  if (objection !== null)
-    return note(`${learners.map(({ name }) => name).join(', ')} cannot be promoted yet: ${objection}`);
+  const blocker = votersBlocker(view, voters.length + (isPair ? 2 : 1));
+  if (blocker !== null)
+    return note(`${learners.map(({ name }) => name).join(', ')} cannot be promoted yet: ${blocker}`);
   const behind = learners.filter((instance) => !isInSync(view, instance));
   if (isPair) {
     // Wait until the `addMembers` rule adds the second learner.

@@ -14,7 +14,7 @@ import {
   type ConfiguredView,
   type Instance,
   isoTime,
-  objectionToRemoval,
+  removalBlocker,
 } from './cluster-view.ts';
 import { lostForMs, lostTimeoutMs } from './lost-members.ts';
 import { eventsOfSet, lacksObject, whyUnresponsive } from './pod-diagnosis.ts';
@@ -44,8 +44,8 @@ function healOne(view: ClusterView, instance: Instance, member: ApiMember): Outc
   if (view.spec.healing.mode === 'Disabled') {
     return note(`${instance.name} is not replaced: ${verdict.why}, and spec.healing.mode is Disabled`, null);
   }
-  const objection = objectionToRemoval(view, member);
-  if (objection !== null) return note(`${instance.name} is not replaced: ${objection}`);
+  const blocker = removalBlocker(view, member);
+  if (blocker !== null) return note(`${instance.name} is not replaced: ${blocker}`);
   const recent = (view.status.replacements ?? []).filter(({ at }) => Date.parse(at) > view.nowMs - HOUR_MS);
   const allowed = view.spec.healing.maxReplacementsPerHour;
   if (recent.length >= allowed) {
@@ -103,8 +103,9 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
  */
 function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
   const founding = bootstrapRecordOf(view);
-  const isFounder = founding?.founders.some((founder) => founder.incarnation === incarnation) === true;
-  return isFounder && founding.snapshot_path !== undefined && pod !== null && pod.snapshot === null;
+  const isInitialMember =
+    founding?.founders.some((initialMember) => initialMember.incarnation === incarnation) === true;
+  return isInitialMember && founding.snapshot_path !== undefined && pod !== null && pod.snapshot === null;
 }
 
 function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
@@ -114,45 +115,45 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
   const { notReadyAfterSeconds } = view.spec.healing;
   if (lostMs === null || lostMs < notReadyAfterSeconds * 1000) {
     const cause = whyUnresponsive({ ...instance, error: null });
-    const isHopeful = pod === null || (pod.unschedulable === null && !isImageTrouble(pod.waitingReason));
-    return { kind: 'Await', why: isHopeful ? `${cause}; it has ${notReadyAfterSeconds} s to recover` : cause };
+    const mayRecover = pod === null || (pod.unschedulable === null && !isImageError(pod.waitingReason));
+    return { kind: 'Await', why: mayRecover ? `${cause}; it has ${notReadyAfterSeconds} s to recover` : cause };
   }
   // Omit the elapsed time: a changing plan would cause a status write in every reconciliation.
-  const away = `it has been unavailable for more than ${notReadyAfterSeconds} s`;
-  if (volume?.phase === 'Lost') return { kind: 'Replace', why: `${away}, and its volume is lost` };
+  const unavailable = `it has been unavailable for more than ${notReadyAfterSeconds} s`;
+  if (volume?.phase === 'Lost') return { kind: 'Replace', why: `${unavailable}, and its volume is lost` };
   if (pod === null) {
-    if (volume === null) return { kind: 'Replace', why: `${away}, and its volume no longer exists` };
+    if (volume === null) return { kind: 'Replace', why: `${unavailable}, and its volume no longer exists` };
     const label = `restore the label ${labels.cluster}: ${view.cluster.metadata.name} on its PersistentVolumeClaim ${volume.name}`;
     const advice = volume.isLabelled ? '' : `; ${label}`;
     return {
       kind: 'Leave',
-      why: `${away} because it has no pod (${instance.warning ?? eventsOfSet(instance.name)})${advice}`,
+      why: `${unavailable} because it has no pod (${instance.warning ?? eventsOfSet(instance.name)})${advice}`,
     };
   }
-  if (pod.node === null) return assessUnscheduled(view, instance, away);
+  if (pod.node === null) return assessUnscheduled(view, instance, unavailable);
   if (!pod.node.isReady) {
     return {
       kind: 'Leave',
-      why: `${away}, but may still be running on node ${pod.node.name}: ${nodeFencingAdvice(pod.node)}`,
+      why: `${unavailable}, but may still be running on node ${pod.node.name}: ${nodeFencingAdvice(pod.node)}`,
     };
   }
-  if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod is still terminating` };
+  if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${unavailable}, and its pod is still terminating` };
   // The wait for a member that is opening its data also has a timeout, because a hung disk would keep it in that state
   // forever.
   if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {
-    return { kind: 'Leave', why: `${away}, but it is running and still opening its data` };
+    return { kind: 'Leave', why: `${unavailable}, but it is running and still opening its data` };
   }
   // A new volume does not give the member more memory.
   if (pod.oomKilledMs !== undefined && view.nowMs - pod.oomKilledMs < OOM_LOOP_MS)
     return { kind: 'Await', why: whyUnresponsive(instance) };
-  if (isImageTrouble(pod.waitingReason) || lacksObject(instance))
+  if (isImageError(pod.waitingReason) || lacksObject(instance))
     return { kind: 'Await', why: whyUnresponsive(instance) };
   const worksElsewhere = view.instances.some(
     (other) => other.isHealthy && other.set === instance.set && other.pod?.templateHash === pod.templateHash,
   );
   if (!worksElsewhere)
-    return { kind: 'Leave', why: `${away}, but no other member is healthy with the same pod template yet` };
-  return { kind: 'Replace', why: `${away}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
+    return { kind: 'Leave', why: `${unavailable}, but no other member is healthy with the same pod template yet` };
+  return { kind: 'Replace', why: `${unavailable}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
 }
 
 /**
@@ -160,7 +161,7 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
  * the disk can be attached to another node. It needs a new volume if the disk was local to a node that is gone. A
  * missing Node object may return with the disk, so the node must first be gone for `notReadyAfterSeconds`.
  */
-function assessUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
+function assessUnscheduled(view: ClusterView, instance: Instance, unavailable: string): Verdict {
   const { name, volume } = instance;
   const why = whyUnresponsive(instance);
   if (volume === null || volume.disk.kind === 'OnNetwork') return { kind: 'Await', why };
@@ -175,13 +176,13 @@ function assessUnscheduled(view: ClusterView, instance: Instance, away: string):
   const { notReadyAfterSeconds } = view.spec.healing;
   const goneSince = view.status.members?.find((member) => member.name === name)?.diskLostSince;
   if (goneSince === undefined || view.nowMs - Date.parse(goneSince) < notReadyAfterSeconds * 1000) {
-    return { kind: 'Leave', why: `${away}, but node ${disk.node}, which has its disk, may still return` };
+    return { kind: 'Leave', why: `${unavailable}, but node ${disk.node}, which has its disk, may still return` };
   }
-  return { kind: 'Replace', why: `${away}, and its disk was local to node ${disk.node}, which is gone` };
+  return { kind: 'Replace', why: `${unavailable}, and its disk was local to node ${disk.node}, which is gone` };
 }
 
 /** Whether a new pod with an empty volume would have the same problem. */
-function isImageTrouble(waitingReason: string | null): boolean {
+function isImageError(waitingReason: string | null): boolean {
   return waitingReason !== null && waitingReason !== 'CrashLoopBackOff';
 }
 

@@ -56,10 +56,10 @@ test('a RaftCluster does not readopt a StatefulSet that it is orphaning', () => 
     { sets: { Voters: { ...votersSet, ownerUid: null }, Readers: null } },
   );
   const metadata = { ...observed.cluster.metadata, deletionTimestamp: '2026-01-02T00:00:00Z' };
-  const letGo = (finalizers: readonly string[]) =>
+  const releaseResources = (finalizers: readonly string[]) =>
     decide(viewOf({ ...observed, cluster: { ...observed.cluster, metadata: { ...metadata, finalizers } } }));
   for (const finalizers of [[finalizer, 'orphan'], [finalizer]]) {
-    const { action, desired } = letGo(finalizers);
+    const { action, desired } = releaseResources(finalizers);
     assert.deepEqual([action, desired.mayApply], [null, false]);
   }
 });

@@ -13,8 +13,8 @@ export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'error
   const { name, pod, error, warning } = instance;
   if (pod === null)
     return `pod ${name} does not exist yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
-  const trouble = problemOf(pod);
-  if (trouble !== null) return trouble;
+  const problem = problemOf(pod);
+  if (problem !== null) return problem;
   if (warning !== null) return `pod ${name} cannot start: ${warning}`;
   if (pod.phase === 'Pending' && pod.node?.isReady === false) {
     return `pod ${name} cannot start: its node ${pod.node.name} is not ready`;

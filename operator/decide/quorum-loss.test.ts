@@ -104,7 +104,7 @@ test('during joint consensus, quorum is lost if either voter set loses its major
 });
 
 test('losing the volume of the last voter is detected, even if the initial members were removed', () => {
-  const founders = configurationOf(3).members.map(({ role: _, ...founder }) => founder);
+  const founders = configurationOf(3).members.map(({ role: _, ...initialMember }) => initialMember);
   let status: RaftClusterStatus = {
     target: { replicas: 1, readReplicas: 0, generation: 1 },
     founding: { cluster_id: clusterId, founders },

@@ -15,7 +15,7 @@ export function refusedWrites({ observed }: ClusterView): readonly string[] {
  * pod labels that it selects must be up to date. Otherwise a restart could coincide with a drain that evicts another
  * voter. The operator cannot delay the drain, so it delays the rollout.
  */
-export function objectionToRestartUnprotected(view: ClusterView): string | null {
+export function unprotectedRestartBlocker(view: ClusterView): string | null {
   const { observed, voters, spec } = view;
   // One or two voters cannot be protected, and some users disable the budget.
   if (voters.length <= 2 || spec.disruption.mode === 'Disabled') return null;
@@ -36,7 +36,7 @@ function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite
  * raise the budget's `minAvailable`, each added voter lets a drain evict one more pod, which can break the quorum. If
  * there is no budget at all, an extra voter does no harm, so a replacement member can still be promoted.
  */
-export function objectionToVoters({ observed }: ClusterView, voters: number): string | null {
+export function votersBlocker({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;
   if (!observed.refused.some(isOfBudget) || pdb === null || pdb.minAvailable >= quorumOf(voters)) return null;
   return `the PodDisruptionBudget would allow a drain to break the quorum of ${voters} voters`;
@@ -46,7 +46,7 @@ export function objectionToVoters({ observed }: ClusterView, voters: number): st
  * Why the cluster must not be bootstrapped; null if nothing prevents it. Without the peer Service, the members cannot
  * reach each other and would never elect a leader.
  */
-export function objectionToBootstrap({ observed }: ClusterView, peerService: string): string | null {
+export function bootstrapBlocker({ observed }: ClusterView, peerService: string): string | null {
   const isMissing = observed.refused.some(
     ({ kind, name, task }) => kind === 'Service' && name === peerService && task === 'create',
   );

@@ -14,7 +14,7 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
   const { pod, status } = instance;
   if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) return skip;
   if (status !== null && status.state !== 'Parked') return skip;
-  if (isLateFounder(view, instance)) return skip;
+  if (isLateInitialMember(view, instance)) return skip;
   return action(
     { kind: 'DeletePod', pod: ref(pod) },
     pod.name,
@@ -35,7 +35,7 @@ export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set 
  * Whether an initial member has not accepted the bootstrap record yet and its pod still has the snapshot to restore.
  * The snapshot is removed from the template once the first member has accepted the record.
  */
-function isLateFounder({ status: { founding } }: ClusterView, instance: Instance): boolean {
+function isLateInitialMember({ status: { founding } }: ClusterView, instance: Instance): boolean {
   return (
     founding?.snapshot_path !== undefined &&
     instance.pod?.snapshot != null &&

@@ -2,14 +2,7 @@
  * Performs a recorded replacement: removes the old member ID from the configuration, deletes its volume, and then
  * deletes its pod. The new pod starts empty and joins like any other member.
  */
-import {
-  type ClusterView,
-  type ConfiguredView,
-  holds,
-  instanceNamed,
-  objectionToRemoval,
-  ref,
-} from './cluster-view.ts';
+import { type ClusterView, type ConfiguredView, holds, instanceNamed, ref, removalBlocker } from './cluster-view.ts';
 import { action, note, type Outcome, type Rule, record, SOON_MS, skip } from './rule.ts';
 
 export const continueReplacement: Rule<ConfiguredView> = (view) => {
@@ -21,8 +14,8 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   if (member !== undefined) {
     const instance = instanceNamed(view, name);
     if (instance?.isThere === true) return finish(view, 'Recovered', `${name} recovered before it was replaced`);
-    const objection = objectionToRemoval(view, member);
-    if (objection !== null) return note(`${name} is not replaced yet: ${objection}`);
+    const blocker = removalBlocker(view, member);
+    if (blocker !== null) return note(`${name} is not replaced yet: ${blocker}`);
     return action(
       {
         kind: 'RemoveMember',

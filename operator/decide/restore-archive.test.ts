@@ -64,7 +64,7 @@ test('a long restore does not count as a failure', () => {
 
 test('an initial member that fetched the snapshot from another restorer pod starts over', () => {
   const { url } = serving;
-  const founderWith = (ordinal: number, snapshot: string): Slot => {
+  const initialMemberWith = (ordinal: number, snapshot: string): Slot => {
     const { member_id: _, cluster_id: __, role: ___, leader: ____, ...checkClusterId } = answerOf(ordinal);
     return slotOf(ordinal, {
       pod: podOf(ordinal, { isReady: false, snapshot }),
@@ -73,7 +73,7 @@ test('an initial member that fetched the snapshot from another restorer pod star
     });
   };
   const decideWith = (urls: readonly string[]) => {
-    const slots = urls.map((url, ordinal) => founderWith(ordinal, url));
+    const slots = urls.map((url, ordinal) => initialMemberWith(ordinal, url));
     return decide(
       viewOf(beginning(serving, { slots, sets: { Voters: { ...votersSet, snapshot: url }, Readers: null } })),
     ).action;

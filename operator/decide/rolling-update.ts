@@ -10,11 +10,11 @@ import {
   type ConfiguredView,
   endOfMembers,
   type Instance,
-  objectionToRestart,
   ref,
+  restartBlocker,
 } from './cluster-view.ts';
 import { problemOf, whyUnresponsive } from './pod-diagnosis.ts';
-import { objectionToRestartUnprotected } from './refused-writes.ts';
+import { unprotectedRestartBlocker } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
 import { action, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 import { transferLeadership } from './transfer-leadership.ts';
@@ -65,8 +65,8 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   if (pod === null && instance.warning !== null)
     return isRefusedNewVolume(view, instance) ? skip : note(whyUnresponsive(instance));
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
-  const trouble = problemOf(pod);
-  if (trouble !== null) return note(trouble);
+  const problem = problemOf(pod);
+  if (problem !== null) return note(problem);
   // A joining or parked member has no vote, and another rule handles it.
   if (member === null && status?.state === 'Parked') return skip;
   if (instance.differs) return note(`the rollout is waiting until the data of ${name} matches the majority's`, null);
@@ -102,8 +102,8 @@ export function restart(view: ClusterView, instance: Instance, reason: string): 
   const pod = instance.pod!;
   const { name, member } = instance;
   if (member?.role !== 'Voter') return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
-  const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, instance);
-  if (objection !== null) return note(`${name} is not restarted yet: ${objection}`);
+  const blocker = unprotectedRestartBlocker(view) ?? restartBlocker(view, instance);
+  if (blocker !== null) return note(`${name} is not restarted yet: ${blocker}`);
   if (view.leader?.name === name && view.voters.length > 1) return transferLeadership(view, instance, reason);
   const { pdb } = view.observed;
   if (pdb === null) return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);

@@ -16,7 +16,7 @@ import {
   type Instance,
   instancesOf,
   isoTime,
-  objectionToRemoval,
+  removalBlocker,
   setNames,
 } from './cluster-view.ts';
 import { lostForMs } from './lost-members.ts';
@@ -44,8 +44,8 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
   const { member, name } = victim;
   if (member === null) return skip;
   assert(view.target.Voters > 0, 'a cluster is never scaled down to no voters');
-  const objection = objectionToRemoval(view, member) ?? (victim.isHealthy ? objectionToFewer(view, member) : null);
-  if (objection !== null) return note(`${name} is not removed yet: ${objection}`);
+  const blocker = removalBlocker(view, member) ?? (victim.isHealthy ? scaleDownBlocker(view, member) : null);
+  if (blocker !== null) return note(`${name} is not removed yet: ${blocker}`);
   if (leader?.name === name && member.role === 'Voter')
     return transferLeadership(view, victim, 'the cluster is scaling down');
   const leaving = leaveServices(view, victim, member);
@@ -83,13 +83,13 @@ function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation
  * Why a healthy member must not be removed yet; null if at least the target number of voters would remain, and each of
  * them is healthy or waiting for node capacity.
  */
-function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null {
+function scaleDownBlocker(view: ClusterView, { role }: ApiMember): string | null {
   if (role !== 'Voter') return null;
   const staying = instancesOf(view, 'Voters').filter(({ isWanted }) => isWanted);
-  const away = staying.find(
+  const unavailable = staying.find(
     (instance) => instance.member?.role === 'Voter' && !instance.isHealthy && !isCapacityNeeded(view, instance),
   );
-  if (away !== undefined) return `the remaining voter ${away.name} must be healthy first`;
+  if (unavailable !== undefined) return `the remaining voter ${unavailable.name} must be healthy first`;
   const left = view.voters.length - 1;
   return left >= view.target.Voters ? null : `only ${left} of the desired ${view.target.Voters} voters would remain`;
 }

@@ -5,7 +5,7 @@ import { statusOf } from '../status/status-of.ts';
 import { image, ledSlots, podOf, settledOf } from '../status/testing/healthy.ts';
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
-import { objectionToUpgrade } from './upgrade-path.ts';
+import { upgradeBlocker } from './upgrade-path.ts';
 
 test('upgrades move one minor version at a time, and enter a major version at its first minor', () => {
   for (const [from, to] of [
@@ -19,7 +19,7 @@ test('upgrades move one minor version at a time, and enter a major version at it
     // A tag that is not a version is allowed, because custom images can have any tag.
     ['nightly', '1.2.0'],
   ] as const) {
-    assert.equal(objectionToUpgrade(from, to), null, `${from} to ${to}`);
+    assert.equal(upgradeBlocker(from, to), null, `${from} to ${to}`);
   }
   const refused: readonly (readonly [string, string, RegExp])[] = [
     ['1.2.3', '1.4.0', /skips a minor version: upgrade to 1\.3 first/],
@@ -28,7 +28,7 @@ test('upgrades move one minor version at a time, and enter a major version at it
     ['1.2.3', '2.1.0', /upgrade to 2\.0 first/],
     ['2.0.0', '1.9.0', /crosses a major version: restore a snapshot instead/],
   ];
-  for (const [from, to, why] of refused) assert.match(objectionToUpgrade(from, to) ?? '', why, `${from} to ${to}`);
+  for (const [from, to, why] of refused) assert.match(upgradeBlocker(from, to) ?? '', why, `${from} to ${to}`);
 });
 
 /** Three members, each with its version and whether its pod has the desired template. */

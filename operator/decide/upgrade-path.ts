@@ -20,8 +20,8 @@ export function refusedVersion(view: ClusterView): string | null {
     ...running,
     ...(status.currentVersion === undefined ? [] : [status.currentVersion]),
   ])) {
-    const objection = objectionToUpgrade(version, spec.version);
-    if (objection !== null) return `spec.version is rejected: ${objection}`;
+    const blocker = upgradeBlocker(version, spec.version);
+    if (blocker !== null) return `spec.version is rejected: ${blocker}`;
   }
   return null;
 }
@@ -38,7 +38,7 @@ export function otherVersion(view: ClusterView, { name, answer, isOutdated }: In
  * Why members cannot move between these versions; null if they can. Unparsable versions are allowed, because users of
  * custom images are responsible for them.
  */
-export function objectionToUpgrade(from: string, to: string): string | null {
+export function upgradeBlocker(from: string, to: string): string | null {
   const [a, b] = [parse(from), parse(to)];
   if (a === null || b === null) return null;
   if (a.major !== b.major) {

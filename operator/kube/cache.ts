@@ -140,7 +140,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
     this.#relistAtMs = this.#lastContactMs + this.#jittered(this.#times.relistMs);
     const changes = this.#store.replace(items);
     this.#hasSynced = true;
-    this.#tell(changes);
+    this.#notify(changes);
     this.#resolveSynced();
     this.#observer?.listed(this.kind.kind, items.length, this.#lastContactMs - beganMs);
   }
@@ -224,8 +224,8 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
       this.#resourceVersion = null;
       throw new KubeError('ServerError', `watch ${this.kind.kind}: events out of order at ${resourceVersion}`);
     }
-    if (event.type !== 'DELETED') this.#tell(this.#store.put(object));
-    else if (known?.metadata.uid === uid) this.#tell(this.#store.remove(known));
+    if (event.type !== 'DELETED') this.#notify(this.#store.put(object));
+    else if (known?.metadata.uid === uid) this.#notify(this.#store.remove(known));
   }
 
   /** Returns false if the version is older than one that the watch has already delivered. */
@@ -235,7 +235,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
     return true;
   }
 
-  #tell(changes: readonly Change<T>[]): void {
+  #notify(changes: readonly Change<T>[]): void {
     for (const change of changes) {
       for (const listener of this.#listeners) listener(change);
     }

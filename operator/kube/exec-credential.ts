@@ -32,7 +32,7 @@ export interface ExecCredential {
   readonly expirationTimestamp?: string;
 }
 
-export interface ExecSurroundings {
+export interface ExecEnvironment {
   /** The kubeconfig's directory. A command that contains a slash is resolved against it. */
   readonly directory: string;
   readonly cluster: ExecClusterInfo;
@@ -47,7 +47,7 @@ const defaultApiVersion = 'client.authentication.k8s.io/v1';
  */
 export function execCredentials(
   plugin: ExecPlugin,
-  surroundings: ExecSurroundings,
+  environment: ExecEnvironment,
 ): (refresh: boolean) => Promise<ExecCredential> {
   let current: Promise<ExecCredential> | null = null;
   let endsAtMs = Number.POSITIVE_INFINITY;
@@ -55,7 +55,7 @@ export function execCredentials(
     if (current !== null && !refresh && Date.now() < endsAtMs) return current;
     endsAtMs = Number.POSITIVE_INFINITY;
     // Concurrent connections share one run of the plugin, because it may prompt for a password.
-    const running = run(plugin, surroundings).then((credential) => {
+    const running = run(plugin, environment).then((credential) => {
       const { expirationTimestamp } = credential;
       if (expirationTimestamp !== undefined) endsAtMs = Date.parse(expirationTimestamp);
       return credential;
@@ -68,16 +68,16 @@ export function execCredentials(
   };
 }
 
-async function run(plugin: ExecPlugin, surroundings: ExecSurroundings): Promise<ExecCredential> {
+async function run(plugin: ExecPlugin, environment: ExecEnvironment): Promise<ExecCredential> {
   const { apiVersion = defaultApiVersion, interactiveMode = 'IfAvailable' } = plugin;
-  const isInteractive = interactiveMode !== 'Never' && surroundings.isTerminal;
+  const isInteractive = interactiveMode !== 'Never' && environment.isTerminal;
   if (interactiveMode === 'Always' && !isInteractive)
     throw new Error(`kubeconfig: exec plugin ${plugin.command} requires a terminal, but standard input is not one`);
-  const spec = { interactive: isInteractive, ...(plugin.provideClusterInfo ? { cluster: surroundings.cluster } : {}) };
+  const spec = { interactive: isInteractive, ...(plugin.provideClusterInfo ? { cluster: environment.cluster } : {}) };
   const info = JSON.stringify({ apiVersion, kind: 'ExecCredential', spec });
   const given = Object.fromEntries((plugin.env ?? []).map(({ name, value }) => [name, value]));
-  const env = { ...surroundings.env, ...given, KUBERNETES_EXEC_INFO: info };
-  const output = await outputOf(plugin, surroundings.directory, env, isInteractive);
+  const env = { ...environment.env, ...given, KUBERNETES_EXEC_INFO: info };
+  const output = await outputOf(plugin, environment.directory, env, isInteractive);
   let status: ExecCredential | undefined;
   try {
     status = (JSON.parse(output) as { readonly status?: ExecCredential } | null)?.status;

@@ -8,7 +8,7 @@ import type { Clock } from './types.ts';
 /** Where the kubelet mounts the service account, and keeps its token and certificate up to date. */
 const serviceAccountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-export interface Surroundings {
+export interface Environment {
   readonly clock: Clock;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The directory with the token, namespace and certificate; default: the service account mount. */
@@ -16,7 +16,7 @@ export interface Surroundings {
 }
 
 /** Returns null outside a pod. Throws the error of `readFile` if the pod has no service account mounted. */
-export async function inClusterApiServer({ clock, env, directory }: Surroundings): Promise<ApiServer | null> {
+export async function inClusterApiServer({ clock, env, directory }: Environment): Promise<ApiServer | null> {
   const host = env['KUBERNETES_SERVICE_HOST'];
   const port = env['KUBERNETES_SERVICE_PORT'];
   if (!host || !port) return null;

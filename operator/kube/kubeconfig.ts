@@ -48,7 +48,7 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
     chosen.cluster,
   );
   const users = parts.flatMap((part) => part.users);
-  const user = chosen.user === undefined ? nobody : find('user', users, chosen.user);
+  const user = chosen.user === undefined ? anonymous : find('user', users, chosen.user);
   refuseUnsupported(cluster, user);
   const impersonation = impersonationHeaders(user.name, user.impersonation);
   const { exec } = user;
@@ -92,7 +92,7 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
 }
 
 /** The anonymous user for a context that names no user, for example because a proxy adds the credentials. */
-const nobody: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, directory: '.' };
+const anonymous: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, directory: '.' };
 
 /** The token file takes precedence over the inline token. It is read every time, because the token may be rotated. */
 async function tokenOf(user: KubeconfigUser, fromPlugin: () => Promise<ExecCredential>): Promise<string | undefined> {

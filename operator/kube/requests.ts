@@ -24,7 +24,7 @@ export interface Ask extends Omit<HttpRequest, 'signal' | 'description'> {
   readonly object?: string;
 }
 
-export interface Surroundings {
+export interface Environment {
   readonly connection: Connection;
   readonly clock: Clock;
   readonly throttle: Throttle;
@@ -38,15 +38,15 @@ export type IsAnswer = (refusal: KubeError) => boolean;
 const never: IsAnswer = () => false;
 
 export class Requests {
-  readonly #surroundings: Surroundings;
+  readonly #environment: Environment;
 
-  constructor(surroundings: Surroundings) {
-    this.#surroundings = surroundings;
+  constructor(environment: Environment) {
+    this.#environment = environment;
   }
 
   /** Resolves with the JSON of a successful response. Throws KubeError in every other case. */
   async json(ask: Ask, options: RequestOptions, isAnswer: IsAnswer = never): Promise<unknown> {
-    const { clock, deadlineMs } = this.#surroundings;
+    const { clock, deadlineMs } = this.#environment;
     const description = describe(ask);
     const notAfterMs = options.notAfterMs ?? Number.POSITIVE_INFINITY;
     refuseLate(clock, notAfterMs, description);
@@ -66,7 +66,7 @@ export class Requests {
         const refusal = errorFromRefusal({ ...answer, httpStatus: answer.status, body, request: description });
         if (refusal.code !== 'TooManyRequests' || isAnswer(refusal)) throw refusal;
         const delayMs = refusal.retryAfterMs ?? defaultRetryAfterMs;
-        this.#surroundings.throttle.hold(clock.nowMs() + delayMs);
+        this.#environment.throttle.hold(clock.nowMs() + delayMs);
         if (clock.nowMs() + delayMs >= deadline.endMs) throw refusal;
       }
     } finally {
@@ -88,7 +88,7 @@ export class Requests {
   }
 
   async #admit({ signal, description }: HttpRequest, endMs: number): Promise<void> {
-    const { clock, throttle, observer } = this.#surroundings;
+    const { clock, throttle, observer } = this.#environment;
     const delayMs = throttle.reserve(clock.nowMs());
     if (delayMs > 0) {
       if (clock.nowMs() + delayMs >= endMs) {
@@ -103,7 +103,7 @@ export class Requests {
   }
 
   async #send({ verb, kind }: Ask, request: HttpRequest): Promise<HttpAnswer> {
-    const { connection, clock, observer } = this.#surroundings;
+    const { connection, clock, observer } = this.#environment;
     const beganMs = clock.nowMs();
     try {
       const answer = await connection.send(request);

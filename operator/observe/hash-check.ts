@@ -3,7 +3,7 @@ import type { ApiCluster } from '../../client/types.ts';
 import type { Comparison, Slot } from './types.ts';
 
 /** The member ID in an alarm when no majority agrees on the data. */
-const NOBODY_KNOWS_WHOSE = 0;
+const UNKNOWN_MEMBER_ID = 0;
 
 /**
  * The result according to the member with the highest applied index. Alarms are raised and disarmed through log
@@ -15,7 +15,7 @@ export function comparisonOf(
   clusterId: string | undefined,
   configuration: ApiCluster | null,
 ): Comparison {
-  const told = slots.flatMap(({ report }) =>
+  const reports = slots.flatMap(({ report }) =>
     report?.kind === 'Answered' &&
     report.status.state === 'Member' &&
     report.status.corrupt_members !== undefined &&
@@ -23,7 +23,7 @@ export function comparisonOf(
       ? [report.status]
       : [],
   );
-  const [newest] = told.sort((a, b) => (b.applied ?? 0) - (a.applied ?? 0));
+  const [newest] = reports.sort((a, b) => (b.applied ?? 0) - (a.applied ?? 0));
   if (newest?.corrupt_members === undefined) return { kind: 'NotTold' };
   const marks = newest.corrupt_members;
   if (marks.length === 0) return { kind: 'Equal' };
@@ -31,7 +31,7 @@ export function comparisonOf(
   const nameOf = (id: number): string => known.find((member) => member.id === id)?.name || `member ${id}`;
   return {
     kind: 'Differs',
-    members: marks.filter((id) => id !== NOBODY_KNOWS_WHOSE).map(nameOf),
-    isDecided: !marks.includes(NOBODY_KNOWS_WHOSE),
+    members: marks.filter((id) => id !== UNKNOWN_MEMBER_ID).map(nameOf),
+    isDecided: !marks.includes(UNKNOWN_MEMBER_ID),
   };
 }

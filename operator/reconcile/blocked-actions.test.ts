@@ -22,7 +22,7 @@ function expanding(patch: () => Promise<unknown>) {
     memory,
     metrics: createOperatorMetrics(),
     observer: { membersOf: async () => ({}) },
-    reporter: { tell: () => undefined, showProblem: async () => undefined },
+    reporter: { emit: () => undefined, showProblem: async () => undefined },
     fence: { options: {} },
     log: createLog('silent'),
   } as unknown as RunActionParts;

@@ -10,7 +10,7 @@ import type { Work } from '../kube/work-queue.ts';
 import type { Log } from '../logging.ts';
 import { type RaftClusterObject, raftClusterKind, readCluster } from '../observe/cluster-kind.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import type { Turn } from './sole-operator.ts';
+import type { Ownership } from './sole-operator.ts';
 
 export type OwnershipParts = {
   readonly api: KubeApi;
@@ -31,25 +31,25 @@ export async function claimOwnership(
   name: ObjectName,
   { api, caches, clock, operatorName, memory: { soleOperator }, fence, log }: OwnershipParts,
 ): Promise<Work | null> {
-  const turnOf = ({ status }: Stored<RaftClusterObject>): Turn =>
-    soleOperator.turnOf(status?.operator, operatorName, clock.nowMs());
+  const ownershipOf = ({ status }: Stored<RaftClusterObject>): Ownership =>
+    soleOperator.ownershipOf(status?.operator, operatorName, clock.nowMs());
   const cached = caches.clusters.get(name.namespace, name.name);
   if (cached === null) return null;
-  let turn = turnOf(cached);
-  if (turn.write !== null) {
+  let ownership = ownershipOf(cached);
+  if (ownership.write !== null) {
     const fresh = await api.get(raftClusterKind, name);
     if (fresh === null) return {};
-    turn = turnOf(fresh);
-    if (turn.write !== null) {
+    ownership = ownershipOf(fresh);
+    if (ownership.write !== null) {
       const cluster = readCluster(fresh);
-      const written = await writeStatus(cluster, { ...cluster.status, operator: turn.write }, api, fence);
+      const written = await writeStatus(cluster, { ...cluster.status, operator: ownership.write }, api, fence);
       if (written !== null) soleOperator.noteWritten(written.status.operator, clock.nowMs());
     }
   }
-  if (turn.kind === 'Ours') return null;
-  log.write(turn.write === null ? 'debug' : 'warn', 'other_operator', {
-    in_charge: turn.inCharge,
+  if (ownership.kind === 'Ours') return null;
+  log.write(ownership.write === null ? 'debug' : 'warn', 'other_operator', {
+    in_charge: ownership.inCharge,
     message: 'this operator ignores the cluster while the other operator responds; uninstall one of them',
   });
-  return { againAfterMs: turn.againAfterMs };
+  return { againAfterMs: ownership.againAfterMs };
 }

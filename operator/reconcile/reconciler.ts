@@ -94,7 +94,7 @@ export class Reconciler {
     } catch (error) {
       if (error instanceof SpecNotUnderstood) {
         log.write('error', 'spec_not_understood', { message: error.message });
-        this.#tellNotUnderstood({ namespace, name }, error, reporter);
+        this.#reportInvalidSpec({ namespace, name }, error, reporter);
         return { againAfterMs: SECRETS_CHECK_MS };
       }
       if (isKubeError(error, 'TooLate')) {
@@ -149,8 +149,8 @@ export class Reconciler {
       const comesFirst =
         (action?.kind === 'AddFinalizer' || action?.kind === 'Record') && memory.blockedActions.find(action) === null;
       if (!comesFirst) {
-        const tell = (note: ActionEvent): void => reporter.tell(cluster, 'Write', note);
-        const change = await syncResources(cluster, writes, { ...this.#parts, ...context, tell });
+        const emit = (note: ActionEvent): void => reporter.emit(cluster, 'Write', note);
+        const change = await syncResources(cluster, writes, { ...this.#parts, ...context, emit });
         // A previously refused write succeeded. The decision assumed that it was refused, so decide again on a new
         // view.
         if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
@@ -161,7 +161,7 @@ export class Reconciler {
       const saysNothing = isStaleView(error) ? !memory.requeueBackoff.isViewAlwaysStale : isKubeError(error, 'TooLate');
       if (!saysNothing) {
         const problem = stableMessage(error);
-        reporter.tell(cluster, 'Write', writeFailedEvent(problem));
+        reporter.emit(cluster, 'Write', writeFailedEvent(problem));
         await reporter.showProblem(decidedView, cluster, problem);
       }
       throw error;
@@ -185,7 +185,7 @@ export class Reconciler {
       const { view, decision } = seen;
       await reporter.writeStatus(view.cluster, reporter.statusOf(seen));
       if (decision.action !== null)
-        reporter.tell(view.cluster, decision.action.kind, doneEvent(decision.action, decision.plan));
+        reporter.emit(view.cluster, decision.action.kind, doneEvent(decision.action, decision.plan));
       return this.#reevaluate(context, this.#fresh);
     });
     this.#imageTurn = turn.catch(() => undefined);
@@ -204,10 +204,10 @@ export class Reconciler {
    * Reports a spec that cannot be parsed. The status stays unchanged: it may still be valid for the previous spec, and
    * nothing is known about the new one.
    */
-  #tellNotUnderstood({ namespace, name }: ObjectName, { message }: SpecNotUnderstood, reporter: Reporter): void {
+  #reportInvalidSpec({ namespace, name }: ObjectName, { message }: SpecNotUnderstood, reporter: Reporter): void {
     const object = this.#parts.caches.clusters.get(namespace, name);
     if (object === null) return;
-    reporter.tell({ metadata: { namespace, name, uid: object.metadata.uid } }, 'Observe', {
+    reporter.emit({ metadata: { namespace, name, uid: object.metadata.uid } }, 'Observe', {
       type: 'Warning',
       reason: 'SpecNotUnderstood',
       message:

@@ -61,9 +61,9 @@ export class Reporter {
     this.#parts.metrics.statusWrites.inc();
     this.#log.write('debug', 'status_written');
     const { leader } = status;
-    if (leader !== undefined && leader !== cluster.status.leader) this.tell(cluster, 'Observe', leaderEvent(leader));
+    if (leader !== undefined && leader !== cluster.status.leader) this.emit(cluster, 'Observe', leaderEvent(leader));
     const stalled = stalledEvent(cluster.status, status);
-    if (stalled !== null) this.tell(cluster, 'Observe', stalled);
+    if (stalled !== null) this.emit(cluster, 'Observe', stalled);
     return written;
   }
 
@@ -80,7 +80,7 @@ export class Reporter {
   }
 
   /** @param action the operation to report: the kind of action, `Write` or `Observe` */
-  tell({ metadata }: { readonly metadata: EventSubject }, action: string, note: ActionEvent): void {
+  emit({ metadata }: { readonly metadata: EventSubject }, action: string, note: ActionEvent): void {
     this.#parts.events.record(clusterEventSubject(metadata), { ...note, action });
   }
 

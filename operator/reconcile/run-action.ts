@@ -60,7 +60,7 @@ export async function runAction(
   const { subject, reason } = retried ?? decision.plan;
   const plan = { subject, reason };
   const block = async (failure: Failure, eventOf: typeof failedEvent): Promise<void> => {
-    reporter.tell(cluster, action.kind, eventOf(action, plan, failure.problem));
+    reporter.emit(cluster, action.kind, eventOf(action, plan, failure.problem));
     blockedActions.note({ action, ...plan }, failure, clock.nowMs());
     if (retried === undefined) await reporter.showProblem(decidedView, cluster, failure.problem);
   };
@@ -76,7 +76,7 @@ export async function runAction(
       throw new Error(problem);
     }
     blockedActions.clear(action);
-    reporter.tell(cluster, action.kind, doneEvent(action, plan));
+    reporter.emit(cluster, action.kind, doneEvent(action, plan));
     metrics.actions.inc({ kind: action.kind, outcome: 'Done' });
     return { againAfterMs: requeueBackoff.afterAction(action) };
   }
@@ -98,7 +98,7 @@ export async function runAction(
     throw error;
   }
   metrics.actions.inc({ kind: action.kind, outcome: outcome.kind });
-  if (outcome.kind === 'Done') reporter.tell(cluster, action.kind, doneEvent(action, plan));
+  if (outcome.kind === 'Done') reporter.emit(cluster, action.kind, doneEvent(action, plan));
   else {
     const event = outcome.kind === 'Refused' ? 'act_refused' : 'act_superseded';
     log.write('info', event, { kind: action.kind, why: outcome.why });

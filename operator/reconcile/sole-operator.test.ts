@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperatorInCharge } from '../api/types.ts';
-import { ANSWERS_WITHIN_MS, ASKS_AGAIN_MS, SoleOperator, type Turn } from './sole-operator.ts';
+import { ANSWERS_WITHIN_MS, ASKS_AGAIN_MS, type Ownership, SoleOperator } from './sole-operator.ts';
 
 /** Two operators that take turns reading one status, each with its own state and clock. */
 function twoOperators() {
@@ -10,13 +10,13 @@ function twoOperators() {
   const memories = { a: new SoleOperator(), b: new SoleOperator() };
   return {
     status,
-    reconcile: (self: 'a' | 'b'): Turn => {
-      const turn = memories[self].turnOf(status.operator, self, clocks[self]);
-      if (turn.write !== null) {
-        status.operator = turn.write;
-        memories[self].noteWritten(turn.write, clocks[self]);
+    reconcile: (self: 'a' | 'b'): Ownership => {
+      const ownership = memories[self].ownershipOf(status.operator, self, clocks[self]);
+      if (ownership.write !== null) {
+        status.operator = ownership.write;
+        memories[self].noteWritten(ownership.write, clocks[self]);
       }
-      return turn;
+      return ownership;
     },
     later: (ms: number): void => {
       clocks.a += ms;
@@ -77,8 +77,8 @@ test('a newly started operator counts only the silence that it has observed', ()
 
 test('the operator keeps working if the CRD prunes its name', () => {
   const memory = new SoleOperator();
-  assert.deepEqual(memory.turnOf(undefined, 'a', 0), { kind: 'Ours', write: { name: 'a' } });
+  assert.deepEqual(memory.ownershipOf(undefined, 'a', 0), { kind: 'Ours', write: { name: 'a' } });
   memory.noteWritten(undefined, 0);
-  assert.deepEqual(memory.turnOf(undefined, 'a', 1), { kind: 'Ours', write: null });
+  assert.deepEqual(memory.ownershipOf(undefined, 'a', 1), { kind: 'Ours', write: null });
   assert.equal(memory.isOurs(undefined, 'a'), true);
 });

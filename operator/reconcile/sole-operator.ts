@@ -17,7 +17,7 @@ export const ASKS_AGAIN_MS = 300_000;
 /** The other operator is considered gone after this long without a challenge. */
 const GONE_AFTER_MS = 3 * (ASKS_AGAIN_MS + ANSWERS_WITHIN_MS);
 
-export type Turn =
+export type Ownership =
   /** This operator is in charge. It must first write `write` to the status. */
   | { readonly kind: 'Ours'; readonly write: OperatorInCharge | null }
   /** Another operator is in charge. */
@@ -38,7 +38,7 @@ export class SoleOperator {
    * @param said the operator named in the status; undefined if no operator has recorded its name
    * @param self the name of this operator
    */
-  turnOf(said: OperatorInCharge | undefined, self: string, nowMs: number): Turn {
+  ownershipOf(said: OperatorInCharge | undefined, self: string, nowMs: number): Ownership {
     const unchangedMs = this.#unchangedMs(said, nowMs);
     if (said === undefined) return { kind: 'Ours', write: this.#isKept ? { name: self } : null };
     const { name, other } = said;

@@ -44,7 +44,7 @@ function setUp() {
     memory: new ClusterMemory(() => 1),
     fence: fenceOf({ isLeader: true, validUntilMs: 1000 }, clock),
     log: createLog('silent'),
-    tell: (note) => told.push(note),
+    emit: (note) => told.push(note),
   };
   const run = (due = resourceWrite) => syncResources(clusterOf(), due, parts);
   const written = () => api.writes.map(({ object }) => object);

@@ -26,7 +26,7 @@ export type SyncParts = {
   readonly memory: Pick<ClusterMemory, 'refusals' | 'mutations'>;
   readonly fence: Fence;
   readonly log: Log;
-  readonly tell: (note: ActionEvent) => void;
+  readonly emit: (note: ActionEvent) => void;
 };
 
 /**
@@ -36,7 +36,7 @@ export type SyncParts = {
 export async function syncResources(
   cluster: RaftCluster,
   writes: readonly ResourceWrite[],
-  { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, fence, log, tell }: SyncParts,
+  { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, fence, log, emit }: SyncParts,
 ): Promise<'Allowed' | 'Refused' | null> {
   const done: ResourceWrite[] = [];
   const altered: ChildWrite[] = [];
@@ -68,7 +68,7 @@ export async function syncResources(
         if (refused === null) throw error;
         log.write('warn', 'write_refused', { verb, kind, name, message: (error as Error).message });
         metrics.reconcileErrors.inc({ error: errorCode(error) });
-        tell(refusedWriteEvent(refused));
+        emit(refusedWriteEvent(refused));
         isRefused = refusals.note(one, refused, clock.nowMs()) || isRefused;
         if (isKubeError(error, 'Timeout')) slow = refused;
         continue;
@@ -76,8 +76,8 @@ export async function syncResources(
       isAllowed = refusals.written(one) || isAllowed;
     }
   } finally {
-    for (const note of writeEvents(done)) tell(note);
-    if (altered.length > 0) tell(mutatedEvent(altered));
+    for (const note of writeEvents(done)) emit(note);
+    if (altered.length > 0) emit(mutatedEvent(altered));
   }
   if (isAllowed) return 'Allowed';
   return isRefused ? 'Refused' : null;

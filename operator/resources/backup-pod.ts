@@ -86,8 +86,8 @@ export function memberParts(
 } {
   const { metadata, spec } = cluster;
   const pods = Array.from({ length: spec.replicas }, (_, ordinal) => names.podName(metadata.name, 'Voters', ordinal));
-  const inTurn = [...pods.filter((pod) => pod !== leader), ...pods.filter((pod) => pod === leader)];
-  const urls = inTurn.map(
+  const leaderLast = [...pods.filter((pod) => pod !== leader), ...pods.filter((pod) => pod === leader)];
+  const urls = leaderLast.map(
     (pod) =>
       `${clientScheme(cluster)}://${names.podHost(metadata.name, metadata.namespace, pod)}:${names.ports.client}`,
   );

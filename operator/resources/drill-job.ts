@@ -99,13 +99,13 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
     volumes: [
       ...(pod.volumes ?? []),
       ...location.volumes,
-      { name: scratch.name, emptyDir: { sizeLimit: room(cluster) } },
+      { name: scratch.name, emptyDir: { sizeLimit: scratchSizeLimit(cluster) } },
     ],
   };
 }
 
 /** Space for the replayed store, its snapshot file and the data directory. Each is at most the size of a volume. */
-function room({ spec, status }: RaftCluster): string {
+function scratchSizeLimit({ spec, status }: RaftCluster): string {
   return String(3 * quantityValue(status.volumeSize ?? spec.storage.size)!);
 }
 

@@ -182,8 +182,8 @@ test('only the initial members of a restored cluster get the snapshot', () => {
   assert.deepEqual(podOf({ bootstrap }, { hasFormed: true }), podOf());
   const fetched = podOf({ bootstrap: { restore: { url: 'https://example.com/s' } } });
   assert.deepEqual(fetched.initContainers?.[0]?.args?.slice(0, 2), ['snapshot', 'fetch']);
-  const goingOn = podOf({ bootstrap: { restore: { url: 'https://example.com/s', goOn: true } } });
-  assert.deepEqual(goingOn.initContainers?.[0]?.args?.at(-1), '--go-on');
+  const keepRevisionsRow = podOf({ bootstrap: { restore: { url: 'https://example.com/s', goOn: true } } });
+  assert.deepEqual(keepRevisionsRow.initContainers?.[0]?.args?.at(-1), '--go-on');
   const directory = fetched.volumes?.find(({ name }) => name === 'quorate-restore')?.emptyDir;
   assert.deepEqual(directory, { sizeLimit: '1Gi' }, 'a download does not fill the disk of its node');
   const readers = podTemplate(clusterOf({ bootstrap }), desired, 'Readers').spec;

@@ -63,8 +63,8 @@ function fetchOf({ url, volume: from, goOn }: Restore, source: string): NonNulla
   return url === undefined ? fetchRestored(source) : fetchFrom(source, goOn);
 }
 
-function fetchFrom(url: string, goesOn = false): NonNullable<RestoreParts['fetch']> {
-  return { args: ['snapshot', 'fetch', url, fetchedSnapshot, ...(goesOn ? ['--go-on'] : [])], mounts: [] };
+function fetchFrom(url: string, keepsRevisions = false): NonNullable<RestoreParts['fetch']> {
+  return { args: ['snapshot', 'fetch', url, fetchedSnapshot, ...(keepsRevisions ? ['--go-on'] : [])], mounts: [] };
 }
 
 /** A snapshot restored from an archive is encrypted in transit with the cluster's admin token. */

@@ -34,7 +34,11 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     ],
     env: [...location.env, { name: 'TMPDIR', value: restoreDirectory }],
     envFrom: location.envFrom,
-    volumes: [...location.volumes, adminTokenVolume(cluster), { name: volume, emptyDir: { sizeLimit: room(cluster) } }],
+    volumes: [
+      ...location.volumes,
+      adminTokenVolume(cluster),
+      { name: volume, emptyDir: { sizeLimit: scratchSizeLimit(cluster) } },
+    ],
     mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
   // All initial members must fetch from the same pod, because two restore pods can produce different states. Two pods
@@ -54,6 +58,6 @@ function targetOf({ time, revision }: ArchiveToRestore): string {
 }
 
 /** Space for the replayed store and its snapshot file. Each is at most the size of a member's volume. */
-function room({ spec }: RaftCluster): string {
+function scratchSizeLimit({ spec }: RaftCluster): string {
   return String(2 * quantityValue(spec.storage.size)!);
 }

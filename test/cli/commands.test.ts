@@ -260,8 +260,8 @@ test('without a cluster, version prints its own version and the connection error
 });
 
 test('member add distinguishes an unreachable new member from an unreachable cluster', async () => {
-  const newcomer = `http://127.0.0.1:${await freePorts(1)}`;
-  const { code, stderr } = await run(['member', 'add', newcomer, '--timeout', '2s']);
+  const newMember = `http://127.0.0.1:${await freePorts(1)}`;
+  const { code, stderr } = await run(['member', 'add', newMember, '--timeout', '2s']);
   assert.equal(code, 1);
   assert.match(stderr, /^quorate: the new member does not respond; .*: connection refused\n$/);
 });

@@ -19,7 +19,7 @@ test('a member with damaged data is replaced, together with its volume', async (
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });
   const traffic = await startTraffic(cluster);
-  await traffic.goesOn();
+  await traffic.keepsRevisions();
   const leader = await leaderOf(cluster);
   const victim = ['db-0', 'db-1', 'db-2'].find((name) => name !== leader)!;
   const former = await memberStatus(cluster, victim);

@@ -29,7 +29,7 @@ for (const { fault, mend, what } of [
     const traffic = await startTraffic(cluster, { node: await otherNode(cluster, node) });
     const beganMs = Date.now();
     const mendNode = await breakNode(t, faults, fault, mend, node);
-    await traffic.goesOn(60_000);
+    await traffic.keepsRevisions(60_000);
     await eventually('the node to be missed', 120_000, async () => !(await isNodeReady(cluster, node)));
     reportGap(`the leader's node without ${what}`, await traffic.longestGap(beganMs));
     await mendNode();
@@ -64,7 +64,7 @@ test('a pod on a dead node is deleted only after the node is marked out of servi
     120_000,
     async () => (await kubectl.get('pod', 'db-2'))?.metadata.deletionTimestamp !== undefined,
   );
-  await traffic.goesOn();
+  await traffic.keepsRevisions();
   assert.equal((await kubectl.get('pod', 'db-2'))?.metadata.uid, former.metadata.uid, 'its process may still run');
   await kubectl.run(['taint', 'node', node, 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute']);
   t.after(() => kubectl.run(['taint', 'node', node, 'node.kubernetes.io/out-of-service-']).catch(() => ''));

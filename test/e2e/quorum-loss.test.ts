@@ -19,7 +19,7 @@ test('after two of three volumes are lost, recovery is offered, acknowledged, an
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });
   const traffic = await startTraffic(cluster);
-  await traffic.goesOn();
+  await traffic.keepsRevisions();
   await traffic.verify();
   const former = await readCluster(cluster);
   const revision = (await memberStatus(cluster, 'db-2')).revision!;

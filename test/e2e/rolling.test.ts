@@ -28,7 +28,7 @@ test('a rollout of a broken image stops after one pod, and reverting the image r
   });
   const replaced = (await podsOf(cluster)).filter(({ metadata }) => metadata.uid !== before.get(metadata.name));
   assert.equal(replaced.length, 1, 'more than one pod has the broken image');
-  await traffic.goesOn();
+  await traffic.keepsRevisions();
   await cluster.kubectl.run([
     'patch',
     'raftcluster',

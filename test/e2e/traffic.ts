@@ -79,7 +79,7 @@ export class Traffic {
   }
 
   /** Waits until writes that started after this call are acknowledged. */
-  async goesOn(timeoutMs = 60_000): Promise<void> {
+  async keepsRevisions(timeoutMs = 60_000): Promise<void> {
     const before = await this.#writes();
     await eventually('acknowledged writes', timeoutMs, async () => (await this.#writes()) > before + 20);
   }

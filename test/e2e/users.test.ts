@@ -68,7 +68,7 @@ test('three teams log in with their Secrets and access their own keys, and a wro
   const old = { name: 'QUORATE_USER', value: before };
   assert.equal((await put(cluster, 'old', 'orders', 'orders/2', [old])).phase, 'Succeeded');
   assert.equal((await put(cluster, 'new', 'orders', 'orders/3', [])).phase, 'Succeeded');
-  await traffic.goesOn();
+  await traffic.keepsRevisions();
   await traffic.verify();
 
   await changeSpec(cluster, { authentication: 'Disabled' });

@@ -134,7 +134,7 @@ async function listThings(): Promise<List> {
 async function watchThings(
   onChange: (change: Change) => void,
   onList: (names: ReadonlySet<string>) => void,
-): Promise<{ breakOff(): void; stop(): void }> {
+): Promise<{ abortStream(): void; stop(): void }> {
   let { resourceVersion } = (await listThings()).metadata;
   let isStopped = false;
   let isForgotten = false;
@@ -170,12 +170,12 @@ async function watchThings(
     if (!isStopped) watch();
   };
   watch();
-  const breakOff = (): void => void watching.kill('SIGKILL');
+  const abortStream = (): void => void watching.kill('SIGKILL');
   return {
-    breakOff,
+    abortStream,
     stop: () => {
       isStopped = true;
-      breakOff();
+      abortStream();
     },
   };
 }
@@ -189,7 +189,7 @@ test('a thousand objects are created, watched and deleted while the leader is ki
       const seen = change.type === 'ADDED' ? created : deleted;
       if (change.type !== 'ADDED' && change.type !== 'DELETED') unexpected.push(JSON.stringify(change));
       else seen.set(change.object.metadata.name, (seen.get(change.object.metadata.name) ?? 0) + 1);
-      if (change.type === 'ADDED' && created.size === OBJECTS / 2) watch.breakOff();
+      if (change.type === 'ADDED' && created.size === OBJECTS / 2) watch.abortStream();
     },
     (names) => {
       for (const name of names) if (!created.has(name)) created.set(name, 1);

@@ -21,9 +21,9 @@ describe("the members' dashboard", () => {
   before(async () => {
     cluster = await LocalCluster.form(3, ['--request-timeout=1s', ...(await peerTls(directory))]);
     // Once this member has joined, the whole cluster rejects writes that need more space.
-    const newcomer = await cluster.add(['--min-free-space=1TiB', '--resume-free-space=1TiB']);
+    const newMember = await cluster.add(['--min-free-space=1TiB', '--resume-free-space=1TiB']);
     prometheus = await Prometheus.start(cluster.members.map(targetOf));
-    await live(cluster, newcomer, prometheus);
+    await live(cluster, newMember, prometheus);
   });
 
   after(async () => {
@@ -46,8 +46,8 @@ describe("the members' dashboard", () => {
  * Generates activity: writes, a watch, a snapshot, a leadership transfer, a leader crash, quorum loss and rejected
  * writes.
  */
-async function live(cluster: LocalCluster, newcomer: Member, prometheus: Prometheus): Promise<void> {
-  const [client, founders] = [cluster.client(), cluster.members.filter((member) => member !== newcomer)];
+async function live(cluster: LocalCluster, newMember: Member, prometheus: Prometheus): Promise<void> {
+  const [client, founders] = [cluster.client(), cluster.members.filter((member) => member !== newMember)];
   const watch = client.watch({ prefix: 'key/' });
   for (let i = 0; i < 10; i++) await client.put(`key/${i}`, 'value');
   await client.get('key/1');
@@ -65,7 +65,7 @@ async function live(cluster: LocalCluster, newcomer: Member, prometheus: Prometh
   );
   // A member's counters are lost when its process exits, so it must be scraped twice first.
   await until('a scraped step down', () => dataOf(prometheus, 'increase(quorate_step_downs_total[5m])'));
-  await joinCluster(client, cluster.client([newcomer]), { asLearner: true });
+  await joinCluster(client, cluster.client([newMember]), { asLearner: true });
   await until('a scraped snapshot', () => dataOf(prometheus, 'increase(quorate_snapshots_sent_total[5m])'));
   const first = await cluster.leader(founders);
   await cluster.kill(first);

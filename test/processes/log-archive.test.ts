@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { readPieces } from '../../node/storage/log/piece-codec.ts';
+import { readLogChunks } from '../../node/storage/log/chunk-codec.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 
 const MIB = 1024 * 1024;
@@ -12,7 +12,7 @@ async function readLog(url: string, from: number, through: number): Promise<stri
   const response = await fetch(`${url}/v1/log?from=${from}`);
   assert.equal(response.status, 200);
   const digests: string[] = [];
-  for await (const entries of readPieces(response.body!)) {
+  for await (const entries of readLogChunks(response.body!)) {
     for (const { index, term, data } of entries) {
       assert.equal(index, from + digests.length);
       digests.push(`${index} ${term} ${createHash('sha256').update(data).digest('hex')}`);

@@ -28,11 +28,11 @@ test('a member that lost its data does not use its old ID, and rejoins when it i
     assert.notEqual(wiped.incarnation, before.incarnation);
 
     const others = cluster.client(cluster.members.filter((member) => member !== victim));
-    const newcomer = cluster.client([victim]);
-    await assert.rejects(joinCluster(others, newcomer), /remove .* first, or use --replace/);
+    const newMember = cluster.client([victim]);
+    await assert.rejects(joinCluster(others, newMember), /remove .* first, or use --replace/);
     assert.equal((await cluster.answerOf(victim)).state, 'Parked');
 
-    const id = await joinCluster(others, newcomer, { replace: before.member_id! });
+    const id = await joinCluster(others, newMember, { replace: before.member_id! });
     assert.notEqual(id, before.member_id);
     await cluster.settled();
     await load.verify();

@@ -25,7 +25,7 @@ for (const role of ['leader', 'follower'] as const) {
 
 function isLed({ member }: Machine): boolean {
   try {
-    member!.assertLed();
+    member!.assertHasLeader();
     return true;
   } catch {
     return false;

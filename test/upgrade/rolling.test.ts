@@ -82,10 +82,10 @@ async function assertSameKeys(client: Client, cluster: LocalCluster, members: re
 }
 
 async function growAndShrink(client: Client, cluster: LocalCluster, load: Load, program?: string): Promise<void> {
-  const newcomer = await cluster.add([], undefined, program);
-  await load.lightUntil(cluster.answerOf(newcomer));
-  const id = await joinCluster(client, client.at(newcomer.url));
+  const newMember = await cluster.add([], undefined, program);
+  await load.lightUntil(cluster.answerOf(newMember));
+  const id = await joinCluster(client, client.at(newMember.url));
   assert.equal((await client.cluster()).members.find((member) => member.id === id)?.role, 'Voter');
   await client.removeMember(id);
-  await cluster.kill(newcomer);
+  await cluster.kill(newMember);
 }

@@ -60,7 +60,7 @@ export class StoreMember implements Member {
   snapshotChunks: Buffer[] = [];
   snapshotsOpen = 0;
   /** The chunks that `readLog` yields before it waits to be aborted. */
-  logPieces: Buffer[] = [];
+  logChunks: Buffer[] = [];
   watchesOpen = 0;
   readonly #listeners = new Set<(event: MemberEvent) => void>();
   #applying: Promise<unknown> = Promise.resolve();
@@ -149,7 +149,7 @@ export class StoreMember implements Member {
     };
   }
 
-  assertLed(): void {
+  assertHasLeader(): void {
     if (this.isLeaderLost) throw new RequestError('no_leader', 'no leader for 3 s');
   }
 
@@ -284,7 +284,7 @@ export class StoreMember implements Member {
 
   readLog: Member['readLog'] = (from, signal) =>
     this.#answer('readLog', from, () => {
-      const pieces = this.logPieces;
+      const pieces = this.logChunks;
       return (async function* () {
         yield* pieces;
         if (!signal.aborted) await once(signal, 'abort');

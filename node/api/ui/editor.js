@@ -56,7 +56,7 @@ export class Editor {
       // The known value belongs to the previous key name.
       this.#known = null;
       this.#conflict.hidden = true;
-      this.#calmDown();
+      this.#clearWarning();
     });
     byId('conflict-take').addEventListener('click', () => this.#show(this.#known));
   }
@@ -94,7 +94,7 @@ export class Editor {
     byId('editor-name').hidden = this.#item !== null;
     this.#delete.hidden = known === null;
     this.#conflict.hidden = true;
-    this.#calmDown();
+    this.#clearWarning();
     this.#history.of(this.#item, known);
     this.#say(describe(known, this.#item === null, isText, laidOut !== null));
   }
@@ -121,7 +121,7 @@ export class Editor {
   }
 
   async #carryOut(/** @type {() => Promise<void>} */ act) {
-    this.#calmDown();
+    this.#clearWarning();
     try {
       await act();
       this.#changed();
@@ -163,7 +163,7 @@ export class Editor {
   }
 
   /** Resets the labels of the buttons that ask for confirmation. */
-  #calmDown() {
+  #clearWarning() {
     setText(this.#save, 'save');
     setText(this.#delete, 'delete');
     setText(this.#close, 'close');

@@ -12,7 +12,7 @@ export class EventList {
   /** Events held until the first view provides the member names. @type {MemberEvent[]} */
   #early = [];
   /** Events already seen, in order. Used to deduplicate, because every new connection replays recent events. */
-  #told = /** @type {Set<string>} */ (new Set());
+  #seen = /** @type {Set<string>} */ (new Set());
 
   addView(/** @type {ClusterView | null} */ before, /** @type {ClusterView} */ after) {
     const changes = before === null ? changesBefore(after) : changesBetween(before, after);
@@ -25,9 +25,9 @@ export class EventList {
 
   addEvent(/** @type {MemberEvent} */ event, /** @type {ClusterView | null} */ view) {
     const text = JSON.stringify(event);
-    if (this.#told.has(text)) return;
-    this.#told.add(text);
-    for (const oldest of this.#told) if (this.#told.size > maxEvents) this.#told.delete(oldest);
+    if (this.#seen.has(text)) return;
+    this.#seen.add(text);
+    for (const oldest of this.#seen) if (this.#seen.size > maxEvents) this.#seen.delete(oldest);
     if (view === null) this.#early.push(event);
     const described = view === null ? null : describeEvent(event, selfOf(view));
     if (described !== null) this.#add(event.time_ms, described);

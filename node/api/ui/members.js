@@ -98,8 +98,8 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
   const [oldLeader, newLeader] = [leaderOf(before), leaderOf(after)];
   const isSame = oldLeader?.id === newLeader?.id && oldLeader?.status?.term === newLeader?.status?.term;
   // If the leader's previous state is unknown, report no change, because it may have been the leader for a long time.
-  const isNews = before.members.some((member) => member.id === newLeader?.id && roleOf(member) !== 'unknown');
-  if (newLeader !== null && !isSame && isNews) {
+  const wasKnown = before.members.some((member) => member.id === newLeader?.id && roleOf(member) !== 'unknown');
+  if (newLeader !== null && !isSame && wasKnown) {
     changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.status?.term}` });
   } else if (newLeader === null && oldLeader !== null) {
     changes.push({ kind: 'lost', text: 'no leader is known' });

@@ -8,11 +8,11 @@ export function summarize(/** @type {import('./members.js').ClusterView} */ view
   const self = members.find((member) => member.is_self);
   const leader = leaderOf(view);
   const newest = Math.max(0, ...members.map(({ status }) => status?.revision ?? 0));
-  const nobody = self?.status === undefined ? '–' : 'none';
+  const placeholder = self?.status === undefined ? '–' : 'none';
   const facts = [
-    ['cluster', self?.status?.cluster_id ?? nobody],
+    ['cluster', self?.status?.cluster_id ?? placeholder],
     ['members', String(members.length)],
-    ['leader', leader?.name ?? nobody],
+    ['leader', leader?.name ?? placeholder],
     ['term', count(leader?.status?.term ?? self?.status?.term)],
     ['revision', count(newest === 0 ? undefined : newest)],
     ['seen by', self?.name ?? ''],

@@ -52,8 +52,8 @@ export class MessageReader {
       return;
     }
     const left = this.#end - this.#start;
-    const hasRoom = this.#isOwn && this.#end + chunk.length <= this.#bytes.length;
-    if (!hasRoom) this.#moveTo(Math.max(left + chunk.length, this.#roomFor(left)));
+    const hasCapacity = this.#isOwn && this.#end + chunk.length <= this.#bytes.length;
+    if (!hasCapacity) this.#moveTo(Math.max(left + chunk.length, this.#roomFor(left)));
     this.#end += chunk.copy(this.#bytes, this.#end);
   }
 

@@ -91,9 +91,9 @@ export class PipelinedRequests implements Receiver {
   readonly #answered = (frame: Buffer): void => {
     // A message counts as running until the connection can accept more responses, which throttles a client that does
     // not read them.
-    const hasRoom = this.#reply.send(frame);
-    if (hasRoom === undefined) this.#done();
-    else void hasRoom.then(this.#done);
+    const hasCapacity = this.#reply.send(frame);
+    if (hasCapacity === undefined) this.#done();
+    else void hasCapacity.then(this.#done);
   };
 
   readonly #failed = (error: unknown): void => this.#over(error);

@@ -40,9 +40,9 @@ export class StreamReply {
   readonly send = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
     if (this.#isEnded) return undefined;
     this.#open();
-    let hasRoom = this.#stream.send(frame);
-    for (const chunk of more) hasRoom = this.#stream.send(chunk);
-    return hasRoom;
+    let hasCapacity = this.#stream.send(frame);
+    for (const chunk of more) hasCapacity = this.#stream.send(chunk);
+    return hasCapacity;
   };
 
   /** @param error the failure; null on success */

@@ -59,7 +59,7 @@ export class GrpcServer implements Http2Service {
   readonly #budget: BufferBudget;
   readonly #unary: UnaryRequestHandler<Unary>;
   readonly #each: PipelinedRequestHandler;
-  readonly #brokenOff: Buffer;
+  readonly #aborted: Buffer;
   #calls = 0;
   #isClosing = false;
 
@@ -68,7 +68,7 @@ export class GrpcServer implements Http2Service {
     this.#options = options;
     this.#methods = new Map(Object.entries(options.methods));
     this.#budget = new BufferBudget(limits.maxBufferedBytes, tooMany);
-    this.#brokenOff = encodeTrailers(options.overloaded);
+    this.#aborted = encodeTrailers(options.overloaded);
     this.#unary = this.#handlerOf((stream, call, method, message) => this.#runUnary(stream, call, method, message));
     this.#each = {
       maxMessageBytes: limits.maxMessageBytes,
@@ -86,7 +86,7 @@ export class GrpcServer implements Http2Service {
   serve(stream: Stream): Receiver | null {
     const { headers, method: httpMethod, path } = stream.head;
     if (httpMethod !== 'POST') return new HttpRefusal(stream);
-    stream.brokenOff = this.#brokenOff;
+    stream.aborted = this.#aborted;
     const timeoutMs = parseTimeout(headers['grpc-timeout']);
     if (Number.isNaN(timeoutMs)) {
       return refuse(stream, new GrpcError(Code.Internal, 'malformed grpc-timeout'));

@@ -38,13 +38,13 @@ export function healthMethods(etcd: EtcdContext, services: () => readonly string
 
 async function watch(statusNow: () => number, call: Call, send: Send<HealthResponse>): Promise<void> {
   const { signal } = call;
-  let told = statusNow();
-  await send({ status: told });
+  let lastSent = statusNow();
+  await send({ status: lastSent });
   await new Promise<void>((resolve) => {
     const timer = setInterval(() => {
       const status = statusNow();
-      if (status !== told) void send({ status });
-      told = status;
+      if (status !== lastSent) void send({ status });
+      lastSent = status;
     }, LOOK_EVERY_MS).unref();
     const stop = (): void => {
       clearInterval(timer);

@@ -37,12 +37,12 @@ const FREE_LIST_PAGE = 2;
 const EARLIER_STATE: State = { transaction: 2n, rootPage: FIRST_PAGE, pageCount: FIRST_PAGE + 1 };
 const TRANSACTION = 3n;
 /** Pages are batched into chunks, because each chunk has a fixed cost to send. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 /**
  * During the count, one padding byte is sent per this many chunks. That is a few bytes per second, and the padding
  * lasts for a 60 GB file.
  */
-const PIECES_A_BYTE = 64;
+const CHUNKS_PER_EARLY_BYTE = 64;
 const MIN_BRANCH_CHILDREN = 2;
 const IS_BUCKET = 1;
 const NOTHING = Buffer.alloc(0);
@@ -60,7 +60,7 @@ export async function* boltFile(buckets: readonly Bucket[]): AsyncGenerator<Buff
   let step = await counting.next();
   for (let pieces = 1; step.done !== true; pieces += 1) {
     const from = sentBytes;
-    if (pieces % PIECES_A_BYTE === 0 && sentBytes < PAGE_BYTES) sentBytes += 1;
+    if (pieces % CHUNKS_PER_EARLY_BYTE === 0 && sentBytes < PAGE_BYTES) sentBytes += 1;
     yield first.subarray(from, sentBytes);
     step = await counting.next();
   }
@@ -80,7 +80,7 @@ async function* treesOf(buckets: readonly Bucket[]): AsyncGenerator<Buffer, Exte
     const tree = new Tree(pages);
     for await (const some of entries()) {
       for (const entry of some) tree.add(entry);
-      if (pages.bytes >= PIECE_BYTES) yield pages.take();
+      if (pages.bytes >= CHUNK_BYTES) yield pages.take();
     }
     const root = Buffer.alloc(PAGE_HEAD_BYTES);
     root.writeBigUInt64LE(BigInt(tree.end()), 0);

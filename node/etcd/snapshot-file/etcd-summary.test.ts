@@ -19,6 +19,6 @@ test('the summary of an etcd snapshot matches its conversion and creates no file
   assert.deepEqual(await readdir(directory), ['etcd']);
   assert.deepEqual([sizeBytes, hash], [content.length, content.toString('hex', content.length - 32)]);
   assert.ok(rowCount > 8, `${rowCount}`);
-  await convertEtcdSnapshot(file, made, { goesOn: true, scratchDirectory: join(directory, 'scratch') });
+  await convertEtcdSnapshot(file, made, { keepsRevisions: true, scratchDirectory: join(directory, 'scratch') });
   assert.deepEqual(header, (await verifySnapshotFile(systemDisk, made)).header);
 });

@@ -14,7 +14,7 @@ import { MemoryEngine } from '../../store/testing/memory-engine.ts';
 import { INITIAL_MEMBERS, pull, range, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
 import { isPassword } from '../services/auth/password.ts';
 import { isOfEtcd } from './etcd-snapshot.ts';
-import { convertEtcdSnapshot, type MovedIn } from './from-etcd.ts';
+import { type ConversionSummary, convertEtcdSnapshot } from './from-etcd.ts';
 
 /**
  * An `etcdctl snapshot save` of etcd 3.7.4 with overwritten keys, deleted keys, a key with a lease, and a value larger
@@ -32,13 +32,16 @@ before(async () => {
 
 after(() => rm(directory, { recursive: true, force: true }));
 
-async function convert(bytes: Buffer, goesOn = false): Promise<{ readonly moved: MovedIn; readonly file: string }> {
+async function convert(
+  bytes: Buffer,
+  keepsRevisions = false,
+): Promise<{ readonly moved: ConversionSummary; readonly file: string }> {
   const [from, file] = [join(directory, 'from'), join(directory, 'to')];
   await rm(file, { force: true });
   await writeFile(from, bytes);
   return {
     file,
-    moved: await convertEtcdSnapshot(from, file, { goesOn, scratchDirectory: join(directory, 'scratch') }),
+    moved: await convertEtcdSnapshot(from, file, { keepsRevisions, scratchDirectory: join(directory, 'scratch') }),
   };
 }
 

@@ -16,7 +16,7 @@ import type { SnapshotHeader } from '../../storage/types.ts';
 import { putAuth } from '../../store/auth/state-codec.ts';
 import type { Engine, EngineReader, Row } from '../../store/engine.ts';
 import { invariant } from '../../store/errors.ts';
-import { goingOn } from '../../store/initial-state.ts';
+import { keepRevisionsRow } from '../../store/initial-state.ts';
 import { SPARSE_INDEX_FORMAT } from '../../store/rows/indexed-events.ts';
 import { putApplied, putCluster } from '../../store/rows/meta.ts';
 import { historyKey, leaseKey, SMALL_ROWS_FROM } from '../../store/rows/row-keys.ts';
@@ -30,7 +30,7 @@ import { type EtcdSnapshot, withEtcdSnapshot } from './etcd-snapshot.ts';
 import { readUsers } from './etcd-users.ts';
 import { EventLoader } from './event-loader.ts';
 
-export type MovedIn = {
+export type ConversionSummary = {
   readonly revision: number;
   readonly keyCount: number;
   readonly leaseCount: number;
@@ -40,9 +40,9 @@ export type MovedIn = {
   readonly largestValueBytes: number;
 };
 
-export type MoveOptions = {
+export type ConversionOptions = {
   /** Whether the new cluster keeps etcd's revisions and history, without a revision bump. */
-  readonly goesOn: boolean;
+  readonly keepsRevisions: boolean;
   /** A temporary directory, which must not exist. It is removed afterward. */
   readonly scratchDirectory: string;
   /** Cancels the conversion, which can take minutes for a large snapshot. */
@@ -65,7 +65,7 @@ const END = Buffer.from([0xff]);
  * @param to the file to create, which must not exist. It is valid only if the conversion succeeds.
  * @throws SnapshotDamaged
  */
-export function convertEtcdSnapshot(from: string, to: string, options: MoveOptions): Promise<MovedIn> {
+export function convertEtcdSnapshot(from: string, to: string, options: ConversionOptions): Promise<ConversionSummary> {
   return withEtcdSnapshot(from, (snapshot) =>
     inScratchEngine(options.scratchDirectory, async (engine) => {
       const { header, moved } = await loadState(snapshot, engine, options);
@@ -96,8 +96,8 @@ async function inScratchEngine<T>(directory: string, use: (engine: Engine) => Pr
 async function loadState(
   snapshot: EtcdSnapshot,
   engine: Engine,
-  { goesOn, signal }: MoveOptions,
-): Promise<{ readonly header: SnapshotHeader; readonly moved: MovedIn }> {
+  { keepsRevisions, signal }: ConversionOptions,
+): Promise<{ readonly header: SnapshotHeader; readonly moved: ConversionSummary }> {
   const { buckets } = snapshot;
   const loader = new EventLoader(engine, CLUSTER_FORMAT);
   for await (const batch of batchesOf(buckets.bucket('key'))) {
@@ -115,7 +115,7 @@ async function loadState(
     putApplied({ ...header, compactedRevision, ...counts }),
     putCluster({ ...header, format: CLUSTER_FORMAT }),
     putAuth(auth),
-    ...(goesOn ? [goingOn()] : []),
+    ...(keepsRevisions ? [keepRevisionsRow()] : []),
   ]);
   const { revision } = header;
   const userCount = auth.users.length;

@@ -23,7 +23,7 @@ async function thereAndBack(engine: MemoryEngine, directory: string): Promise<St
   const [file, own] = [join(directory, 'etcd'), join(directory, 'own')];
   await writeFile(file, etcdSnapshotOf(engine));
   await rm(own, { force: true });
-  await convertEtcdSnapshot(file, own, { goesOn: true, scratchDirectory: join(directory, 'scratch') });
+  await convertEtcdSnapshot(file, own, { keepsRevisions: true, scratchDirectory: join(directory, 'scratch') });
   const restored = new MemoryEngine();
   for await (const rows of rowsOfSnapshotFile(systemDisk, own)) {
     await restored.write(rows.map((row) => ({ kind: 'Put', ...row })));

@@ -29,8 +29,8 @@ let scratch: Buffer = Buffer.allocUnsafe(4096);
  * @throws HpackError
  */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string {
-  const room = Math.ceil(((end - start) * 8) / 5);
-  if (room > scratch.length) scratch = Buffer.allocUnsafe(room);
+  const capacity = Math.ceil(((end - start) * 8) / 5);
+  if (capacity > scratch.length) scratch = Buffer.allocUnsafe(capacity);
   let state = 0;
   let length = 0;
   for (let at = start; at < end; at += 1) {

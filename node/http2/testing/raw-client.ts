@@ -46,13 +46,13 @@ export type TestServer = {
 export async function serve(t: TestContext, options: Partial<ConnectionOptions> = {}): Promise<TestServer> {
   const connections: Connection[] = [];
   const closed = { count: 0 };
-  const turn = new FlushScheduler();
+  const flushScheduler = new FlushScheduler();
   const responseBudget = new ResponseBudget(() => performance.now(), 256 << 20);
   const server = createServer((socket) => {
     const onClose = (): void => {
       closed.count += 1;
     };
-    connections.push(new Connection(socket, { onStream: echo, onClose, turn, responseBudget, ...options }));
+    connections.push(new Connection(socket, { onStream: echo, onClose, flushScheduler, responseBudget, ...options }));
   });
   server.listen(0, '127.0.0.1');
   t.after(() => {

@@ -107,8 +107,8 @@ export class AuthorizedMember implements Member {
     return this.#inner.position();
   }
 
-  assertLed(): void {
-    this.#inner.assertLed();
+  assertHasLeader(): void {
+    this.#inner.assertHasLeader();
   }
 
   auth(): AuthState {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
-import { readPieces } from '../../storage/log/piece-codec.ts';
+import { readLogChunks } from '../../storage/log/chunk-codec.ts';
 import { CommittedLog } from './committed-log.ts';
 
 /** A partly applied log of 100 kB entries, which are on disk, in memory, or both. */
@@ -30,7 +30,7 @@ function startLog() {
   });
   const reading = new AbortController();
   const read = async (from: number): Promise<() => Promise<number[] | 'Over'>> => {
-    const pieces = readPieces(await log.read(from, reading.signal));
+    const pieces = readLogChunks(await log.read(from, reading.signal));
     return async () => {
       const next = pieces.next();
       let isThere = false;

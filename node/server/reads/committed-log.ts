@@ -3,13 +3,13 @@
  * pace: at most one batch is buffered per reader, and later entries stay in the log.
  */
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import { encodePiece } from '../../storage/log/piece-codec.ts';
+import { encodeLogChunk } from '../../storage/log/chunk-codec.ts';
 import type { RaftLog } from '../../storage/types.ts';
 import type { Clock } from '../clock.ts';
 import { RequestError } from '../request-error.ts';
 
 /** The target size of a batch. A single large entry can exceed it. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 /**
  * How long to collect new entries once the reader has reached the end of the log. One batch per write would be much
  * more expensive for a busy member.
@@ -54,7 +54,7 @@ export class CommittedLog {
       // An empty batch asserts that nothing was written, which a member without a leader cannot know.
       const isQuiet = clock.nowMs() - lastSentMs >= QUIET_MS && raft.status().leader !== NO_MEMBER;
       if (entries.length > 0 || isQuiet) {
-        yield encodePiece(entries, number++);
+        yield encodeLogChunk(entries, number++);
         lastSentMs = clock.nowMs();
       } else {
         await new Promise<void>((resolve) => void clock.after(GATHER_MS, resolve));
@@ -68,7 +68,7 @@ export class CommittedLog {
     for (let next = from; ; ) {
       const { firstIndex, applied } = raft.status();
       if (next >= firstIndex) {
-        const entries = next > applied ? [] : raft.entriesFrom(next, PIECE_BYTES).slice(0, applied - next + 1);
+        const entries = next > applied ? [] : raft.entriesFrom(next, CHUNK_BYTES).slice(0, applied - next + 1);
         yield entries;
         next += entries.length;
         continue;

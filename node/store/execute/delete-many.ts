@@ -5,7 +5,7 @@
 import type { Draft } from './draft.ts';
 
 /** Other work can run between two chunks of this size. */
-export const KEYS_PER_PIECE = 1000;
+export const KEYS_PER_BATCH = 1000;
 
 /**
  * Deletes the keys. They are usually contiguous, so a range tombstone deletes them without blocking. Otherwise the list
@@ -14,7 +14,7 @@ export const KEYS_PER_PIECE = 1000;
 export async function deleteMany(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const [first, last] = buffersOf([keyTexts[0]!, keyTexts.at(-1)!]) as [Buffer, Buffer];
   if (await draft.clearBetween(first, last, keyTexts.length)) return;
-  if (keyTexts.length <= KEYS_PER_PIECE) return draft.deleteAhead(buffersOf(keyTexts));
+  if (keyTexts.length <= KEYS_PER_BATCH) return draft.deleteAhead(buffersOf(keyTexts));
   const middle = keyTexts.length >>> 1;
   await deleteMany(draft, keyTexts.slice(0, middle));
   await deleteMany(draft, keyTexts.slice(middle));

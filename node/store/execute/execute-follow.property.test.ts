@@ -18,7 +18,7 @@ const plans = fc.record({
   after: fc.array(keyCommands, { maxLength: 10 }),
   compactAt: fc.nat(40),
   sizes: fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 5 }),
-  troubles: fc.array(fc.constantFrom<Trouble>('None', 'Restart', 'Crash', 'Repeat', 'Settle', 'Compact'), {
+  problems: fc.array(fc.constantFrom<Trouble>('None', 'Restart', 'Crash', 'Repeat', 'Settle', 'Compact'), {
     minLength: 1,
     maxLength: 9,
   }),
@@ -27,7 +27,7 @@ const plans = fc.record({
 
 test('a standby matches its source at every revision and behaves the same afterwards', async () => {
   await fc.assert(
-    fc.asyncProperty(plans, async ({ before, after, compactAt, sizes, troubles, maxHeldEvents }) => {
+    fc.asyncProperty(plans, async ({ before, after, compactAt, sizes, problems, maxHeldEvents }) => {
       const options = { ...STORE_OPTIONS, maxHeldEvents };
       const source = await StoreUnderTest.found(options);
       for (const command of before) await source.apply(command);
@@ -42,21 +42,21 @@ test('a standby matches its source at every revision and behaves the same afterw
       const replays = await replaysOf(SOURCE, source.store, source.engine);
       let crashesLeft = 2;
       for (let start = 0, n = 0; start < replays.length; n += 1) {
-        const drawn = troubles[n % troubles.length]!;
-        const trouble = drawn === 'Crash' && crashesLeft-- <= 0 ? 'None' : drawn;
+        const drawn = problems[n % problems.length]!;
+        const problem = drawn === 'Crash' && crashesLeft-- <= 0 ? 'None' : drawn;
         const end = start + sizes[n % sizes.length]!;
         // Only the changes written to the engine survive a crash. The rest is replayed.
-        const kept = trouble === 'Crash' ? await copyOf(follower.engine) : null;
-        const from = trouble === 'Repeat' ? Math.max(0, start - 3) : start;
+        const kept = problem === 'Crash' ? await copyOf(follower.engine) : null;
+        const from = problem === 'Repeat' ? Math.max(0, start - 3) : start;
         const results = await follower.applyAll(replays.slice(from, end));
         assert.ok(
           results.every((result) => result?.kind === 'Follow'),
           JSON.stringify(results),
         );
         start = end;
-        if (trouble === 'Restart') await follower.reopen(options);
-        if (trouble === 'Settle') await follower.store.settleStep(1);
-        if (trouble === 'Compact') await follower.apply({ kind: 'Compact', revision: follower.store.revision - 1 });
+        if (problem === 'Restart') await follower.reopen(options);
+        if (problem === 'Settle') await follower.store.settleStep(1);
+        if (problem === 'Compact') await follower.apply({ kind: 'Compact', revision: follower.store.revision - 1 });
         if (kept !== null) {
           await follower.restartFrom(kept, options);
           start = replays.findIndex(({ revision }) => revision > follower.store.revision);

@@ -7,7 +7,7 @@ import { sourceOf } from '../replication/state.ts';
 import { diverged, refuseSession, wrongState } from '../replication/transitions.ts';
 import { currentKey, keyOfStaged, stagedKey, stagedRange } from '../rows/row-keys.ts';
 import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.ts';
-import { buffersOf, deleteMany, KEYS_PER_PIECE } from './delete-many.ts';
+import { buffersOf, deleteMany, KEYS_PER_BATCH } from './delete-many.ts';
 import type { Draft } from './draft.ts';
 
 /**
@@ -21,7 +21,7 @@ const STAGED_KEYS_PER_GROUP = 50_000;
  * command, because all members must agree on it.
  */
 export function isLargeDelete({ events, session }: Replay): boolean {
-  return !session?.hasStagedDeletes && events.length > KEYS_PER_PIECE && events.every(({ kind }) => kind === 'Delete');
+  return !session?.hasStagedDeletes && events.length > KEYS_PER_BATCH && events.every(({ kind }) => kind === 'Delete');
 }
 
 export async function executeReplay(draft: Draft, replay: Replay, index: number): Promise<FollowResult | Failed> {
@@ -130,7 +130,7 @@ async function deleteStaged(draft: Draft, { revision, events }: Replay): Promise
   const range = stagedRange(revision);
   let group: string[] = [];
   for (let { from } = range; ; ) {
-    const rows = await draft.reader.scan({ from, to: range.to }, { limit: KEYS_PER_PIECE, keysOnly: true });
+    const rows = await draft.reader.scan({ from, to: range.to }, { limit: KEYS_PER_BATCH, keysOnly: true });
     for (const { key } of rows) {
       const keyText = textOf(keyOfStaged(key));
       if (!handled.has(keyText)) group.push(keyText);
@@ -148,8 +148,8 @@ async function deleteStaged(draft: Draft, { revision, events }: Replay): Promise
 /** @param keyTexts the keys to delete, as sorted latin1 strings */
 async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const present: string[] = [];
-  for (let start = 0; start < keyTexts.length; start += KEYS_PER_PIECE) {
-    const piece = keyTexts.slice(start, start + KEYS_PER_PIECE);
+  for (let start = 0; start < keyTexts.length; start += KEYS_PER_BATCH) {
+    const piece = keyTexts.slice(start, start + KEYS_PER_BATCH);
     const rows = await draft.reader.getMany(buffersOf(piece).map(currentKey));
     for (const keyText of draft.notTombstoned(piece.filter((_, n) => rows[n] !== null))) present.push(keyText);
   }

@@ -129,7 +129,7 @@ test('a crash while a lease ends does not restore keys under a pending range tom
   await subject.apply(del('k', 'l'));
   await store.settleStep(10);
   const revoke = entry(store.appliedIndex + 1, { kind: 'LeaseRevoke', id: 8n });
-  const left = await crashAfterPiece(engine, () => store.apply([revoke]));
+  const left = await crashAfterBatch(engine, () => store.apply([revoke]));
   const reopened = await Store.open(left, OPTIONS);
   await applyAll(reopened, [revoke, entry(revoke.index + 1, REVOKE)]);
   await reopened.settle();
@@ -138,18 +138,18 @@ test('a crash while a lease ends does not restore keys under a pending range tom
 
 test('earlier releases refuse the state left by a crash while a lease ends', async () => {
   const { engine, store } = await leased();
-  const left = await crashAfterPiece(engine, () => store.apply([entry(store.appliedIndex + 1, REVOKE)]));
+  const left = await crashAfterBatch(engine, () => store.apply([entry(store.appliedIndex + 1, REVOKE)]));
   assert.equal((await left.get(appliedRowKey))![0], 2);
   await Store.open(left, OPTIONS);
   assert.equal((await left.get(appliedRowKey))![0], 1);
 });
 
 /** The engine's state if the process crashes after the first chunk is written. */
-async function crashAfterPiece(engine: MemoryEngine, apply: () => Promise<unknown>): Promise<MemoryEngine> {
-  let hasPiece = false;
+async function crashAfterBatch(engine: MemoryEngine, apply: () => Promise<unknown>): Promise<MemoryEngine> {
+  let hasBatch = false;
   engine.beforeWrite = async () => {
-    if (hasPiece) throw new Error('the process ends here');
-    hasPiece = true;
+    if (hasBatch) throw new Error('the process ends here');
+    hasBatch = true;
   };
   await assert.rejects(apply());
   return copyOf(engine);

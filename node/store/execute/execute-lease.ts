@@ -11,7 +11,7 @@ import type {
   LeaseRevoke,
   LeasesResult,
 } from '../types.ts';
-import { buffersOf, deleteMany, KEYS_PER_PIECE } from './delete-many.ts';
+import { buffersOf, deleteMany, KEYS_PER_BATCH } from './delete-many.ts';
 import type { Draft } from './draft.ts';
 
 export function executeLeaseGrant(draft: Draft, { id, ttlSeconds }: LeaseGrant, index: number): LeaseResult | Failed {
@@ -51,8 +51,8 @@ async function drop(draft: Draft, ids: readonly LeaseId[]): Promise<LeasesResult
 }
 
 async function deleteFew(draft: Draft, keyTexts: readonly string[], dropped: ReadonlySet<LeaseId>): Promise<void> {
-  for (let start = 0; start < keyTexts.length; start += KEYS_PER_PIECE) {
-    const keys = buffersOf(keyTexts.slice(start, start + KEYS_PER_PIECE));
+  for (let start = 0; start < keyTexts.length; start += KEYS_PER_BATCH) {
+    const keys = buffersOf(keyTexts.slice(start, start + KEYS_PER_BATCH));
     await draft.load(keys);
     for (const key of keys) {
       const lease = draft.version(key)?.lease;

@@ -6,7 +6,7 @@ import { INITIAL_MEMBERS } from '../testing/store-under-test.ts';
 import type { Membership, MembershipChange } from '../types.ts';
 import { applyMembershipChange, configurationOf, leaveJoint } from './membership.ts';
 
-const newcomer: MembershipChange = { kind: 'AddLearner', name: 'n4', peerAddress: 'n4:1', incarnation: 'i4' };
+const newMember: MembershipChange = { kind: 'AddLearner', name: 'n4', peerAddress: 'n4:1', incarnation: 'i4' };
 
 function changed(membership: Membership, change: MembershipChange): { membership: Membership; id: number } {
   const result = applyMembershipChange(membership, change, membership.configIndex, membership.configIndex + 5);
@@ -21,25 +21,25 @@ function refusal(membership: Membership, change: MembershipChange): string {
 }
 
 test('a new member is a learner with an unused ID', () => {
-  const { membership: without } = changed(changed(INITIAL_MEMBERS, newcomer).membership, { kind: 'Remove', id: 4 });
-  const { membership, id } = changed(without, newcomer);
+  const { membership: without } = changed(changed(INITIAL_MEMBERS, newMember).membership, { kind: 'Remove', id: 4 });
+  const { membership, id } = changed(without, newMember);
   assert.equal(id, 5);
   assert.deepEqual(configurationOf(membership), { voters: [1, 2, 3], leaving: null, learners: [5] });
 });
 
 test('a name, address or incarnation that is in use is rejected', () => {
   for (const held of [{ name: 'n2' }, { peerAddress: 'n2:1' }, { incarnation: 'i2' }]) {
-    assert.equal(refusal(INITIAL_MEMBERS, { ...newcomer, ...held }), 'member_exists');
+    assert.equal(refusal(INITIAL_MEMBERS, { ...newMember, ...held }), 'member_exists');
   }
 });
 
 test('a change for a different config index is rejected', () => {
-  const result = applyMembershipChange(INITIAL_MEMBERS, newcomer, 7, 9);
+  const result = applyMembershipChange(INITIAL_MEMBERS, newMember, 7, 9);
   assert.equal('kind' in result && result.code, 'config_index_mismatch');
 });
 
 test('only a learner can be promoted, and an unknown member is not found', () => {
-  const { membership } = changed(INITIAL_MEMBERS, newcomer);
+  const { membership } = changed(INITIAL_MEMBERS, newMember);
   assert.deepEqual(changed(membership, { kind: 'Promote', id: 4 }).membership.voters, [1, 2, 3, 4]);
   assert.equal(refusal(membership, { kind: 'Promote', id: 1 }), 'not_a_learner');
   assert.equal(refusal(membership, { kind: 'Promote', id: 9 }), 'member_not_found');
@@ -57,7 +57,7 @@ test('the last voter cannot be removed', () => {
 });
 
 test('replacing one voter with another is a joint change, which removes the old voter when it ends', () => {
-  const { membership } = changed(INITIAL_MEMBERS, newcomer);
+  const { membership } = changed(INITIAL_MEMBERS, newMember);
   const joint = changed(membership, { kind: 'ReplaceVoters', voters: [4, 2, 1] }).membership;
   assert.deepEqual(configurationOf(joint), { voters: [1, 2, 4], leaving: [1, 2, 3], learners: [] });
   assert.equal(refusal(joint, { kind: 'Remove', id: 4 }), 'configuration_joint');
@@ -130,13 +130,13 @@ test('an unclaimed member is claimed by the next member added with its address',
   const { membership: waiting, id } = changed(INITIAL_MEMBERS, unclaimed);
   assert.equal(id, 4);
   assert.deepEqual(waiting.members.at(-1), { id: 4, name: '', peerAddress: 'n4:1', incarnation: '' });
-  assert.equal(changed(waiting, { ...newcomer, peerAddress: 'n5:1' }).id, 5);
-  const { membership: claimed, id: claimedId } = changed(waiting, newcomer);
+  assert.equal(changed(waiting, { ...newMember, peerAddress: 'n5:1' }).id, 5);
+  const { membership: claimed, id: claimedId } = changed(waiting, newMember);
   assert.equal(claimedId, 4);
   assert.deepEqual([claimed.members.length, claimed.lastMemberId], [4, 4]);
   assert.deepEqual(claimed.members.at(-1), { id: 4, name: 'n4', peerAddress: 'n4:1', incarnation: 'i4' });
-  assert.equal(refusal(claimed, { ...newcomer, name: 'n5', incarnation: 'i5' }), 'member_exists');
-  assert.equal(refusal(waiting, { ...newcomer, name: 'n1' }), 'member_exists');
+  assert.equal(refusal(claimed, { ...newMember, name: 'n5', incarnation: 'i5' }), 'member_exists');
+  assert.equal(refusal(waiting, { ...newMember, name: 'n1' }), 'member_exists');
 });
 
 test('an unclaimed member cannot become a voter but can be removed', () => {

@@ -154,7 +154,7 @@ export class KeyBlocks {
     if (this.#split !== split) return;
     this.#split = null;
     this.#tooLarge.delete(split.from);
-    const pieces = piecesOf(split.from, keys, split.size);
+    const pieces = chunksOf(split.from, keys, split.size);
     let last = lastKey.toString('latin1');
     for (const { keyText, revision: changedAt, difference } of split.changes) {
       if (changedAt <= revision) continue;
@@ -249,7 +249,7 @@ function joined(one: KeyBlock, next: KeyBlock): KeyBlock {
 }
 
 /** Splits after every `size` keys, or before the last key if there are fewer. */
-function piecesOf(from: string, keys: readonly Buffer[], size: number): { readonly from: string; count: number }[] {
+function chunksOf(from: string, keys: readonly Buffer[], size: number): { readonly from: string; count: number }[] {
   const pieces = [{ from, count: 0 }];
   const step = Math.min(size, keys.length - 1);
   keys.forEach((key, n) => {

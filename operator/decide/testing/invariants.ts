@@ -132,8 +132,8 @@ function secondCluster(world: World, { record, slots }: Extract<Action, { kind: 
       : ['a record is sent that is not written down'];
   const isHeard = slots.some((slot) => {
     const directory = directoryOf(world, slot);
-    const isFounder = record.founders.some(({ incarnation }) => incarnation === directory?.incarnation);
-    return isFounder && directory?.grant === null && runs(world, slot);
+    const isInitialMember = record.founders.some(({ incarnation }) => incarnation === directory?.incarnation);
+    return isInitialMember && directory?.grant === null && runs(world, slot);
   });
   // Only clusters that still have data on a volume count as existing.
   const held = Object.values(world.volumes).map(({ directory }) =>
@@ -236,8 +236,8 @@ function lostSpare(world: World, raft: Raft, id: number): string[] {
   return voters.length > replicas ? [] : [`${member.name} is scaled away, though too few voters are left`];
 }
 
-function tooManyLearners(world: World, raft: Raft, newcomer: string): string[] {
-  const names = [...raft.members.filter(({ role }) => role === 'Learner').map(({ name }) => name), newcomer];
+function tooManyLearners(world: World, raft: Raft, newMember: string): string[] {
+  const names = [...raft.members.filter(({ role }) => role === 'Learner').map(({ name }) => name), newMember];
   const learners = names.filter((name) => !name.includes('read')).length;
   const allowed = votersOf(raft).length === 1 && (world.status.target?.replicas ?? 0) >= 3 ? 2 : 1;
   return learners > allowed ? [`${learners} learners are being added at once`] : [];

@@ -26,9 +26,10 @@ export const available: Finder = ({ view, observed, cluster, voters, previous, m
       `${listed(ready)} ${verb(ready, 'is', 'are')} ready but did not respond to the operator.`,
     );
   }
-  const away = names.filter((name) => members.some((member) => member.name === name && !member.ready));
-  const who = away.length === 0 ? 'too few respond' : `${listed(away)} ${verb(away, 'is', 'are')} not ready`;
-  const [trouble] = problemsOf(view, away);
-  const why = trouble === undefined ? '' : ` ${wholeSentence(trouble)}`;
+  const unavailable = names.filter((name) => members.some((member) => member.name === name && !member.ready));
+  const who =
+    unavailable.length === 0 ? 'too few respond' : `${listed(unavailable)} ${verb(unavailable, 'is', 'are')} not ready`;
+  const [problem] = problemsOf(view, unavailable);
+  const why = problem === undefined ? '' : ` ${wholeSentence(problem)}`;
   return no('NoQuorum', `Quorum requires ${quorum} of ${names.length} voters, but ${who}.${why}`);
 };

@@ -51,11 +51,11 @@ export const drainBlocked: Finder = (facts) => {
     return no('NotBlocked', 'This cluster is not blocking any drain.');
   }
   const pods = draining.map(({ name, pod }) => `${name} on ${pod?.node?.name}`);
-  const away = voters.names.filter((name) => !voters.ready.includes(name));
+  const unavailable = voters.names.filter((name) => !voters.ready.includes(name));
   return yes(
     'BudgetSpent',
     `${listed(pods)} cannot be evicted: ${pdb.minAvailable} voters must stay available` +
-      (away.length === 0 ? '.' : `, and ${listed(away)} ${verb(away, 'is', 'are')} not ready.`),
+      (unavailable.length === 0 ? '.' : `, and ${listed(unavailable)} ${verb(unavailable, 'is', 'are')} not ready.`),
   );
 };
 

@@ -102,11 +102,11 @@ function outdated(facts: Facts): Finding | null {
 
 function notReady(facts: Facts): Finding | null {
   const { members, wantedSlots } = facts;
-  const away = members.filter(({ name, ready }) => !ready && wantedSlots.some((slot) => slot.name === name));
-  if (away.length === 0) return null;
+  const unavailable = members.filter(({ name, ready }) => !ready && wantedSlots.some((slot) => slot.name === name));
+  if (unavailable.length === 0) return null;
   return no(
     'MembersNotReady',
-    `${causeOf(facts)}${listed(away.map(({ name, reason }) => `${name} (${reason})`))} ${verb(away, 'is', 'are')} not ready.`,
+    `${causeOf(facts)}${listed(unavailable.map(({ name, reason }) => `${name} (${reason})`))} ${verb(unavailable, 'is', 'are')} not ready.`,
   );
 }
 

@@ -46,7 +46,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
         `the class, or revert ${field}.`,
     );
   }
-  const newcomer = view.instances.find(
+  const newMember = view.instances.find(
     (instance) =>
       instance.isWanted &&
       !instance.isMember &&
@@ -54,11 +54,11 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
       isTooSmallToJoin(view, instance),
   );
   // Lowering the spec's size does not help if a new member must match the existing members' volumes.
-  if (newcomer !== undefined && wantedSizeIn(view, newcomer) !== size) {
+  if (newMember !== undefined && wantedSizeIn(view, newMember) !== size) {
     return no(
       'GrowthFailed',
-      `The storage cannot expand ${newcomer.volume!.name} to ${wantedSizeIn(view, newcomer)}, the size of the ` +
-        `members' volumes, and ${newcomer.name} cannot join with less: free up storage capacity, or raise the ` +
+      `The storage cannot expand ${newMember.volume!.name} to ${wantedSizeIn(view, newMember)}, the size of the ` +
+        `members' volumes, and ${newMember.name} cannot join with less: free up storage capacity, or raise the ` +
         'quota.',
     );
   }

@@ -3,7 +3,7 @@
  * historical reads with them.
  */
 import { writeFile } from 'node:fs/promises';
-import { readPieces } from '../../../node/storage/log/piece-codec.ts';
+import { readLogChunks } from '../../../node/storage/log/chunk-codec.ts';
 import { decodeProposal } from '../../../node/store/codec/codec.ts';
 import type { Command, Compare, LeaseId, TxnOperation } from '../../../node/store/types.ts';
 
@@ -56,7 +56,7 @@ async function appliedIndex(url: string): Promise<number> {
 
 async function readRequests(chunks: AsyncIterable<Uint8Array>, through: number): Promise<ModelRequest[]> {
   const requests: ModelRequest[] = [];
-  for await (const entries of readPieces(chunks)) {
+  for await (const entries of readLogChunks(chunks)) {
     for (const { index, data } of entries) {
       if (data.length > 0) requests.push(...requestsOf(decodeProposal(data).command));
       if (index === through) return requests;

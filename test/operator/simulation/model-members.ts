@@ -281,7 +281,7 @@ export class ModelMembers {
     if (!this.rafts.has(record.cluster_id)) {
       this.rafts.set(record.cluster_id, {
         configIndex: 1,
-        members: record.founders.map((founder) => ({ ...founder, role: 'Voter' })),
+        members: record.founders.map((initialMember) => ({ ...initialMember, role: 'Voter' })),
         nextId: record.founders.length + 1,
         leader: self.id,
       });

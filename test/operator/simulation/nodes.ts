@@ -34,7 +34,7 @@ export class Nodes {
     this.#faults.set(node, { fault, sinceMs: this.#nowMs() });
   }
 
-  mendAll(): void {
+  repairAll(): void {
     this.#faults.clear();
   }
 

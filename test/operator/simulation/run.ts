@@ -53,7 +53,7 @@ import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts
 const START_MS = Date.UTC(2030, 0, 1);
 /** The number of steps with faults and spec changes. */
 const WILD_STEPS = 90;
-const MOST_CALM_STEPS = 600;
+const MAX_SETTLE_STEPS = 600;
 const LEASE_MS = 10_000;
 /** The cluster is steady after this many consecutive reconciliations without a write. */
 const STILL_PASSES = 4;
@@ -61,7 +61,7 @@ const SAME_APPLIES = 100;
 /** One in this many runs has a mutating webhook. */
 const MUTATED_EVERY = 5;
 /** One in this many runs deletes and recreates the RaftCluster. */
-const MADE_ANEW_EVERY = 3;
+const RECREATE_EVERY = 3;
 /** One in this many runs fills the volumes, with automatic expansion enabled. */
 const FILLING_EVERY = 7;
 /** Fits on the smallest volume after two expansions. */
@@ -112,8 +112,8 @@ export async function simulate(
     if (seed % FILLING_EVERY === 0) run.fillVolumes();
     if (withPolicies) run.enablePolicies(seeded(-seed), hasMirror(seed));
     await run.wild();
-    if (seed % MADE_ANEW_EVERY === 0) {
-      await run.makeAnew();
+    if (seed % RECREATE_EVERY === 0) {
+      await run.recreate();
       await run.wild();
     }
     const end = await run.calm();
@@ -300,7 +300,7 @@ class Run {
   }
 
   /** Deletes the RaftCluster, with or without its pods, and recreates it. Its volumes are kept. */
-  async makeAnew(): Promise<void> {
+  async recreate(): Promise<void> {
     const { apiVersion, kind } = raftClusterKind;
     const spec = copy(this.#cluster.spec());
     const find = () => this.#store.get(kind, NAMESPACE, NAME);
@@ -315,7 +315,7 @@ class Run {
       this.#store.patch(kind, NAMESPACE, NAME, { metadata: { finalizers: [...finalizers, orphanFinalizer] } });
     this.#store.delete(kind, NAMESPACE, NAME);
     for (let step = 0; find() !== null; step++) {
-      if (step === MOST_CALM_STEPS) throw new Error('the deletion does not end');
+      if (step === MAX_SETTLE_STEPS) throw new Error('the deletion does not end');
       this.#nowMs += 2_000;
       if (this.#random() < 0.5) this.#world();
       else await this.#reconcile();
@@ -334,7 +334,7 @@ class Run {
     this.#endFaults();
     this.#refused.clear();
     if (this.#second !== null) this.#uninstallOne();
-    if (this.#random() < 0.4) await this.#troubleOfNode();
+    if (this.#random() < 0.4) await this.#injectNodeFault();
     if (this.#random() < 0.6) {
       const kind = this.#pick(refusable);
       this.#trace.push(`from here on nothing happens by itself, and each ${kind} is refused`);
@@ -381,7 +381,7 @@ class Run {
   }
 
   /** Disrupts one node for several minutes: it is full, tainted, unresponsive or missing. Then it recovers. */
-  async #troubleOfNode(): Promise<void> {
+  async #injectNodeFault(): Promise<void> {
     const pods = this.#store.list('Pod');
     if (pods.length === 0) return;
     const pod = this.#pick(pods);
@@ -394,7 +394,7 @@ class Run {
       await this.#reconcile();
       this.#check();
     }
-    this.#nodes.mendAll();
+    this.#nodes.repairAll();
   }
 
   /** Uninstalls one of the two installations, active or not. The other must continue unaided. */
@@ -407,7 +407,7 @@ class Run {
 
   #endFaults(): void {
     this.#policies.lift();
-    this.#nodes.mendAll();
+    this.#nodes.repairAll();
     if (this.#cluster.spec()['image'] === BROKEN) this.#editSpec({ image: 'a' });
     if (this.#cluster.sizeAskedFor() === sizes.at(-1)) this.#editSpec({ storage: { size: LARGEST } });
   }
@@ -424,7 +424,7 @@ class Run {
     let still = 0;
     let seen = '';
     this.#awaitedGrowths.clear();
-    for (let step = 0; step < MOST_CALM_STEPS; step++) {
+    for (let step = 0; step < MAX_SETTLE_STEPS; step++) {
       this.#nowMs += 20_000;
       const { gate, caches, audit } = this.#leader();
       const before = this.#store.state;

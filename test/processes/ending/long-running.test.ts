@@ -31,10 +31,10 @@ async function end(program: Program): Promise<string> {
  * @param args the command line for a server on the given port
  * @returns the program's output after the stop request
  */
-async function lastWords(own: number, trouble: RegExp, args: (port: number) => readonly string[]): Promise<string> {
+async function lastWords(own: number, problem: RegExp, args: (port: number) => readonly string[]): Promise<string> {
   const closed = await LostServer.start(own, { how: 'closed', after: 0, isInAnswer: false });
   await using program = start(args(closed.port));
-  await until('word of a lost server', async () => (closed.isLost && trouble.test(program.stderr) ? true : null));
+  await until('word of a lost server', async () => (closed.isLost && problem.test(program.stderr) ? true : null));
   const hanging = await LostServer.start(own, { how: 'hanging', after: 0, isInAnswer: false }, closed.port);
   try {
     await until('another request', async () => (hanging.isLost ? true : null));
@@ -58,13 +58,13 @@ describe('long-running commands keep running without their server, and exit on r
   test('quorate operator', async () => {
     await using directory = await temporaryDirectory();
     const own = await freePorts(1);
-    const trouble = /"api_server_not_answering"/;
-    const said = await lastWords(own, trouble, (port) => {
+    const problem = /"api_server_not_answering"/;
+    const said = await lastWords(own, problem, (port) => {
       const kubeconfig = `${directory.path}/kubeconfig`;
       writeFileSync(kubeconfig, kubeconfigOf(`http://127.0.0.1:${port}`));
       return ['operator', `--kubeconfig=${kubeconfig}`, '--image=quorate:1', `--listen=127.0.0.1:${own}`];
     });
-    assert.doesNotMatch(said, trouble, 'it has waited for an answer');
+    assert.doesNotMatch(said, problem, 'it has waited for an answer');
   });
 
   test('quorate up', async () => {

@@ -55,7 +55,7 @@ export class Admin {
     if (view.leaving !== null) return;
     const lost = view.members.find((record) => this.#losses.isLost(record.id) || this.#isSomeoneElse(record));
     if (lost !== undefined) return this.#change(view, { kind: 'Remove', id: lost.id });
-    await this.#clearAway(view);
+    await this.#removeUnwanted(view);
     const invited = this.#cluster.machines.find(
       ({ member, incarnation }) => isEmpty(member) && view.members.some((record) => record.incarnation === incarnation),
     );
@@ -89,7 +89,7 @@ export class Admin {
    * Wipes the disk of each machine that a linearizable read no longer lists as a member (contract, "Destroying a
    * volume").
    */
-  async #clearAway(view: Membership): Promise<void> {
+  async #removeUnwanted(view: Membership): Promise<void> {
     for (const machine of this.#cluster.machines) {
       const { incarnation, lastMemberId } = machine;
       if (lastMemberId === null || machine.isLeftOver) continue;

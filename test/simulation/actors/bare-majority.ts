@@ -90,11 +90,11 @@ export class BareMajority {
       : { kind: 'ReplaceVoters', voters: staying };
     world.trace.add(`${leader.name} is asked for ${JSON.stringify(change)} before the power fails`);
     void call(world, leader, TIMEOUT_MS, (member) => member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS }));
-    if (this.#random.chance(0.7)) this.#keepNewsFromOthers(leader);
+    if (this.#random.chance(0.7)) this.#withholdCommitFromOthers(leader);
   }
 
   /** Prevents most members that accept the change from learning that it is committed. */
-  #keepNewsFromOthers({ member, address }: Machine): void {
+  #withholdCommitFromOthers({ member, address }: Machine): void {
     const { network } = this.#cluster;
     const { lastIndex } = member!.replica!.raftStatus();
     network.onSent = (from, to, frame) => {

@@ -1,7 +1,7 @@
 /** Reads the log like an archiver: it resumes after its last entry on any member, and is sometimes slow. */
 import type { Entry } from '../../../node/raft/types.ts';
 import { RequestError } from '../../../node/server/request-error.ts';
-import { readPieces } from '../../../node/storage/log/piece-codec.ts';
+import { readLogChunks } from '../../../node/storage/log/chunk-codec.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { type Answer, call, sleep } from './calls.ts';
@@ -36,7 +36,7 @@ export class LogArchiver {
       const reading = new AbortController();
       const opened = await call(world, machine, MAX_WAIT_MS, async (member): Promise<Opened> => {
         try {
-          const pieces = readPieces(await member.readLog(from, reading.signal));
+          const pieces = readLogChunks(await member.readLog(from, reading.signal));
           return { kind: 'Log', clusterId: member.position().clusterId, pieces };
         } catch (error) {
           const firstIndex = error instanceof RequestError ? error.detail.first_index : undefined;

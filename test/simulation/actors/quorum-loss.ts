@@ -88,7 +88,7 @@ export class QuorumLoss {
     for (const machine of [...lost, ...others]) machine.mayRun = true;
     this.isSettled = true;
     await this.#askAgain(survivor, recovery);
-    for (const machine of this.#leftOver) void this.#turnAway(machine);
+    for (const machine of this.#leftOver) void this.#expectRejection(machine);
   }
 
   #stop(machine: Machine): void {
@@ -103,7 +103,7 @@ export class QuorumLoss {
     for (const machine of this.#random.shuffled(stopped)) {
       const candidates = [...this.#leftOver, machine];
       const isWanted = mayComeBack.has(machine) && !machine.isDamaged && this.#random.chance(0.4);
-      if (isWanted && !candidates.some((one) => canGoOn(one, candidates))) {
+      if (isWanted && !candidates.some((one) => canResume(one, candidates))) {
         machine.isLeftOver = true;
         this.#leftOver.add(machine);
       } else {
@@ -142,11 +142,11 @@ export class QuorumLoss {
     const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
     world.trace.add(`${survivor.name} is told to recover wrongly: ${answer.kind}`);
     world.check(answer.kind !== 'Answered', () => `${survivor.name} began a second cluster ${recovery.clusterId}`);
-    if (answer.kind !== 'Answered' && answer.code === 'grant_conflict') await this.#mustGoOn(survivor);
+    if (answer.kind !== 'Answered' && answer.code === 'grant_conflict') await this.#expectProgress(survivor);
   }
 
   /** Checks that a rejected recovery changed nothing. */
-  async #mustGoOn(survivor: Machine): Promise<void> {
+  async #expectProgress(survivor: Machine): Promise<void> {
     const { world } = this.#cluster;
     const { process } = survivor;
     const untilMs = world.nowMs + LONGEST_STALL_MS;
@@ -171,7 +171,7 @@ export class QuorumLoss {
   }
 
   /** Waits until a lone leftover member detects that its cluster was replaced, then wipes its disk. */
-  async #turnAway(machine: Machine): Promise<void> {
+  async #expectRejection(machine: Machine): Promise<void> {
     const { world, plan } = this.#cluster;
     const isAlone = this.#leftOver.size === 1;
     const untilMs = world.nowMs + 20 * plan.electionTimeoutMs;
@@ -198,7 +198,7 @@ function byLog({ mirror: one }: Machine, { mirror: other }: Machine): number {
 }
 
 /** Whether these machines form a quorum in the configuration known to the first argument. */
-function canGoOn({ mirror }: Machine, machines: readonly Machine[]): boolean {
+function canResume({ mirror }: Machine, machines: readonly Machine[]): boolean {
   const membership = mirror.state.configuration?.membership;
   if (membership === undefined) return false;
   const ids = new Set(machines.map(({ lastMemberId }) => lastMemberId!));

@@ -43,7 +43,7 @@ export class Endpoint implements Network, StreamEnd {
   #listed: ReadonlyMap<number, Peer> | null = null;
   #lastMemberId = 0;
   /** Unknown members. This member responds to them while their stream is open. */
-  readonly #strangers = new Map<number, Peer>();
+  readonly #unknownPeers = new Map<number, Peer>();
   readonly #outgoing = new Map<number, Stream>();
   readonly #incoming = new Map<number, Stream>();
   readonly #dialling = new Set<number>();
@@ -66,7 +66,7 @@ export class Endpoint implements Network, StreamEnd {
     for (const streams of [this.#outgoing, this.#incoming]) {
       for (const [id, stream] of streams) if (!this.#isKnown(stream, id)) stream.end('Deliberate', this);
     }
-    for (const id of this.#strangers.keys()) if (this.#listed.has(id)) this.#strangers.delete(id);
+    for (const id of this.#unknownPeers.keys()) if (this.#listed.has(id)) this.#unknownPeers.delete(id);
     for (const peer of this.#listed.values()) this.#dialSoon(peer.id, 0);
   }
 
@@ -141,8 +141,8 @@ export class Endpoint implements Network, StreamEnd {
   refuses(hello: Hello, expected: Expected): RefusedHandshake | null {
     if (this.hello === null) return { code: 'NotReady', message: 'not started' };
     if (this.#listed === null) return refuseCaller(this.hello, null, hello, expected);
-    const incarnations = new Map([...this.#strangers, ...this.#listed].map(([id, peer]) => [id, peer.incarnation]));
-    const mayAcceptUnknownPeers = this.#strangers.size < MAX_UNKNOWN_PEERS;
+    const incarnations = new Map([...this.#unknownPeers, ...this.#listed].map(([id, peer]) => [id, peer.incarnation]));
+    const mayAcceptUnknownPeers = this.#unknownPeers.size < MAX_UNKNOWN_PEERS;
     return refuseCaller(
       this.hello,
       { incarnations, lastMemberId: this.#lastMemberId, mayAcceptUnknownPeers },
@@ -157,7 +157,11 @@ export class Endpoint implements Network, StreamEnd {
     this.#incoming.get(peer.memberId)?.discard();
     this.#incoming.set(peer.memberId, stream);
     if (this.#listed!.has(peer.memberId)) return;
-    this.#strangers.set(peer.memberId, { id: peer.memberId, address: peer.peerAddress, incarnation: peer.incarnation });
+    this.#unknownPeers.set(peer.memberId, {
+      id: peer.memberId,
+      address: peer.peerAddress,
+      incarnation: peer.incarnation,
+    });
     this.#dialSoon(peer.memberId, 0);
   }
 
@@ -167,7 +171,7 @@ export class Endpoint implements Network, StreamEnd {
     const id = (isOutgoing ? stream.to : stream.from).hello!.memberId;
     if (streams.get(id) !== stream) return;
     streams.delete(id);
-    if (!isOutgoing) this.#strangers.delete(id);
+    if (!isOutgoing) this.#unknownPeers.delete(id);
     if (!this.life.isAlive || this.#isClosed) return;
     this.events?.disconnected(id, how === 'Deliberate');
     if (isOutgoing) this.#dialSoon(id, 1);
@@ -181,7 +185,7 @@ export class Endpoint implements Network, StreamEnd {
   }
 
   #peer(id: number): Peer | undefined {
-    return this.#listed?.get(id) ?? this.#strangers.get(id);
+    return this.#listed?.get(id) ?? this.#unknownPeers.get(id);
   }
 
   #dialSoon(id: number, attempt: number): void {

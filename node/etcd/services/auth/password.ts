@@ -24,8 +24,8 @@ const MAX_AT_ONCE = 2;
 /** Returns both hashes with their salts and parameters. Members of the previous release read only the first. */
 export async function hashPassword(password: string): Promise<string> {
   const salt = randomBytes(16);
-  const hash = await inTurn(() => derive(password, salt, BYTES, COST));
-  const forEtcd = await inTurn(() => hashWithBcrypt(password));
+  const hash = await serialized(() => derive(password, salt, BYTES, COST));
+  const forEtcd = await serialized(() => hashWithBcrypt(password));
   return ['scrypt', COST.N, COST.r, COST.p, salt.toString('base64'), hash.toString('base64'), forEtcd].join('$');
 }
 
@@ -40,7 +40,7 @@ export async function isPassword(
   stored: string | null,
   isWanted: () => boolean = () => true,
 ): Promise<boolean> {
-  return inTurn(async () => isWanted() && (await isDerived(password, stored)));
+  return serialized(async () => isWanted() && (await isDerived(password, stored)));
 }
 
 async function isDerived(password: string, stored: string | null): Promise<boolean> {
@@ -59,7 +59,7 @@ async function isDerived(password: string, stored: string | null): Promise<boole
 let running = 0;
 const waiting: (() => void)[] = [];
 
-async function inTurn<T>(act: () => Promise<T>): Promise<T> {
+async function serialized<T>(act: () => Promise<T>): Promise<T> {
   if (running < MAX_AT_ONCE) running += 1;
   else await new Promise<void>((resolve) => waiting.push(resolve));
   try {

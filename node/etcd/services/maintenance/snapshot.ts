@@ -34,8 +34,8 @@ export async function snapshot(etcd: EtcdContext, call: Call, send: Send<Snapsho
       for (let at = 0; at < piece.length; at += MAX_BLOB_BYTES) {
         if (call.isOver) return;
         const blob = piece.subarray(at, at + MAX_BLOB_BYTES);
-        const room = send({ ...common, remaining_bytes: piece.length - at - blob.length, blob });
-        if (room !== undefined) await inTime(room, etcd.limits.maxStallMs);
+        const drained = send({ ...common, remaining_bytes: piece.length - at - blob.length, blob });
+        if (drained !== undefined) await inTime(drained, etcd.limits.maxStallMs);
       }
     }
   } finally {
@@ -44,11 +44,11 @@ export async function snapshot(etcd: EtcdContext, call: Call, send: Send<Snapsho
 }
 
 /** Times out a stalled client, because an open snapshot pins old data in the store. */
-async function inTime(room: Promise<void>, maxStallMs: number): Promise<void> {
+async function inTime(drained: Promise<void>, maxStallMs: number): Promise<void> {
   const { promise: stalled, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(
     () => reject(new GrpcError(Code.DeadlineExceeded, `the client read no data for ${maxStallMs / 1000} s`)),
     maxStallMs,
   );
-  await Promise.race([room, stalled]).finally(() => clearTimeout(timer));
+  await Promise.race([drained, stalled]).finally(() => clearTimeout(timer));
 }

@@ -30,7 +30,7 @@ export async function status(etcd: EtcdContext): Promise<StatusResponse> {
   await etcd.member.caughtUp({ timeoutMs: etcd.limits.requestTimeoutMs / 2 }).catch(() => undefined);
   const own = await etcd.member.status();
   const running = own.state === 'Parked' ? null : own;
-  const errors = [...(await knownAlarms(etcd)), ...troubleOf(own)];
+  const errors = [...(await knownAlarms(etcd)), ...errorsOf(own)];
   const term = running?.term ?? 0;
   const size = running === null ? 0 : running.databaseBytes + running.logBytes;
   return {
@@ -54,7 +54,7 @@ export async function status(etcd: EtcdContext): Promise<StatusResponse> {
   };
 }
 
-function troubleOf(own: MemberStatus): readonly string[] {
+function errorsOf(own: MemberStatus): readonly string[] {
   if (own.state === 'Parked') return [own.message];
   if (own.state === 'Joining') return ['etcdserver: this member is joining'];
   return own.leader === 0 ? ['etcdserver: no leader'] : [];

@@ -125,13 +125,13 @@ async function observe(
   etcd: EtcdContext,
   prefix: Buffer,
   call: Call,
-  tell: (revision: number, leader: KeyValue) => Promise<void> | undefined,
+  onLeader: (revision: number, leader: KeyValue) => Promise<void> | undefined,
 ): Promise<void> {
   const { signal } = call;
   while (!signal.aborted) {
     const { items, revision } = await head(etcd, prefix, call);
     const [leader] = items;
-    if (leader !== undefined) await tell(revision, leader);
+    if (leader !== undefined) await onLeader(revision, leader);
     const watch = await etcd.memberOf(call).watch({
       ...(leader === undefined ? underPrefix(prefix) : { key: leader.key, rangeEnd: null }),
       startRevision: revision + 1,
@@ -140,7 +140,7 @@ async function observe(
     const stop = (): void => watch.close();
     signal.addEventListener('abort', stop, { once: true });
     try {
-      if (!signal.aborted) await follow(watch, leader !== undefined, tell);
+      if (!signal.aborted) await follow(watch, leader !== undefined, onLeader);
     } finally {
       signal.removeEventListener('abort', stop);
       watch.close();
@@ -155,13 +155,13 @@ async function observe(
 async function follow(
   watch: Watch,
   hasLeader: boolean,
-  tell: (revision: number, leader: KeyValue) => Promise<void> | undefined,
+  onLeader: (revision: number, leader: KeyValue) => Promise<void> | undefined,
 ): Promise<void> {
   try {
     for await (const { events, revision } of watch) {
       for (const { kind, item } of events) {
         if (!hasLeader || kind === 'Delete') return;
-        await tell(revision, item);
+        await onLeader(revision, item);
       }
     }
   } catch (error) {

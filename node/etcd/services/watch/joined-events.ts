@@ -27,12 +27,12 @@ export class JoinedEvents {
   readonly #chunks: Buffer[] = [];
   #bytes = 0;
 
-  /** @param breakOff a callback that ends the watch when the response budget must reclaim the memory */
-  constructor(revision: number, responseBudget: ResponseBudget, maxBytes: number, breakOff: () => void) {
+  /** @param abortStream a callback that ends the watch when the response budget must reclaim the memory */
+  constructor(revision: number, responseBudget: ResponseBudget, maxBytes: number, abortStream: () => void) {
     this.#revision = revision;
     this.#responseBudget = responseBudget;
     this.#maxBytes = maxBytes;
-    this.#held = responseBudget.hold(0, breakOff, { isWhole: false });
+    this.#held = responseBudget.hold(0, abortStream, { isWhole: false });
   }
 
   /** @throws RevisionTooLarge; RequestError `overloaded` if the response budget is exhausted */

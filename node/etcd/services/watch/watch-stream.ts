@@ -232,8 +232,8 @@ export class WatchStream {
    * received, so a disconnect between two messages of one revision would lose events.
    */
   #join(watching: Watching, { revision, events, isContinued }: WatchBatch, call: Call): Promise<void> | undefined {
-    const breakOff = (): void => this.#failed.reject(etcdError('overloaded'));
-    watching.joined ??= new JoinedEvents(revision, this.#member.responseBudget, call.maxReplyBytes, breakOff);
+    const abortStream = (): void => this.#failed.reject(etcdError('overloaded'));
+    watching.joined ??= new JoinedEvents(revision, this.#member.responseBudget, call.maxReplyBytes, abortStream);
     watching.joined.add(events);
     if (isContinued === true) return undefined;
     const joined = watching.joined.take();
@@ -271,14 +271,14 @@ export class WatchStream {
     }
     if (this.#unmarked === null || !this.#unmarked.delete(watching)) return;
     this.#lowestMark = Math.min(this.#lowestMark, revision);
-    await this.#tellProgress();
+    await this.#reportProgress();
   }
 
   /**
    * Responds to a progress request for all watches. As in etcd, sends nothing while any watch waits for a future
    * revision.
    */
-  async #tellProgress(): Promise<void> {
+  async #reportProgress(): Promise<void> {
     if (this.#unmarked === null || this.#unmarked.size > 0) return;
     this.#unmarked = null;
     const revision = this.#lowestMark;
@@ -306,7 +306,7 @@ export class WatchStream {
 
   #forget(watching: Watching): void {
     this.#watching.delete(watching.id);
-    if (this.#unmarked?.delete(watching)) this.#tellProgress()?.catch(this.#failed.reject);
+    if (this.#unmarked?.delete(watching)) this.#reportProgress()?.catch(this.#failed.reject);
   }
 }
 

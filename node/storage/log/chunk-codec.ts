@@ -9,7 +9,7 @@ import { readBatches } from './batch-stream.ts';
 /** Pieces belong to no segment, so there is no header to seed their CRCs. */
 const SEED = 0;
 
-export function encodePiece(entries: readonly Entry[], number: number): Buffer {
+export function encodeLogChunk(entries: readonly Entry[], number: number): Buffer {
   const measured = measureBatch({ kept: null, hardState: null, configuration: null, entries });
   const piece = Buffer.allocUnsafe(measured.bytes);
   writeBatch(piece, measured, number, SEED);
@@ -22,7 +22,7 @@ export function encodePiece(entries: readonly Entry[], number: number): Buffer {
  * @throws Error if the stream is corrupt
  * @throws NewerFormat
  */
-export async function* readPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Entry[]> {
+export async function* readLogChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Entry[]> {
   const pieces = readBatches("the member's log", chunks, SEED);
   try {
     for (let number = 1; ; number++) {

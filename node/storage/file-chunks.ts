@@ -9,13 +9,13 @@ import type { Disk, DiskFile } from './disk.ts';
 import { SnapshotDamaged } from './errors.ts';
 import type { StateFile } from './types.ts';
 
-const PIECE_BYTES = 512 * 1024;
+const CHUNK_BYTES = 512 * 1024;
 const NUMBER_BYTES = 4;
 /** Prevents path traversal. */
 const NAME = /^\w[\w.-]*$/;
 
 /** Yields the blocks of these files as rows, one per page, starting at the first key >= `first`. */
-export async function* piecesOf(
+export async function* chunksOf(
   disk: Disk,
   directory: string,
   files: readonly StateFile[],
@@ -25,11 +25,11 @@ export async function* piecesOf(
   for (const { name, sizeBytes } of files) {
     const file = await disk.open(join(directory, name), 'read');
     try {
-      for (let position = 0; position < sizeBytes; position += PIECE_BYTES) {
+      for (let position = 0; position < sizeBytes; position += CHUNK_BYTES) {
         const key = Buffer.concat([Buffer.alloc(NUMBER_BYTES), Buffer.from(name)]);
         key.writeUInt32BE(number++);
         if (key.compare(first) < 0) continue;
-        yield [{ key, value: await file.read(position, Math.min(PIECE_BYTES, sizeBytes - position)) }];
+        yield [{ key, value: await file.read(position, Math.min(CHUNK_BYTES, sizeBytes - position)) }];
       }
     } finally {
       await file.close();
@@ -38,7 +38,7 @@ export async function* piecesOf(
 }
 
 /** Reassembles files from blocks that arrive in order. */
-export class PieceWriter {
+export class ChunkWriter {
   readonly #disk: Disk;
   readonly #directory: string;
   #open: { readonly name: string; readonly file: DiskFile; sizeBytes: number } | null = null;

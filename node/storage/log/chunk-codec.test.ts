@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Entry, EntryKind } from '../../raft/types.ts';
-import { encodePiece, readPieces } from './piece-codec.ts';
+import { encodeLogChunk, readLogChunks } from './chunk-codec.ts';
 
 const entry = (index: number, bytes = 100): Entry => ({
   index,
@@ -10,7 +10,11 @@ const entry = (index: number, bytes = 100): Entry => ({
   data: Buffer.alloc(bytes, index),
 });
 
-const pieces = [encodePiece([entry(5), entry(6, 50_000)], 1), encodePiece([], 2), encodePiece([entry(7, 0)], 3)];
+const pieces = [
+  encodeLogChunk([entry(5), entry(6, 50_000)], 1),
+  encodeLogChunk([], 2),
+  encodeLogChunk([entry(7, 0)], 3),
+];
 const bytes = Buffer.concat(pieces);
 
 async function read(content: Buffer, blockBytes: number): Promise<(readonly Entry[])[]> {
@@ -18,7 +22,7 @@ async function read(content: Buffer, blockBytes: number): Promise<(readonly Entr
     for (let at = 0; at < content.length; at += blockBytes) yield content.subarray(at, at + blockBytes);
   }
   const read: (readonly Entry[])[] = [];
-  for await (const entries of readPieces(blocks())) read.push(entries);
+  for await (const entries of readLogChunks(blocks())) read.push(entries);
   return read;
 }
 
@@ -50,6 +54,6 @@ test('a reader that stops early closes the underlying stream', async () => {
       isOpen = false;
     }
   }
-  for await (const _ of readPieces(connection())) break;
+  for await (const _ of readLogChunks(connection())) break;
   assert.equal(isOpen, false);
 });
