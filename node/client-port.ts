@@ -1,7 +1,8 @@
 /**
- * A member's client port. The HTTP API, the etcd API (gRPC and JSON gateway), the web UI and the metrics share one
- * listener and one member.
+ * A member's client port. The HTTP API, the etcd API (gRPC and JSON gateway), the web UI and the metrics share the
+ * same listeners and one member.
  */
+import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
 import type { ApiReadiness } from '../client/types.ts';
 import type { Addresses } from './addresses.ts';
@@ -9,7 +10,7 @@ import { type AdminAuth, assertAdmin, hasAdminToken } from './api/admin-auth.ts'
 import type { Drain } from './api/drain.ts';
 import type { HealthServer } from './api/health-server.ts';
 import { createHttpApi } from './api/http-api.ts';
-import { type HttpServer, startHttpServer } from './api/http-server.ts';
+import type { HttpServer } from './api/http-server.ts';
 import { type ApiLimits, defaultApiLimits } from './api/limits.ts';
 import { assertSameOrigin } from './api/same-origin.ts';
 import { statusOverHttp } from './api/status-over-http.ts';
@@ -17,12 +18,12 @@ import type { Config } from './config/config.ts';
 import { type EtcdLimits, fixedLimits } from './etcd/context.ts';
 import { createEtcdApi } from './etcd/etcd-api.ts';
 import { etcdSnapshotOf } from './etcd/snapshot-file/to-etcd.ts';
-import { Http2Server, http2Limits } from './http2/server.ts';
+import { Http2Server, type Http2Service, http2Limits } from './http2/server.ts';
+import { startListeners } from './listeners.ts';
 import { grpcMetrics } from './metrics/grpc-metrics.ts';
 import { httpMetrics } from './metrics/http-metrics.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import { diskSizeOf, lastMeasured } from './process/disk-size.ts';
-import { clientCredentials } from './process/tls-files.ts';
 import { VERSION } from './process/version.ts';
 import type { Tokens } from './server/auth/user-tokens.ts';
 import type { LocalMember } from './server/member.ts';
@@ -45,7 +46,7 @@ export type ClientPortParts = {
   readonly clientTls: ReloadingTls | null;
 };
 
-export function startClientPort({
+export async function startClientPort({
   config,
   addresses,
   member,
@@ -56,7 +57,9 @@ export function startClientPort({
   health,
   peerTls,
   clientTls,
-}: ClientPortParts): Promise<HttpServer> {
+}: ClientPortParts): Promise<Pick<HttpServer, 'close'>> {
+  const { etcdAccess } = config;
+  const rules = etcdAccess && (await import('./etcd-access.ts')).etcdRules(etcdAccess, member, config.requestTimeoutMs);
   const caFile = config.clientTls?.caFile ?? null;
   const readiness = (): ApiReadiness => drain.readiness(member.readiness());
   const disk = () => diskSizeOf(resolve(config.dataDir));
@@ -75,7 +78,8 @@ export function startClientPort({
   const logger = { error: (fields: object, event: string) => log('error', event, { ...fields }) };
   const adminAuth: AdminAuth = {
     tokenFile: config.adminTokenFile,
-    certificateNames: caFile === null ? null : 'Any',
+    // In etcd, a certificate grants no more than the permissions of its user.
+    certificateNames: caFile === null || etcdAccess !== null ? null : 'Any',
     certificatePolicy: config.adminCertificates,
   };
   const api = createHttpApi({
@@ -83,12 +87,13 @@ export function startClientPort({
     metrics: shownMetrics,
     drain,
     adminAuth,
+    authorize: rules?.authorize,
     tokens,
     limits: apiLimits(config),
     logger,
     version: VERSION,
     disk: lastMeasured(disk),
-    statusOf: statusOverHttp(() => clientTls && clientCredentials(clientTls)),
+    statusOf: statusOverHttp(() => clientTls?.requestOptions() ?? null),
     etcdSnapshotOf,
   });
   const { grpc, gateway } = createEtcdApi(
@@ -104,35 +109,33 @@ export function startClientPort({
       log: logger,
       observe: grpcMetrics(metrics),
     },
-    assertSameOrigin,
+    rules?.assertOrigin ?? assertSameOrigin,
   );
-  const whenGiven = config.clientTls?.requireClientCert === true ? 'Require' : 'Request';
-  const clientCertificates = caFile === null ? 'None' : whenGiven;
-  return startHttpServer({
-    api: {
-      listener: (request, response) => {
-        if (!gateway.serve(request, response)) api.listener(request, response);
-      },
-      endStreams: () => {
-        api.endStreams();
-        gateway.endStreams();
-      },
+  const serve: RequestListener = (request, response) => {
+    if (!gateway.serve(request, response)) api.listener(request, response);
+  };
+  const optional = caFile === null ? 'None' : 'Request';
+  return startListeners(addresses.listeners, {
+    http: rules?.forClients(serve) ?? serve,
+    metrics: rules?.forMetrics(serve) ?? null,
+    endStreams: () => {
+      api.endStreams();
+      gateway.endStreams();
     },
-    listen: addresses.listeners.client[0]!.at,
-    tls:
-      clientTls === null
-        ? null
-        : {
-            files: clientTls,
-            clientCertificates,
-            onRefused: (refusal) => log('warn', 'client_tls_refused', { ...refusal }),
-          },
-    http2: new Http2Server({
-      service: grpc,
-      responseBudget: member.responseBudget,
-      isDraining: () => drain.isOn,
-      limits: http2Limits,
-    }),
+    grpc,
+    http2: (service: Http2Service) =>
+      new Http2Server({
+        service,
+        responseBudget: member.responseBudget,
+        isDraining: () => drain.isOn,
+        limits: http2Limits,
+      }),
+    tls: clientTls && {
+      files: clientTls,
+      clientCertificates: config.clientTls?.requireClientCert === true ? 'Require' : optional,
+      certificatesNameUsers: etcdAccess?.certificatesNameUsers ?? true,
+      onRefused: (refusal) => log('warn', 'client_tls_refused', { ...refusal }),
+    },
   });
 }
 

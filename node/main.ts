@@ -28,7 +28,7 @@ import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
 import { assertCanListen } from './process/port-check.ts';
 import { collectAfterStart } from './process/startup-gc.ts';
-import { clientCredentials, reloadingTls } from './process/tls-files.ts';
+import { clientCredentials, loadTls, type MemberTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
 import { systemClock } from './server/clock.ts';
@@ -93,8 +93,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const destination = logOutputs(hooks.openLogOutputs?.());
   const logger = createLogger({ level: config.logLevel, member: addresses.name, destination });
   hooks.onStart(logger.log);
-  const peerTls = config.peerTls === null ? null : reloadingTls('peer', config.peerTls, logger.log);
-  const clientTls = config.clientTls === null ? null : reloadingTls('client', config.clientTls, logger.log);
+  const completeTls = loadTls(config, logger.log);
   const ending = Promise.withResolvers<number>();
   const forming = new AbortController();
   const onSignal = (signal: NodeJS.Signals): void => {
@@ -110,12 +109,15 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   if (mistake !== null)
     logger.log('warn', 'data_dir_as_typed', { data_dir: dataDirectory, why: `the setting ${mistake}` });
   const lock = await lockOwnDirectory(dataDirectory);
+  let tls: MemberTls;
   try {
     await assertCanListen(addresses);
+    tls = await completeTls();
   } catch (error) {
     await lock.release();
     throw error;
   }
+  const { peerTls, clientTls } = tls;
   const drain = new Drain();
   // Open the health port before reading any data, so that probes do not mistake a long replay for a hung process.
   const health = await startHealth(config, addresses, drain, logger.log);
@@ -134,7 +136,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     await lock.release();
     throw error;
   }
-  let server: HttpServer | null = null;
+  let server: Pick<HttpServer, 'close'> | null = null;
   try {
     server = await startClientPort({
       config,
@@ -260,6 +262,7 @@ function createObserver(log: Log, metrics: Metrics): Observer {
 function createNetwork(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): Network {
   return createTcpNetwork({
     listen: addresses.listeners.peer[0]!.at,
+    alsoListen: addresses.listeners.peer.slice(1).map(({ at }) => at),
     tls,
     sendQueueLimitBytes: SEND_QUEUE_BYTES,
     maxFrameBytes: MAX_FRAME_BYTES,

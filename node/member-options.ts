@@ -30,6 +30,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
     name: addresses.name,
     peerAddress: addresses.advertisePeer,
     clientUrl: addresses.advertiseClientUrl,
+    ...(config.otherClientUrls.length > 0 && { otherClientUrls: config.otherClientUrls }),
     version,
     timing: {
       tickMs: Math.max(MIN_TICK_MS, config.heartbeatIntervalMs / TICKS_PER_HEARTBEAT),

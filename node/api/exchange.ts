@@ -72,10 +72,15 @@ export class Exchange {
     if (this.member instanceof AuthorizedMember) this.member.assertRoot();
   }
 
+  /** @throws RequestError if authentication is enabled and the request identifies no user */
+  assertUser(): void {
+    if (this.member instanceof AuthorizedMember) this.member.assertUser();
+  }
+
   /** Whether the request identifies a user, if authentication is enabled. */
   get showsUser(): boolean {
     try {
-      if (this.member instanceof AuthorizedMember) this.member.assertUser();
+      this.assertUser();
       return true;
     } catch {
       return false;

@@ -86,6 +86,7 @@ async function serve(exchange: Exchange, route: Route, parameters: Readonly<Reco
     }
     if (route.access === 'Administrator') await assertAdministrator(exchange);
     else if (route.access === 'Open' && method === 'GET') await recognizeAdministrator(exchange);
+    exchange.api.authorize?.(exchange, route);
     if (route.access !== 'Probe') exchange.admit();
     await handler(exchange, parameters);
   } catch (error) {

@@ -61,7 +61,7 @@ test('shutdown closes idle connections even while another client is not reading 
 
 test('an unfinished TLS handshake does not block shutdown', async (t) => {
   const api = (await startTestApi(t)).api;
-  const files = { serverOptions: () => ({}), keepFresh: () => {} };
+  const files = { serverOptions: () => ({}), keepFresh: () => {}, screen: () => {} };
   const tls = { files, clientCertificates: 'None' } as const;
   const server = await startHttpServer({ api, listen: { host: '127.0.0.1', port: 0 }, tls });
   const silent = connect(server.address.port, '127.0.0.1');

@@ -19,6 +19,7 @@ import {
   takeListener,
   type Undecided,
 } from '../http2/port-sharing.ts';
+import { ignoreCertificateName } from '../server/auth/certificate-name.ts';
 import { errorBody, errorTable } from './errors.ts';
 import type { HttpApi } from './http-api.ts';
 import { type Refusal, TlsRejectionLog } from './tls-rejection-log.ts';
@@ -30,8 +31,16 @@ export type ServerTls = {
     serverOptions(clientCertificates: ClientCertificates): TlsOptions;
     /** Keeps the server's certificates in sync with the files. Changes apply to new connections. */
     keepFresh(server: HttpsServer): void;
+    /** Rejects clients whose certificates are revoked or not allowed. */
+    screen(server: HttpsServer, verifyCallerAddress: boolean): void;
   };
   readonly clientCertificates: ClientCertificates;
+  /** Whether a certificate's common name identifies a user. Default: true. */
+  readonly certificatesNameUsers?: boolean;
+  /** Whether a certificate must name the caller's address. Default: false. */
+  readonly verifyCallerAddress?: boolean;
+  /** Whether the port also serves plaintext. This requires `http2`. Default: false. */
+  readonly allowsPlaintext?: boolean;
   /** Reports rejected TLS clients, rate-limited. */
   readonly onRefused?: (refusal: Refusal) => void;
 };
@@ -77,20 +86,22 @@ const idleCheckIntervalMs = 50;
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOptions): Promise<HttpServer> {
-  const shared = tls === null ? createPlainServer(api, http2) : createTlsServer(api, tls, http2);
-  const { server } = shared;
+  const servers = createServers(api, tls, http2);
+  const [{ server }] = servers;
   // Node's own connection list omits unfinished TLS handshakes and HTTP/2 connections.
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  server.on('checkContinue', (request, response) => {
-    markAwaitingContinue(request);
-    api.listener(request, response);
-  });
-  server.on('checkExpectation', refuseExpectation);
-  server.on('clientError', answerUnreadable);
+  for (const { server: each } of servers) {
+    each.on('checkContinue', (request, response) => {
+      markAwaitingContinue(request);
+      api.listener(request, response);
+    });
+    each.on('checkExpectation', refuseExpectation);
+    each.on('clientError', answerUnreadable);
+  }
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(listen, () => {
@@ -100,7 +111,7 @@ export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOpt
   });
   return {
     address: server.address() as AddressInfo,
-    close: (deadlineMs) => closeServer(shared, sockets, api, http2, deadlineMs),
+    close: (deadlineMs) => closeServer(servers, sockets, api, http2, deadlineMs),
   };
 }
 
@@ -111,25 +122,39 @@ type SharedServer = {
   readonly connections: ReadonlyMap<Duplex, ServerResponse | null>;
 };
 
-function createPlainServer(api: HttpApi, http2: Http2Acceptor | undefined): SharedServer {
+/** The first server listens, and passes TLS connections to the second. */
+type Servers = readonly [SharedServer] | readonly [SharedServer, SharedServer];
+
+function createServers(api: HttpApi, tls: ServerTls | null, http2: Http2Acceptor | undefined): Servers {
+  if (tls === null) return [createPlainServer(api, http2)];
+  const secure = createTlsServer(api, tls, http2);
+  if (tls.allowsPlaintext !== true) return [secure];
+  // Node starts to enforce request timeouts and to track idle connections on this event.
+  secure.server.emit('listening');
+  return [createPlainServer(api, http2, secure.server), secure];
+}
+
+function createPlainServer(api: HttpApi, http2: Http2Acceptor | undefined, tls?: HttpsServer): SharedServer {
   const server = createHttpServer(settings, api.listener);
   const connections = listConnections(server, 'connection');
   return {
     server,
-    undecided: http2 ? shareByFirstBytes(server, http2, settings.headersTimeout) : null,
+    undecided: http2 ? shareByFirstBytes(server, http2, settings.headersTimeout, tls) : null,
     connections,
   };
 }
 
 function createTlsServer(
   api: HttpApi,
-  { files, clientCertificates, onRefused }: ServerTls,
+  { files, clientCertificates, certificatesNameUsers = true, verifyCallerAddress = false, onRefused }: ServerTls,
   http2: Http2Acceptor | undefined,
-): SharedServer {
+): SharedServer & { readonly server: HttpsServer } {
   const alpn = http2 ? alpnOptions : {};
   const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, api.listener);
   const connections = listConnections(server, 'secureConnection');
   if (http2) shareByAlpn(server, http2);
+  if (!certificatesNameUsers) server.prependListener('secureConnection', ignoreCertificateName);
+  files.screen(server, verifyCallerAddress);
   if (onRefused) new TlsRejectionLog(onRefused).watch(server);
   files.keepFresh(server);
   return { server, undecided: null, connections };
@@ -152,26 +177,20 @@ function listConnections(server: Server | HttpsServer, event: string): ReadonlyM
 }
 
 async function closeServer(
-  { server, undecided, connections }: SharedServer,
+  servers: Servers,
   sockets: ReadonlySet<Socket>,
   api: HttpApi,
   http2: Http2Acceptor | undefined,
   deadlineMs: number,
 ): Promise<void> {
+  const [{ server, undecided }] = servers;
   // Node's HTTP `close` and `closeIdleConnections` would also abort a finished response that a slow client is still
   // receiving.
   const closed = new Promise<void>((resolve) => Listener.prototype.close.call(server, () => resolve()));
   api.endStreams();
   http2?.close();
   undecided?.destroyAll();
-  const closeIdle = (): void => {
-    const isSending = [...connections.keys()].some(({ writableLength }) => writableLength > 0);
-    if (!isSending) return server.closeIdleConnections();
-    // Close keep-alive connections, so that clients do not send their next request to a stopped member.
-    for (const [connection, answer] of connections) {
-      if (connection.writableLength === 0 && answer?.closed === true) connection.destroy();
-    }
-  };
+  const closeIdle = (): void => servers.forEach(closeIdleConnections);
   closeIdle();
   // Repeat, because a response that started before the shutdown may leave its connection open.
   const idle = setInterval(closeIdle, idleCheckIntervalMs);
@@ -181,6 +200,15 @@ async function closeServer(
   await closed;
   clearInterval(idle);
   clearTimeout(deadline);
+}
+
+function closeIdleConnections({ server, connections }: SharedServer): void {
+  const isSending = [...connections.keys()].some(({ writableLength }) => writableLength > 0);
+  if (!isSending) return server.closeIdleConnections();
+  // Close keep-alive connections, so that clients do not send their next request to a stopped member.
+  for (const [connection, answer] of connections) {
+    if (connection.writableLength === 0 && answer?.closed === true) connection.destroy();
+  }
 }
 
 /** Rejects any `Expect` header other than 100-continue. Closes the connection, because the body may never arrive. */

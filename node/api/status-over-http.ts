@@ -1,7 +1,7 @@
 /** Reads a member's status from its client port. */
 import { Agent as HttpAgent, get as httpGet, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, get as httpsGet } from 'node:https';
-import type { SecureContextOptions } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import type { ApiStatus } from '../../client/types.ts';
 
 const maxStatusBytes = 1024 * 1024;
@@ -11,7 +11,7 @@ const maxStatusBytes = 1024 * 1024;
  * request, because the files can change.
  */
 export function statusOverHttp(
-  tls: () => SecureContextOptions | null,
+  tls: () => ConnectionOptions | null,
 ): (clientUrl: string, timeoutMs: number) => Promise<ApiStatus> {
   const httpAgent = new HttpAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000 });
   const httpsAgent = new HttpsAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000 });

@@ -37,8 +37,17 @@ export function clientConnectionOf({ socket }: { readonly socket: unknown }): un
 /** Connections whose protocol has not been detected yet. */
 export type Undecided = { destroyAll(): void };
 
-/** Inspects the first bytes of each connection before the HTTP/1.1 server sees it. */
-export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWithinMs: number): Undecided {
+/**
+ * Inspects the first bytes of each connection before the HTTP/1.1 server sees it.
+ *
+ * @param tls a server for the connections that start with a TLS handshake
+ */
+export function shareByFirstBytes(
+  server: Server,
+  http2: Http2Acceptor,
+  decideWithinMs: number,
+  tls?: HttpsServer,
+): Undecided {
   const serveHttp1 = takeListener(server, 'connection');
   const undecided = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
@@ -63,6 +72,7 @@ export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWi
       leave();
       // Put the bytes back for the protocol's handler to read.
       socket.unshift(first);
+      if (tls !== undefined && first[0] === TLS_HANDSHAKE) return void tls.emit('connection', socket);
       if (verdict === 'HTTP/1.1') return void serveHttp1.call(server, socket);
       // An HTTP/1.1 client may half-close and still read responses. An HTTP/2 client that sends FIN has disconnected.
       socket.allowHalfOpen = false;
@@ -92,6 +102,9 @@ function carriedBy(socket: Socket, server: Server | HttpsServer, serveHttp1: Fun
     serveHttp1.call(server, connection);
   };
 }
+
+/** The record type that starts every TLS connection. */
+const TLS_HANDSHAKE = 0x16;
 
 /** The start of the HTTP/2 preface. Three bytes suffice, because no HTTP/1.1 method starts with them. */
 const PREFACE = Buffer.from('PRI');

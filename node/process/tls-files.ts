@@ -1,39 +1,98 @@
 /** Loads the configured certificates, for this member's ports and for its calls to other members. */
+import { existsSync } from 'node:fs';
+import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
 import { ConfigError } from '../config/parse-config.ts';
+import { reasonOf } from '../file-error-reason.ts';
 import type { Observer } from '../server/observer.ts';
 import { TlsFileError } from '../transport/pem-files.ts';
+import { RevocationList } from '../transport/revocation-list.ts';
 import { ReloadingTls } from '../transport/tls.ts';
+import type { TlsPolicy } from '../transport/tls-policy.ts';
 import { transportLog } from './transport-log.ts';
 
 type Log = Observer['log'];
+type Use = 'peer' | 'client';
 
-type CertificateFiles = { readonly certFile: string; readonly keyFile: string; readonly caFile: string | null };
+export type MemberTls = { readonly peerTls: ReloadingTls | null; readonly clientTls: ReloadingTls | null };
 
 /**
+ * Loads the user's certificates at once. The returned function adds self-signed ones, which it may have to write to the
+ * data directory, so call it only with that directory locked.
+ *
  * @throws ConfigError if the files are unusable at startup. After that, changed files are loaded only if they are
  * usable.
  */
-export function reloadingTls(
-  use: 'peer' | 'client',
-  { certFile, keyFile, caFile }: CertificateFiles,
-  log: Log,
-): ReloadingTls {
-  try {
-    const files = { certPath: certFile, keyPath: keyFile, caPath: caFile, allowedNames: null };
-    const tls = new ReloadingTls(files, transportLog(log));
-    const expires = new Date(tls.notAfterMs).toISOString();
-    if (tls.notAfterMs < Date.now()) {
-      log('error', 'certificate_expired', {
-        use,
-        file: certFile,
-        expired: expires,
-        message: 'peers and clients will reject this certificate',
+export function loadTls(config: NetworkConfig, log: Log): () => Promise<MemberTls> {
+  const peer = loadOne('peer', config.peerTls, log);
+  const client = loadOne('client', config.clientTls, log);
+  return async () => ({ peerTls: await peer(), clientTls: await client() });
+}
+
+function loadOne(use: Use, settings: TlsSettings | null, log: Log): () => Promise<ReloadingTls | null> {
+  if (settings?.selfSigned === undefined) {
+    const tls = settings && reloadingTls(use, settings, log);
+    return async () => tls;
+  }
+  const { certFile, keyFile, selfSigned } = settings;
+  return async () => {
+    if (!existsSync(certFile) || !existsSync(keyFile)) {
+      const { createSelfSigned } = await import('./self-signed.ts');
+      await createSelfSigned(settings, selfSigned).catch((error: unknown) => {
+        throw new ConfigError([`cannot create the self-signed certificate ${certFile}: ${reasonOf(error)}`]);
       });
+      log('info', 'certificate_created', { use, file: certFile });
     }
-    return tls;
+    return reloadingTls(use, settings, log);
+  };
+}
+
+function reloadingTls(use: Use, settings: TlsSettings, log: Log): ReloadingTls {
+  const { certFile, caFile, outgoing, flags } = settings;
+  const open = (pair: Pick<TlsSettings, 'certFile' | 'keyFile'>, policy: TlsPolicy | null, other?: ReloadingTls) =>
+    new ReloadingTls(
+      { certPath: pair.certFile, keyPath: pair.keyFile, caPath: caFile, allowedNames: null },
+      transportLog(log),
+      policy,
+      other,
+    );
+  const ownFlags = flags ?? { cert: `--${use}-tls-cert`, key: `--${use}-tls-key`, ca: `--${use}-tls-ca` };
+  const policy = naming(ownFlags, () => policyOf(settings));
+  const outgoingFlags = { ...flags, cert: flags?.outgoingCert, key: flags?.outgoingKey };
+  const outgoingTls = outgoing && naming(outgoingFlags, () => open(outgoing, policy));
+  const tls = naming(ownFlags, () => open(settings, policy, outgoingTls));
+  if (tls.notAfterMs < Date.now()) {
+    log('error', 'certificate_expired', {
+      use,
+      file: certFile,
+      expired: new Date(tls.notAfterMs).toISOString(),
+      message: 'peers and clients will reject this certificate',
+    });
+  }
+  return tls;
+}
+
+/** Null if the settings have none of etcd's options, as with `quorate node`. */
+function policyOf(settings: TlsSettings): TlsPolicy | null {
+  const { requireClientCert, selfSigned, verifyCallerAddress, protocol, allowed, crlFile } = settings;
+  if ([selfSigned, verifyCallerAddress, protocol, allowed, crlFile].every((option) => option === undefined))
+    return null;
+  return {
+    requireClientCert,
+    verifyServer: selfSigned === undefined,
+    verifyCallerAddress: verifyCallerAddress ?? false,
+    protocol: protocol ?? {},
+    allowed: allowed ?? null,
+    revoked: crlFile === undefined ? null : new RevocationList(crlFile),
+  };
+}
+
+/** Reports an unusable file under the flag that names it. */
+function naming<T>(flags: { readonly [File in TlsFileError['file']]?: string | undefined }, load: () => T): T {
+  try {
+    return load();
   } catch (error) {
     if (!(error instanceof TlsFileError)) throw error;
-    throw new ConfigError([`--${use}-tls-${error.file}: ${error.message}`]);
+    throw new ConfigError([`${flags[error.file] ?? error.file}: ${error.message}`]);
   }
 }
 

@@ -86,16 +86,23 @@ export type ShownMember = MemberRecord & {
   readonly isVoter: boolean;
   /** The member's client URL, or null until it has connected. */
   readonly clientUrl: string | null;
+  /** Further advertised client URLs. Absent if there are none. */
+  readonly otherClientUrls?: readonly string[];
 };
 
 export function showMembership(
   membership: Membership,
   clientUrlOf: (id: number) => string | undefined,
+  otherUrlsOf: (id: number) => readonly string[] | undefined = () => undefined,
 ): ShownMembership {
-  const members = membership.members.map((member) => ({
-    ...member,
-    isVoter: isVoter(membership, member.id),
-    clientUrl: clientUrlOf(member.id) ?? null,
-  }));
+  const members = membership.members.map((member) => {
+    const otherClientUrls = otherUrlsOf(member.id);
+    return {
+      ...member,
+      isVoter: isVoter(membership, member.id),
+      clientUrl: clientUrlOf(member.id) ?? null,
+      ...(otherClientUrls && { otherClientUrls }),
+    };
+  });
   return { ...membership, members };
 }

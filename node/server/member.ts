@@ -32,7 +32,7 @@ import { assertKnownToAll, notKnownToAll } from './format-guard.ts';
 import { LeaderCalls, leaseNotFound } from './leader/leader-calls.ts';
 import { LeaseRenewals } from './leader/lease-renewals.ts';
 import { Lifecycle, type LifecycleDependencies } from './lifecycle.ts';
-import { type MemberStatus, showMembership } from './member-status.ts';
+import type { MemberStatus } from './member-status.ts';
 import { UnknownCall } from './peers/calls.ts';
 import type { CallBody, CallName, CallResult } from './peers/member-calls.ts';
 import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
@@ -41,7 +41,7 @@ import { RangeReadLimiter } from './reads/range-read-limiter.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
 import { ResponseBudget } from './response-budget.ts';
-import { buildReadiness, buildStatus } from './status.ts';
+import { buildReadiness, buildStatus, showWithUrls } from './status.ts';
 import { asRequestErrors, withRequestErrors } from './store-errors.ts';
 import type {
   Member,
@@ -351,7 +351,7 @@ export class LocalMember implements Member {
     const replica = this.#serving();
     await replica.reads.barrier(options);
     const membership = replica.state.membership as Membership;
-    const shown = showMembership(membership, (id) => replica.peers.clientUrlOf(id));
+    const shown = showWithUrls(membership, replica, this.#with.options);
     return { clusterId: replica.clusterId, membership: shown };
   }
 

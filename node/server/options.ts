@@ -9,6 +9,8 @@ export type MemberOptions = {
   readonly name: string;
   readonly peerAddress: string;
   readonly clientUrl: string;
+  /** Further advertised client URLs. Absent if there are none. */
+  readonly otherClientUrls?: readonly string[];
   readonly version: string;
   /**
    * The configured initial members, each as `NAME=CLIENT_URL` or a URL, sorted. The other members can see this list and

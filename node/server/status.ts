@@ -12,6 +12,7 @@ import {
   type MemberStatus,
   type PeerStatus,
   type RunningStatus,
+  type ShownMembership,
   type StoreStatus,
   showMembership,
 } from './member-status.ts';
@@ -46,10 +47,16 @@ export function buildStatus({ options, identity, phase, ...sources }: StatusSour
     return { ...own, ...phase, initialCluster: phase.reason === 'NoData' ? (options.initialCluster ?? null) : null };
   }
   const { databaseBytes, logBytes } = sources;
-  return { ...own, ...runningStatus(phase.replica), state: phase.state, databaseBytes, logBytes };
+  return { ...own, ...runningStatus(phase.replica, options), state: phase.state, databaseBytes, logBytes };
 }
 
-function runningStatus(replica: Replica) {
+/** The membership, with the client URLs that the members have advertised. */
+export function showWithUrls(membership: Membership, { id: self, peers }: Replica, options: MemberOptions): ShownMembership {
+  const advertised = (id: number) => (id === self ? options : peers.states().find((peer) => peer.id === id)?.hello);
+  return showMembership(membership, (id) => peers.clientUrlOf(id), (id) => advertised(id)?.otherClientUrls);
+}
+
+function runningStatus(replica: Replica, options: MemberOptions) {
   const { membership, store } = replica.state;
   const raft = replica.raftStatus();
   const connected = new Set(replica.peers.states().flatMap(({ id, isConnected }) => (isConnected ? [id] : [])));
@@ -67,7 +74,7 @@ function runningStatus(replica: Replica) {
     lastTerm: raft.lastTerm,
     isSpaceLow: replica.space.isLow,
     store: store === null ? null : storeStatus(store),
-    membership: membership === null ? null : showMembership(membership, (id) => replica.peers.clientUrlOf(id)),
+    membership: membership === null ? null : showWithUrls(membership, replica, options),
     isQuorumCritical: membership !== null && isQuorumCritical(membership, replica.id, isAlive),
     peers: raft.role === 'Leader' ? peersOf(replica, raft) : null,
   };

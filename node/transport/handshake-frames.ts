@@ -29,6 +29,7 @@ const hello = z.object({
   messageFormat: natural.default(1),
   peerAddress: z.string(),
   clientUrl: z.string(),
+  otherClientUrls: z.exactOptional(z.array(z.string())),
   version: z.string(),
 });
 const opening = z.object({

@@ -1,7 +1,7 @@
 /** Accepts peer connections and performs the server side of the handshake. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { formatAddress } from './address.ts';
+import { formatAddress, type HostPort } from './address.ts';
 import { Connection, type ConnectionEnd } from './connection.ts';
 import { FrameType } from './frame-types.ts';
 import type { Expected } from './handshake.ts';
@@ -28,6 +28,8 @@ export class Listener {
   readonly #own: Hello;
   readonly #handler: ListenerHandler;
   readonly #server: Server;
+  /** The servers on further addresses, which pass their connections to `#server`. */
+  readonly #others: Server[] = [];
   readonly #greeting = new Set<Socket>();
   readonly #sockets = new Set<Socket>();
 
@@ -57,14 +59,23 @@ export class Listener {
   }
 
   async listen(): Promise<void> {
-    const { host, port } = this.#options.listen;
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, host, () => {
-        this.#server.off('error', reject);
+    await this.#bind(this.#server, this.#options.listen);
+    for (const address of this.#options.alsoListen ?? []) {
+      const other = createServer({ noDelay: true }, (socket) => this.#server.emit('connection', socket));
+      other.maxConnections = MAX_CONNECTIONS;
+      this.#others.push(other);
+      await this.#bind(other, address);
+    }
+  }
+
+  #bind(server: Server, { host, port }: HostPort): Promise<void> {
+    return new Promise((resolve, reject) => {
+      server.once('error', reject);
+      server.listen(port, host, () => {
+        server.off('error', reject);
         // A later accept can fail, for example with too many open files. That must lose one connection, not crash the
         // member.
-        this.#server.on('error', (error) => this.#options.log.warn({ reason: error.message }, 'peer_accept_failed'));
+        server.on('error', (error) => this.#options.log.warn({ reason: error.message }, 'peer_accept_failed'));
         resolve();
       });
     });
@@ -81,7 +92,7 @@ export class Listener {
     const timer = this.#options.clock.after(CLOSE_MS, () => {
       for (const socket of this.#sockets) socket.destroy();
     });
-    await new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    await Promise.all([this.#server, ...this.#others].map((server) => new Promise((resolve) => server.close(resolve))));
     timer.cancel();
   }
 

@@ -11,6 +11,8 @@ export interface TransportClock {
 export type TcpNetworkOptions = {
   /** The listen address. Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
+  /** Further listen addresses. */
+  readonly alsoListen?: readonly { readonly host: string; readonly port: number }[];
   /** Null means plain TCP, which trusts the claimed identity of any caller that can reach the port. */
   readonly tls: ReloadingTls | null;
   /** Maximum queued bytes per peer. Further frames are dropped. */

@@ -4,7 +4,7 @@
  */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { reasonOf } from '../file-error-reason.ts';
 import { certificatesIn, joined, trusted } from './pem-certificates.ts';
 
@@ -19,7 +19,7 @@ export type TlsPaths = {
   readonly caPath: string | null;
 };
 
-export type TlsFile = 'cert' | 'key' | 'ca';
+export type TlsFile = 'cert' | 'key' | 'ca' | 'crl';
 export type Material = { readonly cert: Buffer; readonly key: Buffer; readonly ca?: Buffer };
 
 /** Thrown when a TLS file is currently unusable. */
@@ -40,14 +40,19 @@ export class TlsFileError extends Error {
  * @throws TlsFileError
  */
 export function signatureOf(paths: TlsPaths): string {
-  return each(paths, (path) => {
-    const { ino, size, mtimeNs } = statSync(path, { bigint: true });
-    return `${ino} ${size} ${mtimeNs}`;
-  }).join('\n');
+  return each(paths, fileSignature).join('\n');
+}
+
+export function fileSignature(path: string): string {
+  const { ino, size, mtimeNs } = statSync(path, { bigint: true });
+  return `${ino} ${size} ${mtimeNs}`;
 }
 
 /** @throws TlsFileError */
-export function readMaterial(paths: TlsPaths): { readonly material: Material; readonly context: SecureContext } {
+export function readMaterial(
+  paths: TlsPaths,
+  options: SecureContextOptions = {},
+): { readonly material: Material; readonly context: SecureContext } {
   const [cert, key, ca] = each(paths, (path) => readFileSync(path)) as [Buffer, Buffer, Buffer | undefined];
   const { certPath, keyPath, caPath } = paths;
   const chain = checked('cert', certPath, () => certificatesIn(cert));
@@ -60,7 +65,7 @@ export function readMaterial(paths: TlsPaths): { readonly material: Material; re
   // Any remaining error is a problem with the certificates, such as a key that is too short.
   return {
     material,
-    context: checked('cert', certPath, () => createSecureContext({ ...material, minVersion: 'TLSv1.2' })),
+    context: checked('cert', certPath, () => createSecureContext({ ...material, minVersion: 'TLSv1.2', ...options })),
   };
 }
 
@@ -91,7 +96,8 @@ function each<T>({ certPath, keyPath, caPath }: TlsPaths, read: (path: string) =
   return caPath === null ? own : [...own, checked('ca', caPath, () => read(caPath))];
 }
 
-function checked<T>(file: TlsFile, path: string, check: () => T): T {
+/** @throws TlsFileError if `check` throws */
+export function checked<T>(file: TlsFile, path: string, check: () => T): T {
   try {
     return check();
   } catch (error) {

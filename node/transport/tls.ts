@@ -17,12 +17,15 @@ import {
   createServer,
   type PeerCertificate,
   type SecureContext,
+  type SecureContextOptions,
   type Server,
   type TLSSocket,
   type TlsOptions,
 } from 'node:tls';
+import { dialedHostProblem } from './certificate-names.ts';
 import type { TransportLog } from './logger.ts';
 import { type Material, readMaterial, signatureOf, type TlsPaths } from './pem-files.ts';
+import { certificateProblem, contextOptions, screenClients, type TlsPolicy } from './tls-policy.ts';
 
 export type TlsFiles = TlsPaths & {
   /**
@@ -43,24 +46,43 @@ export type ClientCertificates =
 export class ReloadingTls {
   readonly #files: TlsFiles;
   readonly #log: TransportLog;
+  readonly #policy: TlsPolicy | null;
+  readonly #options: SecureContextOptions;
+  readonly #outgoing: ReloadingTls;
   #signature: string;
   #material: Material;
   #context: SecureContext;
   /** Incremented on every reload, so that each server applies each change once. */
   #generation = 1;
 
-  /** @throws TlsFileError */
-  constructor(files: TlsFiles, log: TransportLog) {
+  /**
+   * @param policy null means mutual TLS without further restrictions
+   * @param outgoing another certificate for the connections that this member opens
+   * @throws TlsFileError
+   */
+  constructor(files: TlsFiles, log: TransportLog, policy: TlsPolicy | null = null, outgoing?: ReloadingTls) {
+    this.#policy = policy;
+    this.#options = { minVersion: 'TLSv1.2', ...(policy && contextOptions(policy)) };
+    this.#outgoing = outgoing ?? this;
     this.#files = files;
     this.#log = log;
     this.#signature = signatureOf(files);
-    ({ material: this.#material, context: this.#context } = readMaterial(files));
+    ({ material: this.#material, context: this.#context } = readMaterial(files, this.#options));
   }
 
   /** The current certificate, key and CAs in PEM, for connections that do not use `connect`. */
   get material(): Material {
-    this.#refresh();
-    return this.#material;
+    this.#outgoing.#refresh();
+    return this.#outgoing.#material;
+  }
+
+  /** Options for an HTTPS request to another member. */
+  requestOptions(): ConnectionOptions {
+    return {
+      ...this.material,
+      ...this.#options,
+      ...(this.#policy?.verifyServer === false && { rejectUnauthorized: false }),
+    };
   }
 
   /** Expiry time of the certificate currently in use. */
@@ -73,7 +95,7 @@ export class ReloadingTls {
     this.#refresh();
     return {
       ...this.#material,
-      minVersion: 'TLSv1.2',
+      ...this.#options,
       requestCert: clientCertificates !== 'None',
       rejectUnauthorized: clientCertificates === 'Require',
     };
@@ -88,32 +110,51 @@ export class ReloadingTls {
       this.#refresh();
       if (generation === this.#generation) return;
       generation = this.#generation;
-      server.setSecureContext({ ...this.#material, minVersion: 'TLSv1.2' });
+      server.setSecureContext({ ...this.#material, ...this.#options });
     });
   }
 
+  /** Applies the policy to the server's clients. Call it after adding the 'secureConnection' listeners. */
+  screen(server: Server, verifyCallerAddress: boolean): void {
+    if (this.#policy !== null) screenClients(server, this.#policy, verifyCallerAddress);
+  }
+
   /**
-   * Creates a server that requires a client certificate for an allowed name. On 'tlsClientError', the caller must
+   * Creates a server for peers. Unless the policy says otherwise, it requires a certificate for an allowed name. On 'tlsClientError', the caller must
    * destroy the socket.
    */
   createServer(options: TlsOptions, accepted: (socket: TLSSocket) => void): Server {
-    const server = createServer({ ...options, ...this.serverOptions('Require') }, (socket) => {
+    const clientCertificates = this.#policy?.requireClientCert === false ? 'None' : 'Require';
+    const server = createServer({ ...options, ...this.serverOptions(clientCertificates) }, (socket) => {
       const problem = this.#nameProblem(socket.getPeerCertificate());
       if (problem === null) return accepted(socket);
       server.emit('tlsClientError', problem, socket);
     });
+    this.screen(server, this.#policy?.verifyCallerAddress ?? false);
     this.keepFresh(server);
     return server;
   }
 
-  /** Connects with mutual TLS. */
+  /** Connects to a peer, and presents this member's certificate. */
   connect(options: TcpNetConnectOpts, connected: () => void): Socket {
-    this.#refresh();
-    const identity: ConnectionOptions =
-      this.#files.allowedNames === null
-        ? {}
-        : { checkServerIdentity: (_host, certificate) => this.#nameProblem(certificate) ?? undefined };
-    return connect({ ...options, ...identity, secureContext: this.#context, minVersion: 'TLSv1.2' }, connected);
+    this.#outgoing.#refresh();
+    return connect({ ...options, ...this.#serverCheck(), secureContext: this.#outgoing.#context }, connected);
+  }
+
+  #serverCheck(): ConnectionOptions {
+    const policy = this.#policy;
+    if (policy === null) {
+      if (this.#files.allowedNames === null) return {};
+      return { checkServerIdentity: (_host, certificate) => this.#nameProblem(certificate) ?? undefined };
+    }
+    return {
+      rejectUnauthorized: policy.verifyServer,
+      checkServerIdentity: (host, { raw }) => {
+        const certificate = new X509Certificate(raw);
+        const problem = dialedHostProblem(certificate, host) ?? certificateProblem(policy, certificate);
+        return problem === null ? undefined : new Error(problem);
+      },
+    };
   }
 
   #nameProblem(certificate: PeerCertificate): Error | null {
@@ -134,7 +175,7 @@ export class ReloadingTls {
       if (signature === this.#signature) return;
       // Record the change even if the reload fails, to warn once per change and not once per connection.
       this.#signature = signature;
-      ({ material: this.#material, context: this.#context } = readMaterial(this.#files));
+      ({ material: this.#material, context: this.#context } = readMaterial(this.#files, this.#options));
       this.#generation += 1;
       this.#log.info({ cert: this.#files.certPath }, 'tls_files_reloaded');
     } catch (error) {

@@ -22,6 +22,8 @@ export type Hello = {
   readonly peerAddress: string;
   /** This member's client URL. Peers pass it to clients that need the leader. */
   readonly clientUrl: string;
+  /** Further advertised client URLs, for etcd's member list. Absent if there are none. */
+  readonly otherClientUrls?: readonly string[];
   readonly version: string;
 };
 

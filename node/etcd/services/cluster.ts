@@ -98,11 +98,11 @@ async function listedHere(etcd: EtcdContext, call: Call): Promise<Members> {
 }
 
 function membersOf({ peerScheme }: EtcdContext, { members }: ShownMembership): MemberMessage[] {
-  return members.map(({ id, name, peerAddress, clientUrl, isVoter }: ShownMember) => ({
+  return members.map(({ id, name, peerAddress, clientUrl, otherClientUrls = [], isVoter }: ShownMember) => ({
     ID: id,
     name,
     peerURLs: [`${peerScheme}://${peerAddress}`],
-    clientURLs: clientUrl === null ? [] : [clientUrl],
+    clientURLs: clientUrl === null ? [] : [clientUrl, ...otherClientUrls],
     isLearner: !isVoter,
   }));
 }

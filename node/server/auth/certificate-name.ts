@@ -21,3 +21,8 @@ export function certificateNameOf(connection: unknown): string | null {
   names.set(socket, name);
   return name;
 }
+
+/** Treats a connection as anonymous, whatever its certificate says. */
+export function ignoreCertificateName(connection: object): void {
+  names.set(connection, null);
+}

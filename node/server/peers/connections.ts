@@ -62,6 +62,7 @@ export class Connections {
       messageFormat: MESSAGE_FORMAT,
       peerAddress: options.peerAddress,
       clientUrl: options.clientUrl,
+      ...(options.otherClientUrls && { otherClientUrls: options.otherClientUrls }),
       version: options.version,
     };
     await network.start(hello, {

@@ -1,0 +1,85 @@
+/**
+ * A certificate revocation list (RFC 5280, section 5) in DER or PEM. As in etcd, only the serial numbers count: the
+ * list's issuer, signature and expiry are not checked.
+ */
+import { readFileSync } from 'node:fs';
+import { checked, fileSignature } from './pem-files.ts';
+
+export class RevocationList {
+  readonly #path: string;
+  #signature = '';
+  #serials: ReadonlySet<bigint> = new Set();
+
+  /** @throws TlsFileError */
+  constructor(path: string) {
+    this.#path = path;
+    this.#refresh();
+  }
+
+  /**
+   * @param serial a serial number in hexadecimal
+   * @throws TlsFileError while the file is unusable. Falling back to an older list could admit a revoked certificate.
+   */
+  has(serial: string): boolean {
+    this.#refresh();
+    return this.#serials.has(BigInt(`0x${serial.replace('-', '')}`));
+  }
+
+  #refresh(): void {
+    checked('crl', this.#path, () => {
+      const signature = fileSignature(this.#path);
+      if (signature === this.#signature) return;
+      this.#serials = revokedSerials(readFileSync(this.#path));
+      this.#signature = signature;
+    });
+  }
+}
+
+type Element = { readonly tag: number; readonly content: Buffer };
+
+const INTEGER = 0x02;
+const SEQUENCE = 0x30;
+const TIMES = [0x17, 0x18];
+
+const malformed = (): Error => new Error('it is not a certificate revocation list in DER or PEM');
+
+function revokedSerials(file: Buffer): Set<bigint> {
+  const blocks = [...file.toString('latin1').matchAll(/-----BEGIN X509 CRL-----([^-]*)-----END/g)];
+  const lists = blocks.length === 0 ? [file] : blocks.map(([, base64]) => Buffer.from(base64!, 'base64'));
+  return new Set(lists.flatMap(serialsIn));
+}
+
+function serialsIn(der: Buffer): bigint[] {
+  const fields = fieldsOf(fieldsOf(elementsOf(der)[0])[0]);
+  // The list of entries is optional. It is the only sequence after the time of issue.
+  const issued = fields.findIndex(({ tag }) => TIMES.includes(tag));
+  if (issued < 0) throw malformed();
+  const entries = fields.slice(issued).find(({ tag }) => tag === SEQUENCE);
+  return (entries === undefined ? [] : fieldsOf(entries)).map((entry) => {
+    const [serial] = fieldsOf(entry);
+    if (serial?.tag !== INTEGER || serial.content.length === 0) throw malformed();
+    const value = BigInt.asIntN(8 * serial.content.length, BigInt(`0x${serial.content.toString('hex')}`));
+    return value < 0n ? -value : value;
+  });
+}
+
+function fieldsOf(sequence: Element | undefined): Element[] {
+  if (sequence?.tag !== SEQUENCE) throw malformed();
+  return elementsOf(sequence.content);
+}
+
+/** Splits DER into its top-level elements. */
+function elementsOf(der: Buffer): Element[] {
+  const elements: Element[] = [];
+  for (let at = 0; at < der.length; ) {
+    const first = der[at + 1] ?? 0;
+    const lengthBytes = first > 0x80 ? first - 0x80 : 0;
+    const start = at + 2 + lengthBytes;
+    if (lengthBytes > 4 || start > der.length) throw malformed();
+    const end = start + (lengthBytes === 0 ? first : der.readUIntBE(at + 2, lengthBytes));
+    if (end > der.length) throw malformed();
+    elements.push({ tag: der[at]!, content: der.subarray(start, end) });
+    at = end;
+  }
+  return elements;
+}
