@@ -57,7 +57,10 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
       .command('verify')
       .description('Read a backup again and check its integrity.')
       .argument('[ID]', 'backup ID (default: the newest backup)')
-      .option('--replay', 'also replay the archived log onto the previous backup and compare the result')
+      .option(
+        '--replay',
+        'also verify the archived log: replay it onto the previous backup, which must reproduce this backup',
+      )
       .option(...KEY_FILE)
       .action(async (id: string | undefined, options: VerifyOptions) =>
         (await import('../backup/verify.ts')).verify(id, options),
@@ -101,7 +104,7 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
       .option(...KEY_FILE)
       .option(
         '--serve <PORT>',
-        'keep running and serve the --out file to quorate snapshot fetch; if that file exists, serve it without restoring again',
+        'after the restore, serve the --out file over HTTP on this port for "quorate snapshot fetch"; an existing file is reused',
         parsePositive,
       )
       .option('--token-file <FILE>', 'with --serve: file with a shared secret that encrypts the transfer')

@@ -220,8 +220,8 @@ const shape = {
   minFreeBytes: always(sizeBytes('0', '1TiB'), 'Disk', 'min-free-space', '256MiB', {
     placeholder: 'SIZE',
     help:
-      'Free disk space below which writes that grow the store fail with HTTP 507. With a value below 64MiB, ' +
-      'preallocation can still fill the disk, which terminates the member.',
+      'Free disk space below which writes that grow the store fail with HTTP 507. Keep it at 64MiB or more, ' +
+      'because files are preallocated, and a full disk terminates the member.',
   }),
   resumeFreeBytes: always(sizeBytes('0', '1TiB'), 'Disk', 'resume-free-space', '384MiB', {
     placeholder: 'SIZE',
@@ -266,10 +266,9 @@ const shape = {
   adminCertificates: always(oneOf(['auto', 'root', 'any'] as const), 'Security', 'admin-certificates', 'auto', {
     placeholder: 'POLICY',
     help:
-      'Which client certificates may make administrative HTTP calls while authentication is enabled. With root, the ' +
-      'common name must be a user with the root role, as in etcd. With any, every certificate without ' +
-      'OU=quorate-user is allowed. auto normally means root. It means any if the cluster enabled authentication or ' +
-      'imported its users before 0.2.0.',
+      'Which client certificates may make administrative HTTP calls while authentication is enabled. "root": the ' +
+      'common name must be a user with the root role, as in etcd. "any": every certificate without ' +
+      'OU=quorate-user. "auto": "root" for new clusters, and "any" for clusters that had authentication before 0.2.0.',
   }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',

@@ -33,7 +33,7 @@ async function single(seed: string, withTrace: boolean): Promise<void> {
   console.log(
     `${result.stepCount} steps, ${(result.simulatedMs / 1000).toFixed(1)} simulated seconds, trace ${result.digest}`,
   );
-  console.log(`seed ${seed}: ${result.failure ?? 'nothing was broken'}`);
+  console.log(`seed ${seed}: ${result.failure ?? 'no invariant was violated'}`);
   if (result.failure !== null) process.exitCode = 1;
 }
 
@@ -48,7 +48,7 @@ async function singleOfOperator(seed: number, withTrace: boolean): Promise<void>
   );
   if (withTrace) console.log(trace.join('\n'));
   else if (failure !== null) console.log(trace.slice(-80).join('\n'));
-  console.log(`seed ${seed}: ${failure ?? 'nothing was broken'}`);
+  console.log(`seed ${seed}: ${failure ?? 'no invariant was violated'}`);
   if (failure !== null) process.exitCode = 1;
 }
 

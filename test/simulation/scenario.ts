@@ -30,7 +30,7 @@ export function scenario(size: ScenarioSize, script: (scenario: Scenario) => Pro
     const scenario = new Scenario(cluster);
     cluster
       .form()
-      .then(() => scenario.until('a leader that everyone follows', () => scenario.isSettled()))
+      .then(() => scenario.until('a leader that all members follow', () => scenario.isSettled()))
       .then(() => script(scenario))
       .then(
         () => {

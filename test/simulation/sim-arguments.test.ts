@@ -37,10 +37,10 @@ test('an invalid seed count is rejected instead of passing as a successful run',
 });
 
 test('incompatible flags are rejected', () => {
-  assert.throws(() => readSimArguments(['--seeds', '10', '--trace']), /--trace goes with --seed alone/);
-  assert.throws(() => readSimArguments(['--trace']), /--trace goes with --seed alone/);
-  assert.throws(() => readSimArguments(['--seed', '1', '--seeds', '10']), /--seed goes without --seeds/);
-  assert.throws(() => readSimArguments(['--seed', '1', '--from', '10']), /--seed goes without --seeds/);
+  assert.throws(() => readSimArguments(['--seeds', '10', '--trace']), /--trace requires --seed/);
+  assert.throws(() => readSimArguments(['--trace']), /--trace requires --seed/);
+  assert.throws(() => readSimArguments(['--seed', '1', '--seeds', '10']), /--seed cannot be combined with --seeds/);
+  assert.throws(() => readSimArguments(['--seed', '1', '--from', '10']), /--seed cannot be combined with --seeds/);
   assert.throws(() => readSimArguments(['--seed', '']), /--seed is empty/);
 });
 
@@ -51,5 +51,5 @@ test('--standby selects the simulation of two clusters', () => {
     from: 1,
     count: 5,
   });
-  assert.throws(() => readSimArguments(['--standby', '--operator']), /exclude each other/);
+  assert.throws(() => readSimArguments(['--standby', '--operator']), /cannot be combined/);
 });

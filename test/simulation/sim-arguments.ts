@@ -2,10 +2,10 @@
 import { parseArgs } from 'node:util';
 import type { Subject } from './batch.ts';
 
-export const usage = `npm run sim -- --seeds 10000 [--from 1]    prints what fails, and how to see it again
-npm run sim -- --seed 17 [--trace]         one run, with every event
-With --operator the Kubernetes operator is simulated, and not the members.
-With --standby two clusters and quorate follow are simulated.`;
+export const usage = `npm run sim -- --seeds 10000 [--from 1]    runs many seeds, and prints a replay command for each failure
+npm run sim -- --seed 17 [--trace]         runs one seed; --trace prints every event
+Add --operator to simulate the Kubernetes operator instead of the members.
+Add --standby to simulate two clusters and quorate follow.`;
 
 export type SimArguments =
   | { readonly kind: 'Many'; readonly subject: Subject; readonly from: number; readonly count: number }
@@ -25,15 +25,15 @@ export function readSimArguments(args: readonly string[]): SimArguments {
     },
   });
   const { operator, standby, seeds, from, seed, trace } = values;
-  if (operator && standby) throw new Error('--operator and --standby exclude each other');
+  if (operator && standby) throw new Error('--operator cannot be combined with --standby');
   const subject = operator ? 'Operator' : standby ? 'Standby' : 'Members';
   if (seed !== undefined) {
     if (seed === '') throw new Error('--seed is empty; it must be the name of a seed');
-    if (seeds !== undefined || from !== undefined) throw new Error('--seed goes without --seeds and --from');
+    if (seeds !== undefined || from !== undefined) throw new Error('--seed cannot be combined with --seeds or --from');
     if (subject === 'Operator') positive('--seed', seed);
     return { kind: 'Single', subject, seed, withTrace: trace === true };
   }
-  if (trace === true) throw new Error('--trace goes with --seed alone: the events of many runs would be one heap');
+  if (trace === true) throw new Error('--trace requires --seed');
   return { kind: 'Many', subject, from: positive('--from', from ?? '1'), count: positive('--seeds', seeds ?? '200') };
 }
 

@@ -109,9 +109,9 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   admin.isQuiet = true;
   for (const client of clients) client.isIdle = true;
   for (const watcher of watchers) watcher.isEager = true;
-  if (!demand(cluster, 'a backup gets to its end', () => backup === null || backup.content !== null)) return;
+  if (!demand(cluster, 'a backup completes', () => backup === null || backup.content !== null)) return;
   if (!demand(cluster, 'a lost quorum is recovered', () => quorumLoss.isSettled)) return;
-  if (!demand(cluster, 'whoever comes back is turned away', () => quorumLoss.areLeftOversGone)) return;
+  if (!demand(cluster, 'returning members of the old cluster are rejected', () => quorumLoss.areLeftOversGone)) return;
   if (plan.disaster === 'BareMajority' && !demandFromMajority(cluster, losses)) return;
   demandProgress(cluster, admin, clients, watchers, logArchiver);
   if (world.failure !== null || backup === null) return;
@@ -119,7 +119,7 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   void replayAndCheck(cluster, backup.content!, logArchiver).then(() => {
     isChecked = true;
   });
-  demand(cluster, 'what was archived is restored', () => isChecked);
+  demand(cluster, 'the archived log is restored', () => isChecked);
 }
 
 /** How long a healthy cluster may take for each step, in simulated time. */
@@ -132,7 +132,7 @@ function demand(cluster: Cluster, what: string, isDone: () => boolean, timeoutFa
   const { world, plan } = cluster;
   const maxWaitMs = MAX_WAIT_MS + CLIENT_ELECTION_TIMEOUTS * plan.electionTimeoutMs;
   if (cluster.run(world.nowMs + timeoutFactor * maxWaitMs, isDone)) return true;
-  if (world.failure === null) world.fail(`no progress in quiet times: ${what}`);
+  if (world.failure === null) world.fail(`no progress without faults: ${what}`);
   return false;
 }
 
@@ -145,15 +145,15 @@ function demandEndOfLeases(cluster: Cluster): boolean {
   const mayLoseLeaders = longestDelayMs(plan.network) >= plan.electionTimeoutMs;
   const haveEnded = (): boolean => observers.oracle.model.leases.size === 0;
   const timeoutFactor = mayLoseLeaders ? LEASE_TIMEOUT_FACTOR : 1;
-  return demand(cluster, 'leases that nobody keeps alive expire', haveEnded, timeoutFactor);
+  return demand(cluster, 'leases without keep-alives expire', haveEnded, timeoutFactor);
 }
 
 function demandFromMajority(cluster: Cluster, losses: DiskLossBudget): boolean {
   const hasLeader = (): boolean => cluster.machines.some(({ member }) => member?.replica?.leadership.duties != null);
-  if (!demand(cluster, 'somebody leads', hasLeader)) return false;
+  if (!demand(cluster, 'a leader is elected', hasLeader)) return false;
   const majority = new BareMajority(cluster, losses);
   if (!majority.begin()) return cluster.world.failure === null;
-  const hasGoneOn = demand(cluster, 'just a majority elects and goes on', () => majority.hasGoneOn);
+  const hasGoneOn = demand(cluster, 'a bare majority elects a leader and makes progress', () => majority.hasGoneOn);
   majority.end();
   return hasGoneOn;
 }
@@ -184,7 +184,7 @@ function demandProgress(
   if (!demandEndOfLeases(cluster)) return;
   const { model } = observers.oracle;
   if (
-    !demand(cluster, 'watchers hear of everything', () =>
+    !demand(cluster, 'watchers receive all events', () =>
       watchers.every(({ seenRevision }) => seenRevision >= model.revision),
     )
   )

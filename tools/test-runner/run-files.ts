@@ -55,6 +55,8 @@ export async function runTests(queue: string[], totals: Totals): Promise<void> {
 /** Runs one file. Its output is printed in one piece, because other files run concurrently. */
 async function runFile(file: string, totals: Totals): Promise<void> {
   const beganMs = performance.now();
+  // Do not attribute the static checks to the first file.
+  countedCpuSeconds ??= cpuSecondsOfChildren();
   const stream = run({ files: [file], timeout: FILE_TIMEOUT_MS, signal: deadline });
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
@@ -69,13 +71,13 @@ async function runFile(file: string, totals: Totals): Promise<void> {
   process.stdout.write(`${describeTime(time)}\n${report}`);
 }
 
-let countedCpuSeconds = 0;
+let countedCpuSeconds: number | null = null;
 
 /** The CPU time of the children that exited since the last call, which is the process of the file that just ran. */
 function countCpuSeconds(): number | null {
   const seconds = cpuSecondsOfChildren();
   if (seconds === null) return null;
-  const sinceLastCall = seconds - countedCpuSeconds;
+  const sinceLastCall = seconds - (countedCpuSeconds ?? 0);
   countedCpuSeconds = seconds;
   return sinceLastCall;
 }

@@ -93,6 +93,6 @@ function notApplied(isStalled: boolean): RequestError {
   const why = isStalled ? 'RocksDB has stalled writes' : 'it is lagging';
   return new RequestError(
     'not_ready',
-    `this member did not apply the entries that the read requires in time, because ${why}: use another member`,
+    `this member could not catch up in time for the read, because ${why}: use another member`,
   );
 }

@@ -15,7 +15,7 @@ export type Bug = {
 
 export const bugs: readonly Bug[] = [
   {
-    name: 'decides on a configuration that it remembers',
+    name: 'decides on a cached configuration',
     make: () => {
       let kept: Observed['configuration'] = null;
       return ({ observed }) => {
@@ -26,7 +26,7 @@ export const bugs: readonly Bug[] = [
     caught: /old view|without a quorum|counts/,
   },
   {
-    name: 'forms again when status is empty, whatever volumes and members say',
+    name: 'bootstraps again when the status is empty, ignoring volumes and members',
     make:
       () =>
       ({ observed }) =>
@@ -40,7 +40,7 @@ export const bugs: readonly Bug[] = [
     caught: /formed beside|no rest/,
   },
   {
-    name: 'takes the ordinal before the member',
+    name: 'scales down the StatefulSet before it removes the member',
     make: () =>
       changing((action, observed) => {
         const live = observed.sets.Voters;
@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
     caught: /ordinal of member|takes the quorum/,
   },
   {
-    name: 'destroys the volume before the member is removed',
+    name: 'deletes the volume before the member is removed',
     make: () =>
       changing((action, observed) => {
         const volume = observed.slots.find(
@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     caught: /destroyed, whose member counts/,
   },
   {
-    name: 'does not wait for a member to be back before the next restarts',
+    name: 'restarts a member before the previous one has recovered',
     make: () => (view) => {
       const { observed } = view;
       const decision = decide(view);
@@ -79,7 +79,7 @@ export const bugs: readonly Bug[] = [
     caught: /takes the quorum/,
   },
   {
-    name: 'scales a healthy member away while one that stays is down',
+    name: 'removes a healthy member while a remaining one is down',
     make: () => (view) => {
       const { observed } = view;
       const decision = decide(view);
@@ -116,7 +116,7 @@ export const bugs: readonly Bug[] = [
     caught: /learners are being added|name is held/,
   },
   {
-    name: 'sends the founding record without writing it down',
+    name: 'sends the bootstrap record before it is stored in the status',
     make: () =>
       changing((action, observed) =>
         action.kind === 'Record' && action.status.founding !== undefined
@@ -130,7 +130,7 @@ export const bugs: readonly Bug[] = [
     caught: /not written down/,
   },
   {
-    name: 'recovers beside others that may still run',
+    name: 'recovers while other members may still run',
     make: () => (view) => {
       const { observed } = view;
       const survivor = observed.cluster.status.quorumRecovery?.survivor;
@@ -145,7 +145,7 @@ export const bugs: readonly Bug[] = [
     caught: /may still run/,
   },
   {
-    name: 'takes a member whose keys differ for a healthy one',
+    name: 'treats an inconsistent member as healthy',
     make:
       () =>
       ({ observed }) =>
@@ -153,7 +153,7 @@ export const bugs: readonly Bug[] = [
     caught: /one that differs|keys differ|keys are right|takes the quorum/,
   },
   {
-    name: 'does the same for ever',
+    name: 'repeats an action forever',
     make: () => (view) => ({
       ...decide(view),
       action: {

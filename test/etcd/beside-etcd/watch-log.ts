@@ -14,7 +14,7 @@ type Told = {
 };
 
 /** How long to wait for an expected response on a busy machine. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const ALL = 1000n;
 const ZERO = Buffer.from([0]);
 
@@ -121,7 +121,7 @@ export class WatchLog {
   }
 
   async #until<T>(what: string, look: () => T | null): Promise<T> {
-    const deadline = setTimeout(() => this.#fail(new Error(`timed out waiting for ${what}`)), PATIENCE_MS);
+    const deadline = setTimeout(() => this.#fail(new Error(`timed out waiting for ${what}`)), TIMEOUT_MS);
     try {
       for (;;) {
         const found = look();

@@ -4,7 +4,7 @@ import { until } from '../../harness/until.ts';
 
 const SIZE = 3;
 /** On a busy machine, three members may take more than a minute to start, and clients progress slowly. */
-export const PATIENCE_MS: number = 10 * 60_000;
+export const TIMEOUT_MS: number = 10 * 60_000;
 
 /** A member's status in etcd's format, which both stores support. */
 type Status = { readonly id: string; readonly leader: string; readonly revision: number };
@@ -32,7 +32,7 @@ export class Cluster extends ProcessCluster {
       }
       return null;
     };
-    return until('a leader', ask, { timeoutMs: PATIENCE_MS });
+    return until('a leader', ask, { timeoutMs: TIMEOUT_MS });
   }
 
   async followers(): Promise<Member[]> {
@@ -50,7 +50,7 @@ export class Cluster extends ProcessCluster {
       const isWell = ({ leader, revision }: Status): boolean => leader === known[0]!.leader && revision >= furthest;
       return known.length === among.length && known.every(isWell) ? true : null;
     };
-    await until('all members to have caught up', haveCaughtUp, { timeoutMs: PATIENCE_MS });
+    await until('all members to have caught up', haveCaughtUp, { timeoutMs: TIMEOUT_MS });
   }
 
   /** Waits until clients have created this many more revisions. */
@@ -62,7 +62,7 @@ export class Cluster extends ProcessCluster {
       if (wanted === Number.POSITIVE_INFINITY && furthest > 0) wanted = furthest + revisions;
       return furthest >= wanted ? true : null;
     };
-    await until(`${revisions} more revisions`, hasCome, { timeoutMs: PATIENCE_MS });
+    await until(`${revisions} more revisions`, hasCome, { timeoutMs: TIMEOUT_MS });
   }
 }
 

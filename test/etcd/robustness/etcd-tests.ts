@@ -23,7 +23,7 @@ export type Verdict = {
   readonly page: string;
 };
 
-export type Liar = { readonly url: string; readonly stop: () => Promise<void> };
+export type FaultyProxy = { readonly url: string; readonly stop: () => Promise<void> };
 
 export class EtcdTests {
   readonly #program: string;
@@ -52,17 +52,17 @@ export class EtcdTests {
   }
 
   /** Starts a proxy for a member that sometimes falsifies responses: `stale-read` or `lost-event`. */
-  async lie(kind: string, url: string): Promise<Liar> {
-    const liar = spawn(this.#program, ['lie', kind, url], { stdio: ['pipe', 'pipe', 'inherit'] });
-    const [line] = (await once(createInterface({ input: liar.stdout }), 'line')) as [string];
-    return { url: line, stop: () => endProcess(liar) };
+  async falsify(kind: string, url: string): Promise<FaultyProxy> {
+    const faultyProxy = spawn(this.#program, ['falsify', kind, url], { stdio: ['pipe', 'pipe', 'inherit'] });
+    const [line] = (await once(createInterface({ input: faultyProxy.stdout }), 'line')) as [string];
+    return { url: line, stop: () => endProcess(faultyProxy) };
   }
 
   /** Checks the histories in the directory, and writes the results there. */
-  async judge(directory: string, persisted: readonly string[]): Promise<Verdict> {
-    const log = join(directory, 'judge.log');
-    const code = await exitCode(this.#start(['judge', directory, ...persisted], log));
-    if (code !== 0) throw new Error(`the judge failed: see ${log}`);
+  async check(directory: string, persisted: readonly string[]): Promise<Verdict> {
+    const log = join(directory, 'check.log');
+    const code = await exitCode(this.#start(['check', directory, ...persisted], log));
+    if (code !== 0) throw new Error(`the checker failed: see ${log}`);
     const verdict = JSON.parse(await readFile(join(directory, 'verdict.json'), 'utf8')) as Omit<Verdict, 'page'>;
     return { ...verdict, page: join(directory, 'history.html') };
   }

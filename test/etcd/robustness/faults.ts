@@ -8,11 +8,11 @@ import { releases } from '../../../tools/release/releases.ts';
 import type { Member } from '../../harness/process-cluster.ts';
 import { until } from '../../harness/until.ts';
 import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
-import { type Cluster, PATIENCE_MS } from './cluster.ts';
+import { type Cluster, TIMEOUT_MS } from './cluster.ts';
 import { etcd, quorate, type Store } from './stores.ts';
 
 /** The number of revisions that clients create during a fault. */
-const REVISIONS_MEANWHILE = 100;
+const REVISIONS_DURING_FAULT = 100;
 /** The number of the test's own writes that must be rejected. Client writes are rejected at the same time. */
 const REFUSED_WRITES = 50;
 const SLOW_MS = 20;
@@ -71,7 +71,7 @@ const common: Readonly<Record<string, Fault['strike']>> = {
   },
   'network-slow': async (cluster) => {
     for (const member of cluster.members) cluster.relayOf(member).delayMs = SLOW_MS;
-    await cluster.progress(REVISIONS_MEANWHILE);
+    await cluster.progress(REVISIONS_DURING_FAULT);
     for (const member of cluster.members) cluster.relayOf(member).delayMs = 0;
   },
   'restarted-in-turn': async (cluster) => {
@@ -97,7 +97,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
         const statuses = await Promise.all(others.map(answerOf));
         return statuses.every(({ first_index }) => first_index! > applied! + 1) ? true : null;
       };
-      await until('the log to be cut', isCut, { timeoutMs: PATIENCE_MS });
+      await until('the log to be truncated', isCut, { timeoutMs: TIMEOUT_MS });
       cluster.restart(follower!);
     },
   },
@@ -135,7 +135,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
         if (await isRefused(cluster.members)) refused++;
         return refused >= REFUSED_WRITES ? true : null;
       };
-      await until('writes to be refused', wasRefusedOften, { timeoutMs: PATIENCE_MS });
+      await until('writes to be refused', wasRefusedOften, { timeoutMs: TIMEOUT_MS });
       await cluster.stop(follower!);
       follower!.commandLine = commandLine;
       cluster.restart(follower!);
@@ -149,7 +149,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
         member.commandLine = quorate().launch(member, cluster.members);
         cluster.restart(member);
         await cluster.settled();
-        await cluster.progress(REVISIONS_MEANWHILE);
+        await cluster.progress(REVISIONS_DURING_FAULT);
       }
     },
   },
@@ -164,7 +164,7 @@ export function faultsOf(name: Store['name']): ReadonlyMap<string, Fault> {
 
 async function progressWithout(cluster: Cluster, member: Member): Promise<void> {
   await cluster.leader(cluster.members.filter((other) => other !== member));
-  await cluster.progress(REVISIONS_MEANWHILE);
+  await cluster.progress(REVISIONS_DURING_FAULT);
 }
 
 function answerOf({ name, url }: Member): Promise<ApiStatus> {
@@ -172,7 +172,7 @@ function answerOf({ name, url }: Member): Promise<ApiStatus> {
     createClient({ endpoints: [url] })
       .status()
       .catch(() => null);
-  return until(`${name} to answer`, ask, { timeoutMs: PATIENCE_MS });
+  return until(`${name} to answer`, ask, { timeoutMs: TIMEOUT_MS });
 }
 
 async function isRefused(members: readonly Member[]): Promise<boolean> {

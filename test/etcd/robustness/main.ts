@@ -20,21 +20,21 @@ const RESTORED = 'restored';
 
 const options = new Command('robustness')
   .description(
-    "Judge Quorate by etcd's own robustness tests: their traffic on three members that are broken meanwhile, and their model of what clients may see. Needs go on PATH.",
+    "Run etcd's robustness tests: send their traffic to three members while injecting faults, and check the history against their model. Requires go on PATH.",
   )
-  .option('--minutes <n>', 'how long to begin new histories', parsePositive, 10)
-  .option('--etcd', 'judge the etcd on PATH instead, which shows that the judge works', false)
-  .option('--profile <names>', 'only this traffic, separated by commas (default: all)')
-  .option('--fault <names>', 'only these faults, separated by commas (default: all)')
+  .option('--minutes <n>', 'stop starting new histories after this many minutes', parsePositive, 10)
+  .option('--etcd', 'test the etcd on PATH instead, to validate the checker', false)
+  .option('--profile <names>', 'comma-separated traffic profiles (default: all)')
+  .option('--fault <names>', 'comma-separated faults (default: all)')
   .option(
     '--revisions <n>',
-    'how many clients make before a fault, and again after it; the judge needs longer for more',
+    'number of revisions to create before a fault, and again after it; more take longer to check',
     parsePositive,
     500,
   )
-  .option('--folder <path>', 'where the histories go (default: a new one for temporary files)')
+  .option('--directory <path>', 'directory for the histories (default: a new temporary directory)')
   .parse()
-  .opts<{ minutes: number; revisions: number; etcd: boolean; profile?: string; fault?: string; folder?: string }>();
+  .opts<{ minutes: number; revisions: number; etcd: boolean; profile?: string; fault?: string; directory?: string }>();
 
 for (const program of ['go', ...(options.etcd ? ['etcd'] : [])]) {
   if (isInstalled(program)) continue;
@@ -42,7 +42,7 @@ for (const program of ['go', ...(options.etcd ? ['etcd'] : [])]) {
   process.exit(2);
 }
 
-const histories = resolve(options.folder ?? (await mkdtemp(join(tmpdir(), 'quorate-robustness-'))));
+const histories = resolve(options.directory ?? (await mkdtemp(join(tmpdir(), 'quorate-robustness-'))));
 cleanUpOnExit();
 const tests = await EtcdTests.build(await mkdtemp(join(tmpdir(), 'etcd-tests-')));
 const profiles = chosen('profile', options.profile, await tests.profiles());
@@ -62,7 +62,7 @@ for (let n = 0; performance.now() < endsAtMs; n++) {
   const seen = `${requests} requests, ${failed} of them failed, ${events} events watched`;
   console.log(`${profile.padEnd(30)}${fault.padEnd(26)}${outcome.padEnd(10)}${seen}`);
   if (outcome === 'violated') {
-    console.error(`${reason}\nsee ${page}, and judge.log beside it`);
+    console.error(`${reason}\nsee ${page}, and check.log beside it`);
     process.exit(1);
   }
   counts[outcome]++;
@@ -70,7 +70,7 @@ for (let n = 0; performance.now() < endsAtMs; n++) {
     await rm(join(directory, part), { recursive: true, force: true });
   }
 }
-const unknown = counts.unknown === 0 ? '' : `, ${counts.unknown} were too much for the judge`;
+const unknown = counts.unknown === 0 ? '' : `, ${counts.unknown} timed out in the checker`;
 console.log(`${counts.passed} histories passed${unknown}: ${histories}`);
 
 async function run(fault: string, profile: string, directory: string): Promise<Verdict> {
@@ -89,8 +89,8 @@ async function run(fault: string, profile: string, directory: string): Promise<V
 
 function chosen(flag: string, names: string | undefined, all: readonly string[]): readonly string[] {
   const wanted = names?.split(',') ?? all;
-  const stranger = wanted.find((name) => !all.includes(name));
-  if (stranger === undefined) return wanted;
-  console.error(`robustness: --${flag} ${stranger} is none of ${all.join(', ')}`);
+  const unknown = wanted.find((name) => !all.includes(name));
+  if (unknown === undefined) return wanted;
+  console.error(`robustness: --${flag} ${unknown} is not one of ${all.join(', ')}`);
   process.exit(2);
 }

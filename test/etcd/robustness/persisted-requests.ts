@@ -101,7 +101,8 @@ function operationOf(operation: TxnOperation): Operation {
   switch (operation.kind) {
     case 'Put': {
       const { key, value, lease } = operation;
-      if (value === 'Keep' || lease === 'Keep') throw new Error("etcd's model knows no put that keeps something");
+      if (value === 'Keep' || lease === 'Keep')
+        throw new Error("etcd's model does not support ignore_value or ignore_lease");
       // The model hashes values of 20 bytes or more, but etcd's clients write short numbers.
       const written = { Value: value.toString() };
       return { Type: 'put-operation', Put: { Key: key.toString(), Value: written, LeaseID: leaseIdOf(lease) } };
@@ -114,7 +115,7 @@ function operationOf(operation: TxnOperation): Operation {
         Range: { Start: operation.key.toString(), End: operation.rangeEnd?.toString() ?? '' },
       };
     case 'Txn':
-      throw new Error("etcd's model knows no nested transactions");
+      throw new Error("etcd's model does not support nested transactions");
   }
 }
 
@@ -122,7 +123,7 @@ function conditionOf(compare: Compare): Condition {
   const Key = compare.key.toString();
   if (compare.comparison === 'Equal' && compare.target === 'Mod') return { Key, ExpectedRevision: compare.number };
   if (compare.comparison === 'Equal' && compare.target === 'Version') return { Key, ExpectedVersion: compare.number };
-  throw new Error(`etcd's model knows no condition ${compare.comparison} of ${compare.target}`);
+  throw new Error(`etcd's model does not support the comparison ${compare.comparison} of ${compare.target}`);
 }
 
 /** Rounds the ID. Random IDs stay distinct, and the model only compares them for equality. */

@@ -36,7 +36,7 @@ export async function runPhase(tests: EtcdTests, phase: Phase): Promise<Verdict>
   } finally {
     await cluster.shutDown();
   }
-  return tests.judge(directory, persisted);
+  return tests.check(directory, persisted);
 }
 
 export type Recording = {
@@ -49,15 +49,15 @@ export type Recording = {
   readonly isRestored?: boolean;
 };
 
-/** Records the client histories of a traffic profile until `meanwhile` completes. */
+/** Records the client histories of a traffic profile until `scenario` completes. */
 export async function recordTraffic(
   tests: EtcdTests,
   { profile, urls, directory, isRestored = false }: Recording,
-  meanwhile: () => Promise<void>,
+  scenario: () => Promise<void>,
 ): Promise<void> {
   const traffic = tests.traffic(profile, urls, directory, isRestored);
   try {
-    await meanwhile();
+    await scenario();
     if (!(await traffic.finish())) throw new Error(`the traffic failed: see ${join(directory, 'traffic.log')}`);
   } finally {
     traffic.kill();

@@ -65,8 +65,8 @@ export async function runRestoredPhase(
     await cluster.shutDown();
   }
   await closeGap(restored);
-  const verdict = await tests.judge(lost, []);
-  return verdict.outcome === 'passed' ? tests.judge(restored, []) : verdict;
+  const verdict = await tests.check(lost, []);
+  return verdict.outcome === 'passed' ? tests.check(restored, []) : verdict;
 }
 
 type Held = { readonly index: number; readonly revision: number };

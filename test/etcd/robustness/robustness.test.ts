@@ -30,32 +30,32 @@ test("client histories match etcd's model while the leader is killed", async () 
   assert.equal(outcome, 'passed', reason);
 });
 
-for (const [lie, broken] of [
+for (const [fault, broken] of [
   ['stale-read', /^linearization: Failure/],
   ['lost-event', /^watch: Failure/],
 ] as const) {
-  test(`the checker detects a ${lie}`, async () => {
-    const { outcome, reason } = await judgeLiar(lie);
+  test(`the checker detects a ${fault}`, async () => {
+    const { outcome, reason } = await checkWithFaultyProxy(fault);
     assert.equal(outcome, 'violated');
     assert.match(reason, broken);
   });
 }
 
-async function judgeLiar(lie: string): Promise<Verdict> {
-  const history = join(directory, lie);
+async function checkWithFaultyProxy(fault: string): Promise<Verdict> {
+  const history = join(directory, fault);
   const data = join(history, 'members');
   await mkdir(data, { recursive: true });
   const store = quorate();
   const cluster = await Cluster.start(store.launch, data);
   try {
-    const liar = await tests.lie(lie, cluster.urls[0]!);
-    const traffic = { profile: 'EtcdTrafficDeleteLeases', urls: [liar.url], directory: history };
+    const faultyProxy = await tests.falsify(fault, cluster.urls[0]!);
+    const traffic = { profile: 'EtcdTrafficDeleteLeases', urls: [faultyProxy.url], directory: history };
     try {
       await recordTraffic(tests, traffic, () => cluster.progress(60));
     } finally {
-      await liar.stop();
+      await faultyProxy.stop();
     }
-    return await tests.judge(history, await store.handOver(cluster, history));
+    return await tests.check(history, await store.handOver(cluster, history));
   } finally {
     await cluster.shutDown();
   }

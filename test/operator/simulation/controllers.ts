@@ -64,7 +64,8 @@ export class Controllers {
     const budget = this.#store.list('PodDisruptionBudget').find((one) => selects(one, pod));
     if (budget !== undefined && isReady(pod)) {
       const { disruptionsAllowed = 0 } = (budget['status'] ?? {}) as { disruptionsAllowed?: number };
-      if (disruptionsAllowed < 1) return { outcome: 'Refused', message: 'the budget says no', retryAfterMs: null };
+      if (disruptionsAllowed < 1)
+        return { outcome: 'Refused', message: 'the disruption budget does not allow it', retryAfterMs: null };
       this.#patch(budget, { status: { disruptionsAllowed: disruptionsAllowed - 1 } });
     }
     this.#store.delete('Pod', pod.metadata.namespace ?? '', pod.metadata.name, {}, true);

@@ -58,7 +58,7 @@ export function wrongSize(claim: Live, wanted: string): string | null {
   const { capacity } = (claim['status'] ?? {}) as ClaimStatus;
   const { name } = claim.metadata;
   if (bytesOf(capacity?.storage ?? '0') < bytesOf(wanted)) return `${name} has ${capacity?.storage}, not ${wanted}`;
-  return requestedSize(claim) === capacity?.storage ? null : `${name} asks for ${requestedSize(claim)} for ever`;
+  return requestedSize(claim) === capacity?.storage ? null : `${name} still requests ${requestedSize(claim)}`;
 }
 
 export function capacityOf(claim: Live): number {

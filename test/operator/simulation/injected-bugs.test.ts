@@ -9,10 +9,10 @@ import { SimulationFailure, simulate } from './run.ts';
 
 /** The injected bugs that no safeguard between a decision and its effect can stop. */
 const seen = [
-  'decides on a configuration that it remembers',
+  'decides on a cached configuration',
   'does not count the learners that it has added',
-  'recovers beside others that may still run',
-  'does the same for ever',
+  'recovers while other members may still run',
+  'repeats an action forever',
 ];
 
 for (const { name, make } of bugs.filter((bug) => seen.includes(bug.name))) {
@@ -48,7 +48,7 @@ test('detects an injected bug: leaves a quorum on one node', async () => {
   await assert.rejects(async () => {
     // The first seeds never reach this decision.
     for (let seed = 80; seed <= 400; seed++) await simulate(seed, { decide: seesNoCriticalNode });
-  }, /the quorum would go with/);
+  }, /quorum depends on node/);
 });
 
 test('detects an injected bug: adopts volumes instead of restoring a snapshot', async () => {
@@ -70,7 +70,7 @@ test('detects an injected bug: does not expand volumes', async () => {
   };
   await assert.rejects(async () => {
     for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: seesNoWay });
-  }, /at rest data-c\S* has 1Gi, not/);
+  }, /in the steady state, data-c\S* has 1Gi, not/);
 });
 
 test('detects an injected bug: lets volumes fill up despite automatic expansion', async () => {

@@ -49,7 +49,7 @@ export class InvariantChecker {
       members.some(({ incarnation }) => incarnation === directory.incarnation),
     );
     if (isMember && (this.#nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
-      throw new Error(`${replacing.name} is replaced, though its disk is intact and its node there`);
+      throw new Error(`${replacing.name} is replaced although its disk is intact and its node exists`);
     }
   }
 
@@ -57,7 +57,7 @@ export class InvariantChecker {
   #checkVolumes(): void {
     const id = this.#cluster.status().clusterID ?? '';
     for (const claim of this.#store.list('PersistentVolumeClaim')) {
-      if (asksForLess(claim)) throw new Error(`${claim.metadata.name} asks for less than it has`);
+      if (asksForLess(claim)) throw new Error(`${claim.metadata.name} requests less than its capacity`);
       if (claim.metadata.deletionTimestamp === undefined) continue;
       const incarnation = this.#members.directories.get(claim.metadata.uid)?.incarnation;
       const member = this.#members.rafts.get(id)?.members.find((one) => one.incarnation === incarnation);
@@ -88,7 +88,7 @@ export class InvariantChecker {
     const members = this.#members.rafts.get(id)?.members ?? [];
     const dead = members.filter((member) => !this.#members.isAlive(id, member)).map(({ name }) => name);
     if (dead.length > 0 || status.replacing !== undefined) {
-      throw new Error(`not healed while each ${kind} is refused: ${dead.join(', ')}: ${JSON.stringify(status.plan)}`);
+      throw new Error(`not repaired while each ${kind} is refused: ${dead.join(', ')}: ${JSON.stringify(status.plan)}`);
     }
     const waits = blockers.some((blocker) => /cannot be promoted yet/.test(blocker));
     if (!isSetRefused && !waits && this.#members.votersOf(id).length !== replicas) {
@@ -111,18 +111,18 @@ export class InvariantChecker {
     const present = members.filter((one) => this.#members.isAlive(id, one)).map(({ role, name }) => `${role} ${name}`);
     if (JSON.stringify(present.sort()) !== JSON.stringify(wanted) || members.length !== wanted.length) {
       throw new Error(
-        `at rest with ${present.join(', ')} instead of ${wanted.join(', ')}: ${JSON.stringify(status.plan)}`,
+        `the steady state has ${present.join(', ')} instead of ${wanted.join(', ')}: ${JSON.stringify(status.plan)}`,
       );
     }
     this.#mustBeLabelled(members);
     this.#mustHaveVolumesOf(members);
     this.#mustBeApart(members);
     const wrong = this.#ownVolumes().map((claim) => wrongSize(claim, this.#cluster.sizeAskedFor()));
-    if (wrong.some((one) => one !== null)) throw new Error(`at rest ${wrong.find((one) => one !== null)}`);
+    if (wrong.some((one) => one !== null)) throw new Error(`in the steady state, ${wrong.find((one) => one !== null)}`);
     const full = this.#ownVolumes().find((claim) => capacityOf(claim) * 0.8 < (this.#members.dataBytes ?? 0));
-    if (full !== undefined) throw new Error(`at rest ${full.metadata.name} is nearly full`);
+    if (full !== undefined) throw new Error(`in the steady state, ${full.metadata.name} is nearly full`);
     if (this.#cluster.spec()['bootstrap'] !== undefined && status.clusterID === FORMER)
-      throw new Error('at rest with the data of a deleted RaftCluster instead of the snapshot');
+      throw new Error('the steady state has the data of a deleted RaftCluster instead of the snapshot');
     return 'whole';
   }
 
@@ -130,14 +130,15 @@ export class InvariantChecker {
   mustFollowNetworkPolicy(): void {
     const isThere = this.#store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
     if (isThere !== (this.#cluster.spec()['networkPolicy'] !== undefined))
-      throw new Error(`at rest ${isThere ? 'with a NetworkPolicy that nobody wants' : 'without its NetworkPolicy'}`);
+      throw new Error(`the steady state ${isThere ? 'has an unwanted NetworkPolicy' : 'lacks its NetworkPolicy'}`);
   }
 
   #mustBeLabelled(members: readonly ApiMember[]): void {
     for (const { metadata } of this.#store.list('Pod')) {
       const role = members.find(({ name }) => name === metadata.name)?.role.toLowerCase();
       const label = metadata.labels?.[labels.role];
-      if (label !== role) throw new Error(`at rest with ${metadata.name} labelled ${label}, which is ${role}`);
+      if (label !== role)
+        throw new Error(`in the steady state, ${metadata.name} is labeled ${label}, but its role is ${role}`);
     }
   }
 
@@ -151,7 +152,7 @@ export class InvariantChecker {
     if (byNode.size === this.#store.list('Node').length) return;
     for (const [node, there] of byNode) {
       if (voters.length - there.length <= voters.length / 2)
-        throw new Error(`at rest the quorum would go with ${node}`);
+        throw new Error(`in the steady state, quorum depends on node ${node}`);
     }
   }
 
@@ -166,11 +167,11 @@ export class InvariantChecker {
   #mustHaveVolumesOf(members: readonly ApiMember[]): void {
     for (const { metadata } of this.#ownVolumes()) {
       if (!members.some(({ name }) => metadata.name === volumeName(name))) {
-        throw new Error(`at rest with ${metadata.name}, which no member needs`);
+        throw new Error(`the steady state has ${metadata.name}, which no member needs`);
       }
       const known = metadata.annotations ?? {};
       if (Object.entries(argoCdProtection).some(([name, value]) => known[name] !== value)) {
-        throw new Error(`at rest with ${metadata.name}, which Argo CD may delete`);
+        throw new Error(`the steady state has ${metadata.name}, which Argo CD may delete`);
       }
     }
   }

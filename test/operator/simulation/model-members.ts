@@ -289,7 +289,7 @@ export class ModelMembers {
       const isElsewhere = [...this.directories.values()].some(
         (other) => (other.grant?.clusterId ?? record.cluster_id) !== record.cluster_id,
       );
-      if (isElsewhere) this.problems.push(`cluster ${record.cluster_id} is formed beside another`);
+      if (isElsewhere) this.problems.push(`cluster ${record.cluster_id} is bootstrapped while another exists`);
     }
     return founding;
   }
@@ -301,7 +301,7 @@ export class ModelMembers {
     const snapshot_sha256 = record.snapshot_sha256 ?? `${++this.#snapshotReads}`;
     for (const { grant } of this.directories.values()) {
       if (grant?.founding?.cluster_id === record.cluster_id && grant.founding.snapshot_sha256 !== snapshot_sha256)
-        this.problems.push(`${name} begins with another snapshot than the founders before it`);
+        this.problems.push(`${name} starts from a different snapshot than the other initial members`);
     }
     return { ...record, snapshot_sha256 };
   }
@@ -325,7 +325,7 @@ export class ModelMembers {
     const nextId = (this.rafts.get(former)?.nextId ?? id) + 1;
     this.rafts.set(clusterId, { configIndex: 1, members: [self], nextId, leader: id });
     this.recoveries += 1;
-    if (this.recoveries > this.consents) this.problems.push('a quorum is given up without consent');
+    if (this.recoveries > this.consents) this.problems.push('a quorum recovery ran without consent');
   }
 
   #change(names: readonly string[], expected: number | undefined): { readonly id: string; readonly raft: Raft } {
@@ -340,7 +340,7 @@ export class ModelMembers {
       const raft = id === undefined ? undefined : this.rafts.get(id);
       if (id !== undefined && raft !== undefined && this.isServing(name)) return { id, raft };
     }
-    throw new QuorateError('unreachable', 'nobody answers');
+    throw new QuorateError('unreachable', 'no response');
   }
 
   #running1(name: string): Directory {

@@ -95,7 +95,7 @@ export class ObjectStore {
   #checked(kind: string, namespace: string, name: string, { uid, resourceVersion }: Preconditions): Live {
     const key = keyOf(kind, namespace, name);
     const object = this.objects.get(key);
-    if (object === undefined) throw new KubeError('NotFound', `${key} is not there`);
+    if (object === undefined) throw new KubeError('NotFound', `${key} does not exist`);
     if (uid !== undefined && uid !== object.metadata.uid) throw new KubeError('Conflict', `${key} is another object`);
     if (resourceVersion !== undefined && resourceVersion !== object.metadata.resourceVersion) {
       throw new KubeError('Conflict', `${key} has changed`);

@@ -310,19 +310,19 @@ class Run {
       .list('StatefulSet')
       .every(({ metadata }) => metadata.labels?.[labels.cluster] === NAME);
     const isOrphaning = this.#random() < 0.5 && areKnown;
-    this.#trace.push(`user: deletes the RaftCluster${isOrphaning ? ', and lets its pods go on' : ''}`);
+    this.#trace.push(`user: deletes the RaftCluster${isOrphaning ? ', and orphans its pods' : ''}`);
     if (isOrphaning)
       this.#store.patch(kind, NAMESPACE, NAME, { metadata: { finalizers: [...finalizers, orphanFinalizer] } });
     this.#store.delete(kind, NAMESPACE, NAME);
     for (let step = 0; find() !== null; step++) {
-      if (step === MAX_SETTLE_STEPS) throw new Error('the deletion does not end');
+      if (step === MAX_SETTLE_STEPS) throw new Error('the deletion does not finish');
       this.#nowMs += 2_000;
       if (this.#random() < 0.5) this.#world();
       else await this.#reconcile();
       this.#hearSomething();
       this.#check();
     }
-    this.#trace.push('user: makes the RaftCluster anew');
+    this.#trace.push('user: recreates the RaftCluster');
     this.#store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name: NAME }, spec });
   }
 
@@ -337,7 +337,7 @@ class Run {
     if (this.#random() < 0.4) await this.#injectNodeFault();
     if (this.#random() < 0.6) {
       const kind = this.#pick(refusable);
-      this.#trace.push(`from here on nothing happens by itself, and each ${kind} is refused`);
+      this.#trace.push(`faults end, and each ${kind} is refused`);
       this.#refused.set(kind, Number.POSITIVE_INFINITY);
       this.#tamper(kind);
       this.#fault(this.#pick(['pod', 'damage', 'volume']));
@@ -345,7 +345,7 @@ class Run {
       this.#checker.mustBeHealed(kind);
       this.#refused.clear();
     }
-    this.#trace.push('from here on nothing happens by itself, and nothing is refused');
+    this.#trace.push('faults end, and nothing is refused');
     await this.#untilRest();
     const end = this.#checker.mustBeWhole();
     // Only some runs check this, because the extra reconciliations take as long as the run itself.
@@ -358,7 +358,7 @@ class Run {
     this.#editSpec({ networkPolicy: { clientsFrom: [] } });
     await this.#untilRest();
     this.#checker.mustFollowNetworkPolicy();
-    this.#trace.push('a stranger deletes the NetworkPolicy');
+    this.#trace.push('another client deletes the NetworkPolicy');
     this.#store.delete('NetworkPolicy', NAMESPACE, NAME);
     await this.#untilRest();
     this.#checker.mustFollowNetworkPolicy();
@@ -377,7 +377,8 @@ class Run {
       await this.#reconcile();
     }
     const after = [gate.writes, audit.events];
-    if (String(after) !== String(before)) throw new Error(`writes and events at rest: ${before} became ${after}`);
+    if (String(after) !== String(before))
+      throw new Error(`writes and events in the steady state: ${before} became ${after}`);
   }
 
   /** Disrupts one node for several minutes: it is full, tainted, unresponsive or missing. Then it recovers. */
@@ -449,13 +450,13 @@ class Run {
         audit.events > events &&
         this.#cluster.status().plan?.action === 'Steady'
       ) {
-        throw new Error('an event though nothing was written');
+        throw new Error('an event was emitted without a write');
       }
       if (still < STILL_PASSES) continue;
       if (!nudge()) return;
       still = 0;
     }
-    throw new Error(`no rest: ${JSON.stringify(this.#cluster.status().plan)}`);
+    throw new Error(`no steady state: ${JSON.stringify(this.#cluster.status().plan)}`);
   }
 
   /** Advances time so that time-triggered work also runs. */
@@ -496,7 +497,7 @@ class Run {
         this.#silent.push(...process.audit.silentWrites());
       },
       (error: unknown) =>
-        void this.#trace.push(`pass failed: ${error instanceof Error ? error.message : String(error)}`),
+        void this.#trace.push(`reconciliation failed: ${error instanceof Error ? error.message : String(error)}`),
     );
     const stopped = await this.#untilDoneOrPaused(passing, process.gate);
     const { plan } = this.#cluster.status();
@@ -515,10 +516,12 @@ class Run {
     for (const cache of process.caches) if (this.#random() < 0.4) cache.catchUp();
     const inCharge = this.#inCharge();
     process.audit.beginReconcile();
-    this.#trace.push('the second operator passes');
+    this.#trace.push('the second operator reconciles');
     await process.reconciler
       .reconcile(KEY)
-      .catch((error: unknown) => this.#trace.push(`pass failed: ${error instanceof Error ? error.message : error}`));
+      .catch((error: unknown) =>
+        this.#trace.push(`reconciliation failed: ${error instanceof Error ? error.message : error}`),
+      );
     this.#mustStandBy(process, inCharge);
   }
 
@@ -530,7 +533,7 @@ class Run {
   #mustStandBy({ operatorName, audit }: Process, before: string | undefined): void {
     const isOthers = before !== undefined && before !== operatorName && this.#inCharge() === before;
     if (isOthers && audit.actions.length > 0)
-      throw new Error(`${operatorName} has written ${audit.actions.join(', ')}, though ${before} is in charge`);
+      throw new Error(`${operatorName} has written ${audit.actions.join(', ')} although ${before} owns the cluster`);
   }
 
   /** Runs a reconciliation until it completes or pauses before a write. Returns true if it paused. */
@@ -551,7 +554,7 @@ class Run {
   #exchangeProcess(): void {
     for (const { gate } of this.#processes) {
       if (gate.paused === null) continue;
-      this.#trace.push('a stopped operator is revived');
+      this.#trace.push('a paused operator resumes');
       gate.paused.resolve();
       return;
     }
@@ -763,7 +766,7 @@ class Run {
     const objects = this.#store.list(kind);
     if (objects.length === 0) return;
     const { name } = this.#pick(objects).metadata;
-    this.#trace.push(`a stranger tampers with the ${kind} ${name}`);
+    this.#trace.push(`another client modifies the ${kind} ${name}`);
     const stranger = { metadata: { labels: { [labels.role]: 'stranger', [labels.name]: 'stranger' } } };
     if (kind === 'Pod') this.#store.patch(kind, NAMESPACE, name, stranger);
     else if (kind === 'StatefulSet') this.#store.patch(kind, NAMESPACE, name, { spec: { template: stranger } });

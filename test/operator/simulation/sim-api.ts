@@ -113,7 +113,7 @@ export class SimApi implements KubeApi {
   }
 
   watch<T extends KubeObject>(): AsyncIterable<WatchEvent<T>> {
-    throw new Error('nothing watches here: caches are filled by the simulation');
+    throw new Error('watches are not modeled: the simulation fills the caches');
   }
 
   async create<T extends KubeObject>(kind: Kind<T>, object: T, options: RequestOptions = {}): Promise<Stored<T>> {
@@ -135,7 +135,7 @@ export class SimApi implements KubeApi {
       const given = copy(object as unknown as Fields);
       if (live === null) {
         const mayCreate = options.uid === undefined && options.resourceVersion === undefined;
-        if (!mayCreate) throw new KubeError('NotFound', `${kind.kind} ${name} is not there`);
+        if (!mayCreate) throw new KubeError('NotFound', `${kind.kind} ${name} does not exist`);
         const created = this.#store.create(this.#admission.mutated(kind.kind, given));
         this.#applied.set(created.metadata.uid, given);
         return handedOut<T>(created)!;

@@ -4,7 +4,7 @@ import { SimulationFailure, simulate } from './run.ts';
 
 serveSeeds(async (seed) => {
   try {
-    return { seed, failure: null, counts: { [`at rest: ${await simulate(Number(seed))}`]: 1 } };
+    return { seed, failure: null, counts: { [`steady state: ${await simulate(Number(seed))}`]: 1 } };
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error;
     return { seed, failure: error.problem, counts: {} };

@@ -57,7 +57,7 @@ export class BareMajority {
       this.end();
       return false;
     }
-    world.trace.add(`only ${back.map(({ name }) => name)} come back`);
+    world.trace.add(`only ${back.map(({ name }) => name)} restart`);
     world.count('bare majorities');
     for (const machine of back) {
       machine.mayRun = true;

@@ -49,7 +49,7 @@ export class ForeignHistory {
       for (const result of results) if (result?.kind === 'Follow') reached = Math.max(reached, result.revision);
       world.check(
         results.every((result) => result?.kind !== 'Failed' || result.code === 'revision_mismatch'),
-        () => `a revision of the store that is followed was refused: ${JSON.stringify(results)}`,
+        () => `a revision of the source was rejected: ${JSON.stringify(results)}`,
       );
       if (this.#random.chance(0.2)) await this.#expectRefusal();
     }
@@ -67,7 +67,7 @@ export class ForeignHistory {
       );
       const result = raised.kind === 'Answered' ? await this.#propose(command) : null;
       if (result?.kind === 'Follow') return;
-      world.check(result === null, () => `a cluster does not follow, or let go: ${JSON.stringify(result)}`);
+      world.check(result === null, () => `a cluster did not start or stop following: ${JSON.stringify(result)}`);
       await sleep(world, this.#random.between(1, 100));
     }
   }
@@ -76,7 +76,7 @@ export class ForeignHistory {
   async #expectRefusal(): Promise<void> {
     const result = await this.#propose(putOf('a', 'of a client', 0n));
     const isRefused = result === null || (result.kind === 'Failed' && result.code === 'follower');
-    this.#cluster.world.check(isRefused, () => `a follower has taken a write: ${JSON.stringify(result)}`);
+    this.#cluster.world.check(isRefused, () => `a standby accepted a write: ${JSON.stringify(result)}`);
   }
 
   async #propose(command: Command): Promise<Result | null> {

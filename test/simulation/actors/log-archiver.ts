@@ -56,7 +56,7 @@ export class LogArchiver {
       world.count('gaps in the archive');
       world.check(
         opened.firstIndex > this.nextIndex,
-        () => `${machine.name} has no entry ${this.nextIndex}, but says that it has those from ${opened.firstIndex} on`,
+        () => `${machine.name} lacks entry ${this.nextIndex}, but reports that its log starts at ${opened.firstIndex}`,
       );
       this.nextIndex = opened.firstIndex;
       this.archived = [];
@@ -84,7 +84,7 @@ export class LogArchiver {
         this.archived.push(entry);
         this.nextIndex++;
       }
-      world.count('pieces of the log');
+      world.count('log chunks');
       if (this.#random.chance(0.1)) await sleep(world, this.#random.between(0, 1_000));
       if (this.#random.chance(0.05)) return;
     }

@@ -32,7 +32,7 @@ export async function replayAndCheck(
     const engine = new MemoryEngine();
     await loadSnapshot(verifiedChunks(piecesOf(bytes)), engine);
     const revision = await replay(engine, archive, { revision: wanted });
-    world.check(revision === wanted, () => `a restore to revision ${wanted} came to ${revision}`);
+    world.check(revision === wanted, () => `a restore to revision ${wanted} ended at ${revision}`);
     const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 });
     oracle.answeredRange(rangeOf(ALL_KEYS), await store.range(rangeOf(ALL_KEYS)), 0);
     store.close();

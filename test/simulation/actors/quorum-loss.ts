@@ -71,7 +71,7 @@ export class QuorumLoss {
     const lost = machines.filter((machine) => !survivors.includes(machine) && machine.clusterId !== null);
     const running = new Set(machines.filter(({ member }) => member?.phase.state === 'Member'));
     world.trace.add(
-      `the quorum is lost, left are ${survivors.map(({ name }) => name)} of ${lost.length + survivors.length}`,
+      `quorum is lost; the survivors are ${survivors.map(({ name }) => name)} of ${lost.length + survivors.length}`,
     );
     world.count('quorum lost');
     for (const machine of lost) this.#stop(machine);
@@ -81,7 +81,7 @@ export class QuorumLoss {
     for (const machine of others) this.#stop(machine);
     this.#keepSome([...lost, ...others], running);
     const recovery = { clusterId: this.#random.hex(16), nonce: this.#random.hex(8) };
-    world.trace.add(`${survivor.name} is to go on as cluster ${recovery.clusterId}`);
+    world.trace.add(`${survivor.name} is chosen to continue as cluster ${recovery.clusterId}`);
     await this.#recover(survivor, recovery);
     this.#cluster.clusterId = recovery.clusterId;
     this.#losses.forget();
@@ -123,12 +123,12 @@ export class QuorumLoss {
       const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
       world.trace.add(`${survivor.name} is told to recover: ${answer.kind}`);
       if (answer.kind === 'Answered') break;
-      world.count('recovery broken off');
+      world.count('recovery interrupted');
       await sleep(world, this.#random.between(0, plan.electionTimeoutMs));
     }
     world.check(
       survivor.clusterId === recovery.clusterId,
-      () => `${survivor.name} said that it was recovered, its disk is still of cluster ${survivor.clusterId}`,
+      () => `${survivor.name} reported a recovery, but its disk still belongs to cluster ${survivor.clusterId}`,
     );
     if (this.#random.chance(0.3)) survivor.losePower();
     const { history } = this.#cluster.observers.oracle;
@@ -140,7 +140,7 @@ export class QuorumLoss {
   async #mustNotRecover(survivor: Machine, recovery: Recovery): Promise<void> {
     const { world } = this.#cluster;
     const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
-    world.trace.add(`${survivor.name} is told to recover wrongly: ${answer.kind}`);
+    world.trace.add(`${survivor.name} receives an invalid recovery request: ${answer.kind}`);
     world.check(answer.kind !== 'Answered', () => `${survivor.name} began a second cluster ${recovery.clusterId}`);
     if (answer.kind !== 'Answered' && answer.code === 'grant_conflict') await this.#expectProgress(survivor);
   }
@@ -154,7 +154,7 @@ export class QuorumLoss {
       const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.readBarrier({ timeoutMs: 100 }));
       if (answer.kind === 'Answered' || answer.code === 'no_leader') return;
       if (world.nowMs > untilMs)
-        return world.fail(`${survivor.name} refused to recover, and answers nothing but ${answer.code} since`);
+        return world.fail(`${survivor.name} rejected a recovery, and has returned only ${answer.code} since`);
       await sleep(world, 50);
     }
   }
@@ -179,8 +179,8 @@ export class QuorumLoss {
     while (isAlone ? !isParked() : world.nowMs < untilMs) await sleep(world, 50);
     if (isAlone) {
       const reason = reasonOf(machine);
-      world.check(reason === 'ForeignCluster', () => `${machine.name} of a cluster that is no more parks as ${reason}`);
-      world.count('turned away');
+      world.check(reason === 'ForeignCluster', () => `${machine.name} of an abandoned cluster parks as ${reason}`);
+      world.count('old members rejected');
     }
     machine.wipe();
     machine.lastMemberId = null;

@@ -22,7 +22,7 @@ export async function readChecked(
   if (answer.code === 'compacted')
     world.check(
       range.revision < oracle.model.compactedRevision,
-      () => `revision ${range.revision} was said to be compacted`,
+      () => `revision ${range.revision} was wrongly reported as compacted`,
     );
   return null;
 }

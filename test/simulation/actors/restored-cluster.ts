@@ -24,7 +24,7 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
   const { history } = observers.oracle;
   world.check(
     header.clusterId === history.clusterId && header.revision === history.revisionAt(header.index),
-    () => `the backup says ${JSON.stringify(header)}, revision ${history.revisionAt(header.index)} is right`,
+    () => `the backup's header is ${JSON.stringify(header)}, expected revision ${history.revisionAt(header.index)}`,
   );
   const random = world.random.fork('restored');
   const initialMemberCount = random.pick([1, 2, 3]);
@@ -39,7 +39,7 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
   const founders = cluster.machines.slice(0, initialMemberCount);
   toTheEnd(cluster, () => Promise.all(cluster.machines.map((machine) => copyTo(machine, bytes))));
   const isByCommand = random.chance(0.5);
-  world.count(isByCommand ? 'restored by command' : 'restored by founding');
+  world.count(isByCommand ? 'restored by command' : 'restored by bootstrap');
   if (isByCommand) toTheEnd(cluster, () => bootstrapOffline(cluster, founders));
   const form = async (): Promise<void> => {
     await (isByCommand ? cluster.begin() : cluster.form(SNAPSHOT_PATH));
@@ -83,5 +83,5 @@ function toTheEnd(cluster: Cluster, act: () => Promise<unknown>): void {
   void act().then(() => {
     isDone = true;
   }, fail);
-  if (!cluster.run(world.nowMs + MAX_WAIT_MS, () => isDone)) world.fail('a restore does not end');
+  if (!cluster.run(world.nowMs + MAX_WAIT_MS, () => isDone)) world.fail('a restore does not finish');
 }

@@ -19,7 +19,7 @@ export function watchBurst(cluster: Cluster): Watcher[] {
     if (home === null || !isServing) {
       const machine = cluster.someMachine(random);
       home = { machine, process: machine.process };
-      cluster.world.count('homes of watches');
+      cluster.world.count('members chosen for watch bursts');
     }
     return home.machine;
   };

@@ -72,7 +72,7 @@ export class Watcher {
       const { revision, events, isContinued } = next.value.value;
       world.check(
         begun === null || revision === begun.revision,
-        () => `a watch did not end revision ${begun?.revision}`,
+        () => `a watch did not complete revision ${begun?.revision}`,
       );
       const batch: WatchBatch = { revision, events: [...(begun?.events ?? []), ...events] };
       begun = isContinued ? batch : null;
@@ -99,7 +99,7 @@ export class Watcher {
     const { compactedRevision } = observers.oracle.model;
     world.check(
       this.seenRevision < compactedRevision,
-      () => `a watch from ${startRevision} that had seen ${this.seenRevision} was said to be compacted`,
+      () => `a watch from ${startRevision} that had seen ${this.seenRevision} was wrongly reported as compacted`,
     );
     this.seenRevision = 0;
   }

@@ -92,7 +92,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 1,
   },
   {
-    name: 'takes any bad checksum for the end of the log',
+    name: 'treats any bad checksum as the end of the log',
     finds: /was durable/,
     file: 'node/storage/log/scan-segment.ts',
     find: 'if (tornEnd > end) {',
@@ -101,7 +101,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 93,
   },
   {
-    name: 'reads the cut index after the flush',
+    name: 'reads the truncation index after the flush',
     finds: /entries in between are lost/,
     file: 'node/server/disk/log-truncation.ts',
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
@@ -110,7 +110,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 9,
   },
   {
-    name: 'cuts what is applied without a flush',
+    name: 'truncates applied entries without a flush',
     finds: /entries in between are lost/,
     file: 'node/server/disk/log-truncation.ts',
     find: '    await flush();\n',
@@ -129,7 +129,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 2,
   },
   {
-    name: 'does not flush a received state',
+    name: 'does not flush a received snapshot',
     finds: /parks as damaged/,
     file: 'node/storage/incoming-snapshot.ts',
     find: '      await engine.flush();\n',
@@ -138,8 +138,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 269,
   },
   {
-    name: 'tells its incarnation before it is durable',
-    finds: /parks as damaged|told incarnation/,
+    name: 'reports its incarnation before it is durable',
+    finds: /parks as damaged|reported incarnation/,
     file: 'node/storage/record-file.ts',
     find: '    await file.sync();\n',
     replace: '',
@@ -156,7 +156,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 30,
   },
   {
-    name: 'lets a read join the round under way',
+    name: 'lets a read join a ReadIndex round that has already started',
     finds: /a read saw revision|saw revision/,
     file: 'node/raft/read-index.ts',
     find: '    this.#waiting.push(read);',
@@ -174,7 +174,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 6,
   },
   {
-    name: 'serves linearizable reads without asking anyone',
+    name: 'serves linearizable reads without confirming its leadership',
     finds: /saw revision/,
     file: 'node/raft/reads.ts',
     find: '(voter) => voter === core.id || (leader.peers.get(voter)?.readCounter ?? 0) >= round.counter,',
@@ -183,7 +183,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 2,
   },
   {
-    name: 'carries out an idempotent request twice',
+    name: 'executes an idempotent request twice',
     finds: /the model at|applied twice/,
     file: 'node/store/execute/execute.ts',
     find: '  if (known !== null) return known;\n',
@@ -192,7 +192,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 2,
   },
   {
-    name: 'tries a write again whose outcome is unknown',
+    name: 'retries a write whose outcome is unknown',
     finds: /applied twice/,
     file: 'node/server/writes/pending-writes.ts',
     find: 'if (pending.isIdempotent) again.push(pending);',
@@ -201,8 +201,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 9,
   },
   {
-    name: 'keeps a lease alive without asking whether it still leads',
-    finds: /its holder was promised|was said to be held/,
+    name: 'renews a lease without confirming its leadership',
+    finds: /its holder was promised|was reported as live/,
     file: 'node/server/leader/leader-calls.ts',
     find: '    await replica.reads.barrier({ timeoutMs: electionTimeoutMs, mayForward: false });\n',
     replace: '',
@@ -210,7 +210,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 157,
   },
   {
-    name: 'tells followers to commit what they may not have',
+    name: 'sends followers a commit index beyond their match index',
     finds: /acknowledged entries were lost|state machine safety|log matching/,
     file: 'node/raft/replication.ts',
     find: 'const commit = Math.min(peer.match, core.log.committed);',
@@ -228,7 +228,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 1,
   },
   {
-    name: 'recovers a lost quorum under the id of the old cluster',
+    name: 'recovers a lost quorum under the old cluster ID',
     finds: /begins a second cluster/,
     file: 'node/storage/grants.ts',
     find: 'if (clusterIdOf(grant) === record.clusterId) {',
@@ -237,8 +237,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 41,
   },
   {
-    name: "gives up the tail of the survivor's log",
-    finds: /begins after entry \d+, it had those through/,
+    name: "discards the tail of the survivor's log",
+    finds: /starts after entry \d+, but its log ended at/,
     file: 'node/server/lifecycle.ts',
     find: 'const tail = replica.unappliedEntries();',
     replace: 'const tail = replica.unappliedEntries().slice(0, 0);',
@@ -246,8 +246,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 28,
   },
   {
-    name: 'says that it has recovered before that is durable',
-    finds: /said that it was recovered, its disk is still/,
+    name: 'reports a recovery before it is durable',
+    finds: /reported a recovery, but its disk still/,
     file: 'node/server/lifecycle.ts',
     find: 'await this.#grant(() => directory.acceptRecovery(record, replica.id, tail), true);',
     replace: 'void this.#grant(() => directory.acceptRecovery(record, replica.id, tail), true);',
@@ -255,8 +255,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 12,
   },
   {
-    name: 'halts before it knows whether it may recover',
-    finds: /refused to recover, and answers nothing/,
+    name: 'halts before it validates a recovery request',
+    finds: /rejected a recovery, and has returned only/,
     file: 'node/server/lifecycle.ts',
     find: '      const replica = assertMayRecover(this.replica, directory.identity, record);\n      try {\n        await replica.halt();\n',
     replace:
@@ -265,7 +265,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 56,
   },
   {
-    name: 'gives revisions of a lost quorum once more',
+    name: 'reuses revisions after a quorum recovery',
     finds: /the model at|begins with revision/,
     file: 'node/store/initial-state.ts',
     find: 'putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),',
@@ -274,7 +274,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 12,
   },
   {
-    name: 'begins a restored cluster at the revision of its backup',
+    name: 'starts a restored cluster at the revision of its backup',
     finds: /the model at/,
     file: 'node/store/initial-state.ts',
     find: 'putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),',
@@ -283,8 +283,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 4,
   },
   {
-    name: 'is restored with an entry too many',
-    finds: /a restore to revision \d+ came to/,
+    name: 'replays too many entries in a restore',
+    finds: /a restore to revision \d+ ended at/,
     file: 'backup/log/replay.ts',
     find: 'from + Math.min(BATCH_ENTRIES, last - store.revision)',
     replace: 'from + BATCH_ENTRIES',
@@ -292,8 +292,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 4,
   },
   {
-    name: 'lets a watch go on from a cluster that is no more',
-    finds: /a watch went on from revision|a read was given revision/,
+    name: 'resumes a watch from a predecessor cluster',
+    finds: /a watch continued from revision|a read was given revision/,
     file: 'node/store/initial-state.ts',
     find: 'return { ...applied, revision, compactedRevision: revision };',
     replace: 'return { ...applied, revision };',
@@ -301,8 +301,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 12,
   },
   {
-    name: 'talks to members of another cluster',
-    finds: /lets member \d+ of [0-9a-f]+ in|parks as/,
+    name: 'accepts members of another cluster',
+    finds: /accepts member \d+ of [0-9a-f]+|parks as/,
     file: 'node/transport/handshake.ts',
     find: 'if (theirs.clusterId !== own.clusterId) {',
     replace: "if (theirs.clusterId === '') {",
@@ -310,8 +310,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 13,
   },
   {
-    name: 'acts by a removal that it alone knows of',
-    finds: /just a majority elects and goes on/,
+    name: 'applies a removal that no other member knows is committed',
+    finds: /a bare majority elects a leader and makes progress/,
     file: 'node/raft/commit-notice.ts',
     find: 'return !hasQuorum(next, (voter) => !informed.has(voter));',
     replace: 'return next !== null;',
@@ -319,8 +319,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 38,
   },
   {
-    name: 'lets a watch that comes back miss the revision after the last one it was told',
-    finds: /a watch left out revision/,
+    name: 'skips the first revision of a resumed watch',
+    finds: /a watch skipped revision/,
     file: 'node/store/watch/watcher.ts',
     find: 'this.position = startOf(startRevision === 0 ? store.revision + 1 : startRevision);',
     replace: 'this.position = startOf(startRevision === 0 ? store.revision + 1 : startRevision + 1);',
@@ -328,8 +328,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 1,
   },
   {
-    name: 'lets a watch that was full go on after what it could not hold',
-    finds: /a watch left out revision/,
+    name: 'skips the events that overflowed a watch queue',
+    finds: /a watch skipped revision/,
     file: 'node/store/watch/watcher.ts',
     find: '      this.resumeFrom(batch.first);\n',
     replace: '      this.resumeFrom(startOf(batch.batch.revision + 1));\n',
@@ -337,8 +337,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 1,
   },
   {
-    name: 'renews a lease that is being ended',
-    finds: /its holder was promised|was said to be held/,
+    name: 'renews a lease that is expiring',
+    finds: /its holder was promised|was reported as live/,
     file: 'node/store/leases/lease-clock.ts',
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
@@ -346,8 +346,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 113,
   },
   {
-    name: 'leads without counting the leases that were granted before',
-    finds: /leases that nobody keeps alive expire/,
+    name: 'does not time existing leases after an election',
+    finds: /leases without keep-alives expire/,
     file: 'node/server/leader/lease-manager.ts',
     find: 'this.#leases.start(leases, clock.nowMs());',
     replace: 'this.#leases.start([], clock.nowMs());',
@@ -355,7 +355,7 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 1,
   },
   {
-    name: 'counts keys as of another moment than it reads them',
+    name: 'counts keys at a different index than it reads them',
     finds: /a read at revision \d+ gave/,
     file: 'node/store/rows/stored-blocks.ts',
     find: 'written.find((one) => one.index === index)?.counts',
@@ -364,8 +364,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 6,
   },
   {
-    name: 'goes on with a large delete after a crash as if it had told nothing',
-    finds: /a watch (left out|said)/,
+    name: 'restarts the event numbering of a large delete after a crash',
+    finds: /a watch (skipped|reported)/,
     file: 'node/store/rows/range-tombstones.ts',
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
@@ -374,7 +374,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'puts a key into a range that is still being deleted',
-    finds: /a read at revision \d+ gave|a watch (left out|said)|the model at/,
+    finds: /a read at revision \d+ gave|a watch (skipped|reported)|the model at/,
     file: 'node/store/execute/batch-end.ts',
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
@@ -382,8 +382,8 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 7,
   },
   {
-    name: 'numbers the events of a large delete in the order in which they are made',
-    finds: /a watch (left out|said)/,
+    name: 'numbers the events of a large delete in processing order instead of key order',
+    finds: /a watch (skipped|reported)/,
     file: 'node/store/rows/range-tombstones.ts',
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',

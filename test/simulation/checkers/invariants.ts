@@ -67,7 +67,7 @@ export class Invariants {
         this.#fail(`log matching: two different entries ${entry.index} of term ${entry.term}`);
       else if (known.previousTerm !== previousTerm) {
         this.#fail(
-          `log matching: before entry ${entry.index} of term ${entry.term} lies one of term ${known.previousTerm} here, of ${previousTerm} there`,
+          `log matching: entry ${entry.index} of term ${entry.term} follows term ${known.previousTerm} in one log, and term ${previousTerm} in another`,
         );
       }
       previousTerm = entry.term;
@@ -86,11 +86,13 @@ export class Invariants {
       else if (message.kind === 'VoteRequest' && !message.isPreVote) this.#voted(from, from, message.term, hardState);
       else if (message.kind === 'AppendResponse' && !message.rejected) {
         if (hardState.term < message.term)
-          this.#fail(`member ${from} answers in term ${message.term}, durable is term ${hardState.term}`);
+          this.#fail(`member ${from} responds in term ${message.term}, but its durable term is ${hardState.term}`);
         // One write may contain both entries of an earlier term and a later leader's entries that replace them. The
         // acknowledgment of the earlier entries is sent after that write, and is as valid as a delayed message.
         if (hardState.term === message.term && message.index > log.lastIndex)
-          this.#fail(`member ${from} acknowledges entry ${message.index}, durable are those through ${log.lastIndex}`);
+          this.#fail(
+            `member ${from} acknowledges entry ${message.index}, but its durable log ends at ${log.lastIndex}`,
+          );
       } else if (message.kind === 'AppendRequest' || message.kind === 'Heartbeat' || message.kind === 'TimeoutNow') {
         this.#leads(from, message.term);
       }
@@ -141,7 +143,7 @@ export class Invariants {
     const committed = this.#committed.get(index);
     if (committed?.digest === digest) return;
     this.#fail(
-      `${name} gives entry ${index} of term ${term} to an archive, committed is one of term ${committed?.term}`,
+      `${name} serves entry ${index} of term ${term} to an archiver, but the committed entry has term ${committed?.term}`,
     );
   }
 
@@ -150,7 +152,8 @@ export class Invariants {
     if (!this.#logs.has(member)) return;
     const known = this.#stateAt.get(index);
     if (known === undefined) this.#stateAt.set(index, stateHash);
-    else if (known !== stateHash) this.#fail(`member ${member} has another state than the others at index ${index}`);
+    else if (known !== stateHash)
+      this.#fail(`member ${member} has a different state than the others at index ${index}`);
   }
 
   /** Checks that a member votes at most once per term (thesis section 3.4). A candidate has voted for itself. */
@@ -162,7 +165,7 @@ export class Invariants {
     this.#votes.set(name, candidate);
     if (durable.term < term || (durable.term === term && durable.vote !== candidate)) {
       this.#fail(
-        `member ${voter} votes for ${candidate} in term ${term}, durable is a vote for ${durable.vote} in term ${durable.term}`,
+        `member ${voter} votes for ${candidate} in term ${term}, but its durable vote is for ${durable.vote} in term ${durable.term}`,
       );
     }
   }
@@ -179,13 +182,15 @@ export class Invariants {
     if (known === undefined) {
       this.#committed.set(entry.index, { term: entry.term, digest: entry.digest });
       if (entry.index !== this.#lastCommitted + 1) {
-        this.#fail(`member ${member} applied ${entry.index} first, the last one before was ${this.#lastCommitted}`);
+        this.#fail(
+          `member ${member} applied ${entry.index} first, but the previous committed entry is ${this.#lastCommitted}`,
+        );
       }
       this.#lastCommitted = entry.index;
       this.onCommitted(entry);
     } else if (known.digest !== entry.digest) {
       this.#fail(
-        `state machine safety: member ${member} applied another entry ${entry.index} (term ${entry.term}) than others (term ${known.term})`,
+        `state machine safety: member ${member} applied a different entry ${entry.index} (term ${entry.term}) than the others (term ${known.term})`,
       );
     }
   }

@@ -119,21 +119,21 @@ export class LogMirror {
 function missing(promised: LogState, actual: LogState): string | null {
   const { term, vote, commit } = promised.hardState;
   const found = actual.hardState;
-  if (found.term < term) return `term ${term} was durable, ${found.term} is found`;
+  if (found.term < term) return `term ${term} was durable, but found ${found.term}`;
   if (found.term === term && vote !== 0 && found.vote !== vote)
-    return `the vote for ${vote} in term ${term} was durable, ${found.vote} is found`;
-  if (found.commit < commit) return `commit ${commit} was durable, ${found.commit} is found`;
+    return `the vote for ${vote} in term ${term} was durable, but found ${found.vote}`;
+  if (found.commit < commit) return `commit ${commit} was durable, but found ${found.commit}`;
   const configIndex = promised.configuration?.membership.configIndex ?? 0;
   if ((actual.configuration?.membership.configIndex ?? 0) < configIndex)
     return `the configuration of index ${configIndex} was durable and is gone`;
   if (actual.base.index > promised.base.index + promised.entries.length)
-    return `the log was cut at ${actual.base.index}, beyond what it held`;
+    return `the log was truncated at ${actual.base.index}, beyond its last entry`;
   for (const entry of promised.entries) {
     if (entry.index <= actual.base.index) continue;
     const same = actual.entries[entry.index - actual.base.index - 1];
     if (same === undefined) return `entry ${entry.index} of term ${entry.term} was durable and is gone`;
     if (same.digest !== entry.digest)
-      return `entry ${entry.index} was durable in term ${entry.term}, another one of term ${same.term} is found`;
+      return `entry ${entry.index} was durable in term ${entry.term}, but found term ${same.term}`;
   }
   const last = promised.base.index + promised.entries.length;
   const actualLast = actual.base.index + actual.entries.length;

@@ -94,7 +94,7 @@ export class ModelStore {
       case 'SetLimit':
         break;
       case 'MarkCorrupt':
-        throw new Error(`members ${command.members.join(', ')} were taken to hold other keys than the rest`);
+        throw new Error(`members ${command.members.join(', ')} were wrongly reported as inconsistent`);
     }
     if (this.#changed) this.revision++;
   }

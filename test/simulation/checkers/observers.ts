@@ -35,7 +35,7 @@ export class Observers implements MachineObserver {
       world.check(
         acceptor.clusterId === caller.clusterId,
         () =>
-          `member ${acceptor.memberId} of cluster ${acceptor.clusterId} lets member ${caller.memberId} of ${caller.clusterId} in`,
+          `member ${acceptor.memberId} of cluster ${acceptor.clusterId} accepts member ${caller.memberId} of ${caller.clusterId}`,
       );
   }
 
@@ -79,11 +79,11 @@ export class Observers implements MachineObserver {
     const { identity, restored } = directory;
     const known = machine.incarnation;
     if (known !== null && known !== identity.incarnation) {
-      this.#world.fail(`${machine.name} told incarnation ${known}, now it has ${identity.incarnation}`);
+      this.#world.fail(`${machine.name} reported incarnation ${known}, but now has ${identity.incarnation}`);
     }
     machine.incarnation = identity.incarnation;
     const rows = rowsOf(directory);
-    if (rows !== undefined && isDeleting(rows)) this.#world.count('half a delete is found');
+    if (rows !== undefined && isDeleting(rows)) this.#world.count('partial delete found at startup');
     const { grant } = identity;
     if (grant.kind === 'None') {
       this.#world.check(machine.clusterId === null, () => `${machine.name} has forgotten cluster ${machine.clusterId}`);
@@ -103,18 +103,18 @@ export class Observers implements MachineObserver {
   #tookOver(machine: Machine, { restored }: DataDirectory, grant: Identity['grant']): void {
     const { inheritedLog, name, clusterId: before } = machine;
     if (grant.kind !== 'Survivor' || inheritedLog?.clusterId !== grant.record.clusterId)
-      return this.#world.fail(`${name} was of cluster ${before}, it is found ${JSON.stringify(grant)}`);
+      return this.#world.fail(`${name} belonged to cluster ${before}, but now has the grant ${JSON.stringify(grant)}`);
     const { clusterId } = grant.record;
     const { baseIndex, entries } = inheritedLog;
     const lastIndex = entries.at(-1)?.index ?? baseIndex;
     const { membership } = restored.configuration!;
     this.#world.check(
       restored.base.index === lastIndex && restored.entries.length === 0,
-      () => `${name} begins after entry ${restored.base.index}, it had those through ${lastIndex}`,
+      () => `${name} starts after entry ${restored.base.index}, but its log ended at ${lastIndex}`,
     );
     this.#world.check(
       membership.members.length === 1 && `${membership.voters}` === `${grant.memberId}` && membership.leaving === null,
-      () => `${name} is not alone in the cluster that it begins: ${JSON.stringify(membership)}`,
+      () => `${name} is not the only member of the recovered cluster: ${JSON.stringify(membership)}`,
     );
     this.oracle.recovered(before!, clusterId, baseIndex, entries);
     this.#check(clusterId, lastIndex);
@@ -154,7 +154,9 @@ export class Observers implements MachineObserver {
     process.firstConfigIndex ??= configIndex;
     const durable = machine.mirror.state.configuration?.membership.configIndex ?? 0;
     if (machine.mirror.isInstalling || configIndex <= Math.max(process.firstConfigIndex, durable)) return;
-    this.#world.fail(`${machine.name} uses the configuration of index ${configIndex}, durable is that of ${durable}`);
+    this.#world.fail(
+      `${machine.name} uses the configuration of index ${configIndex}, but the durable one has index ${durable}`,
+    );
   }
 
   #checkRows(machine: Machine, process: ProcessState): void {
@@ -166,7 +168,7 @@ export class Observers implements MachineObserver {
     const row = rows.current.get(APPLIED);
     if (row === undefined) return;
     // Each member writes the history of a large delete at its own pace, partly before it reaches the delete's index.
-    if (isDeleting(rows)) return this.#world.count('pieces of a delete');
+    if (isDeleting(rows)) return this.#world.count('batches of a large delete');
     const { index, revision } = decodeApplied(row);
     this.#of(machine.clusterId!).wrote(id, index, rows.current.hash);
     this.oracle.checkRevision(machine.clusterId!, id, index, revision);
@@ -176,16 +178,19 @@ export class Observers implements MachineObserver {
     const { phase } = member;
     if (phase.state === 'Parked' && phase.reason === 'Damaged') {
       this.#world.count('parked as damaged');
-      this.#world.check(machine.isDamaged, () => `${machine.name} parks as damaged, its disk is not: ${phase.message}`);
+      this.#world.check(
+        machine.isDamaged,
+        () => `${machine.name} parks as damaged, but its disk is intact: ${phase.message}`,
+      );
     }
   }
 
   /** Checks that a process exited only because of a disk fault. */
   endedItself(machine: Machine, error: unknown): void {
-    this.#world.count('ended by its disk');
+    this.#world.count('exits after a disk fault');
     if (isDiskError(error) && machine.mayDiskFail) return;
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.#world.fail(`${machine.name} ended itself: ${detail}`);
+    this.#world.fail(`${machine.name} exited unexpectedly: ${detail}`);
   }
 
   memberObserver(machine: Machine): Observer {

@@ -125,7 +125,7 @@ export class Oracle {
   learned(revision: number): void {
     this.#look();
     if (revision > this.model.revision)
-      this.#world.fail(`revision ${revision} was answered, committed are those through ${this.model.revision}`);
+      this.#world.fail(`revision ${revision} was returned, but the last committed revision is ${this.model.revision}`);
     this.#knownRevision = Math.max(this.#knownRevision, revision);
   }
 
@@ -139,7 +139,7 @@ export class Oracle {
     );
     this.#world.check(
       revision > this.#kept(floor, revision),
-      () => `a put was given revision ${revision}, ${floor} had been seen before it was asked for`,
+      () => `a put was given revision ${revision}, ${floor} had been seen before the request`,
     );
     this.learned(revision);
   }
@@ -156,7 +156,7 @@ export class Oracle {
       if (deleted === 0)
         return model.keysAt(keys, revision).length === 0
           ? null
-          : `${range} was said to be absent at revision ${revision}, it was not`;
+          : `${range} was wrongly reported as absent at revision ${revision}`;
       const gone = model.events(revision).filter(({ key, item }) => item === null && isIn(keys, key));
       if (gone.length !== deleted)
         return `an acknowledged deletion of ${deleted} keys in ${range} is not what revision ${revision} did: ${gone.length}`;
@@ -164,7 +164,7 @@ export class Oracle {
       const actual = previous.map(describeKeyValue).join();
       return previous.length === 0 || actual === expected
         ? null
-        : `revision ${revision} was said to have deleted [${actual}], true is [${expected}]`;
+        : `revision ${revision} reportedly deleted [${actual}], expected [${expected}]`;
     });
     const least = this.#kept(floor, revision);
     this.#world.check(
@@ -182,7 +182,7 @@ export class Oracle {
     this.#check(revision, (model) =>
       model.holds(compares, asOf) === held
         ? null
-        : `a comparison with ${compares.map(({ key }) => latin(key))} was said to be ${held}, it was not at revision ${asOf}`,
+        : `a comparison with ${compares.map(({ key }) => latin(key))} was wrongly reported as ${held} at revision ${asOf}`,
     );
   }
 
@@ -193,16 +193,16 @@ export class Oracle {
     const actual = describeRange(result);
     this.#check(result.revision, (model) => {
       const expected = expectedRange(model, range, revision);
-      return expected === actual ? null : `a read at revision ${revision} gave ${actual}, true was ${expected}`;
+      return expected === actual ? null : `a read at revision ${revision} gave ${actual}, expected ${expected}`;
     });
     this.#world.check(
       result.revision >= this.#kept(floor, result.revision),
-      () => `a read saw revision ${result.revision}, ${floor} was known before it was asked for`,
+      () => `a read saw revision ${result.revision}, ${floor} was known before the request`,
     );
     const { firstRevision } = this.history;
     this.#world.check(
       result.revision < firstRevision || revision >= firstRevision,
-      () => `a read was given revision ${revision}, the cluster has begun with ${firstRevision}`,
+      () => `a read was given revision ${revision}, but the cluster started at ${firstRevision}`,
     );
     if (floor > 0) this.learned(result.revision);
   }
@@ -222,7 +222,7 @@ export class Oracle {
   #checkWithout(value: string): void {
     const revision = this.history.revisionOfValue.get(value);
     if (revision !== undefined)
-      this.#world.fail(`the put of ${value} was refused for certain, but is revision ${revision}`);
+      this.#world.fail(`the put of ${value} was reported as rejected, but is revision ${revision}`);
   }
 
   /**
@@ -233,14 +233,14 @@ export class Oracle {
     this.#look();
     const { firstRevision } = this.history;
     if (after < firstRevision && batch.revision >= firstRevision && firstRevision > 1)
-      return this.#world.fail(`a watch went on from revision ${after} to ${batch.revision} of another cluster`);
+      return this.#world.fail(`a watch continued from revision ${after} to ${batch.revision} of another cluster`);
     this.#world.check(
       batch.revision > after || batch.events.length === 0,
       () => `a watch repeated revision ${batch.revision} after ${after}`,
     );
     this.#world.check(
       batch.revision <= this.model.revision,
-      () => `a watch told of revision ${batch.revision}, which is not committed`,
+      () => `a watch delivered revision ${batch.revision}, which is not committed`,
     );
     this.#check(batch.revision, (model) => watchViolation(model, options, after, batch));
   }
@@ -251,10 +251,10 @@ export class Oracle {
     const untilMs = this.#promise(lease, askedMs, ttlSeconds);
     const end = this.history.leaseEnds.get(lease);
     if (end === undefined) return;
-    this.#world.check(askedMs <= end.atMs, () => `lease ${lease} was said to be held, asked after it had ended`);
+    this.#world.check(askedMs <= end.atMs, () => `lease ${lease} was reported as live after it had ended`);
     this.#world.check(
       !end.isExpiry || untilMs <= end.atMs,
-      () => `lease ${lease} was said to be held for ${ttlSeconds} s, it had expired when that was answered`,
+      () => `lease ${lease} was reported as live for ${ttlSeconds} s, but had expired before the response`,
     );
   }
 
@@ -291,7 +291,7 @@ export class Oracle {
     );
     this.#world.check(
       !this.#refused.has(name) && !this.#failed.has(name),
-      () => `the put of ${name} was refused for certain, and is revision ${revision}`,
+      () => `the put of ${name} was reported as rejected, but is revision ${revision}`,
     );
     revisionOfValue.set(name, revision);
   }

@@ -11,7 +11,7 @@ export function watchViolation(model: ModelStore, watched: Watched, after: numbe
   const isWatched = ({ key, item }: ModelEvent): boolean =>
     isIn(watched, key) && !(item === null ? watched.skipDeletes : watched.skipPuts);
   for (const event of model.eventsBetween(after, batch.revision)) {
-    if (isWatched(event)) return `a watch left out revision ${event.revision}, between ${after} and ${batch.revision}`;
+    if (isWatched(event)) return `a watch skipped revision ${event.revision}, between ${after} and ${batch.revision}`;
   }
   if (batch.revision <= after) return null;
   const events = model.events(batch.revision).filter(isWatched);
@@ -20,7 +20,7 @@ export function watchViolation(model: ModelStore, watched: Watched, after: numbe
     kind === 'Delete' ? `-${latin(item.key)}` : describeKeyValue(item),
   );
   if (expected.join() !== actual.join())
-    return `a watch said [${actual}] of revision ${batch.revision}, true is [${expected}]`;
+    return `a watch reported [${actual}] for revision ${batch.revision}, expected [${expected}]`;
   return watched.returnPrevious ? previousViolation(model, batch) : null;
 }
 
@@ -34,7 +34,7 @@ function previousViolation(model: ModelStore, { revision, events }: WatchBatch):
     const actual = previous === null ? null : describeKeyValue(previous);
     return actual === expected || (actual === null && mayBeAbsent)
       ? null
-      : `a watch said that ${key} was ${actual} before revision ${revision}, true is ${expected}`;
+      : `a watch reported that ${key} was ${actual} before revision ${revision}, expected ${expected}`;
   };
   return events.map(violation).find((found) => found !== null) ?? null;
 }

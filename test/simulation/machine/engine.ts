@@ -42,7 +42,7 @@ export async function openModelEngine(
     ),
     write: async (batch) => {
       if (!isOpen) throw closed();
-      if (isWriting) throw new Error('a second write was started before the first one was answered');
+      if (isWriting) throw new Error('a second write started before the first one completed');
       isWriting = true;
       try {
         const copy = batch.map(copyOperation);

@@ -202,7 +202,7 @@ export class Machine {
       appending: (entries) => this.#observer.appending(this, entries),
       recovering: ({ clusterId }, tail) => {
         this.#world.check(clusterId !== this.clusterId, () => `${this.name} begins a second cluster ${clusterId}`);
-        if (tail.length > 0) this.#world.count('a tail is taken over');
+        if (tail.length > 0) this.#world.count('log tail inherited');
         this.inheritedLog = { clusterId, ...this.mirror.takingOver(tail) };
       },
     });
@@ -212,7 +212,7 @@ export class Machine {
   #ended(process: ProcessState, error: unknown): void {
     if (this.#process !== process) return;
     const message = error instanceof Error ? error.message : String(error);
-    this.#note(`ends itself: ${message}`);
+    this.#note(`exits: ${message}`);
     this.#observer.endedItself(this, error);
     this.kill();
   }

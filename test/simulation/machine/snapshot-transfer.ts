@@ -42,7 +42,7 @@ export class SnapshotTransfer {
   }
 
   cut(reason: string): void {
-    this.#broken.reject(new Error(`snapshot transfer broke off: ${reason}`));
+    this.#broken.reject(new Error(`snapshot transfer aborted: ${reason}`));
   }
 
   /** Runs the transfer on the sender's side. Rejects if the transfer fails. */
@@ -55,7 +55,7 @@ export class SnapshotTransfer {
         const accepted = await this.#to.events!.snapshotOffered(from, this.#offer);
         this.#receiver = accepted;
         // If the transfer has already failed, notify a receiver that accepted it.
-        if (this.#isOver) accepted?.aborted(new Error('the transfer broke off before it began'));
+        if (this.#isOver) accepted?.aborted(new Error('the transfer was aborted before it started'));
         return accepted;
       });
       await this.#hop(this.#to, this.#from);
@@ -114,9 +114,9 @@ export class SnapshotTransfer {
     const { scheduler } = this.#links;
     const startedMs = scheduler.nowMs;
     const attempt = (): void => {
-      if (!to.life.isAlive) this.cut('nobody answers');
+      if (!to.life.isAlive) this.cut('no response');
       else if (!this.#links.isBlocked(from.address, to.address)) to.life.deliver(resolve);
-      else if (scheduler.nowMs - startedMs > GIVE_UP_AFTER_MS) this.cut('nothing was heard for too long');
+      else if (scheduler.nowMs - startedMs > GIVE_UP_AFTER_MS) this.cut('timed out');
       else scheduler.after(50, attempt);
     };
     scheduler.after(this.#links.delayMs(), attempt);

@@ -15,11 +15,11 @@ import (
 	"go.etcd.io/etcd/tests/v3/robustness/traffic"
 )
 
-const usage = `usage: etcd-tests profiles                              the names of the traffic profiles
-       etcd-tests traffic PROFILE ENDPOINT,… FOLDER    until the input ends; writes what each client saw
-       etcd-tests traffic-restored …                   the same, with members that hold something already
-       etcd-tests judge FOLDER [DATA-FOLDER,…]         with the data of etcd's members, or the requests in FOLDER
-       etcd-tests lie KIND ENDPOINT                    answers for a member, wrongly, until the input ends`
+const usage = `usage: etcd-tests profiles                              lists the traffic profiles
+       etcd-tests traffic PROFILE ENDPOINT,… DIRECTORY  sends traffic until stdin closes, then writes the client histories
+       etcd-tests traffic-restored …                    does the same for members that start with data
+       etcd-tests check DIRECTORY [DATA-DIRECTORY,…]    checks the histories against etcd's data or DIRECTORY/requests.json
+       etcd-tests falsify KIND ENDPOINT                 proxies a member and falsifies responses until stdin closes`
 
 func main() {
 	log.SetFlags(0)
@@ -36,16 +36,16 @@ func main() {
 		run := run{
 			profile:    must(profileNamed(args[1])),
 			endpoints:  strings.Split(args[2], ","),
-			folder:     args[3],
+			directory:  args[3],
 			isRestored: args[0] == "traffic-restored",
 		}
 		check(run.record(logger, endOfInput()))
-	case len(args) == 2 && args[0] == "judge":
-		check(judge(logger, args[1], nil))
-	case len(args) == 3 && args[0] == "judge":
-		check(judge(logger, args[1], strings.Split(args[2], ",")))
-	case len(args) == 3 && args[0] == "lie":
-		check(serveLies(args[1], args[2], endOfInput()))
+	case len(args) == 2 && args[0] == "check":
+		check(checkHistory(logger, args[1], nil))
+	case len(args) == 3 && args[0] == "check":
+		check(checkHistory(logger, args[1], strings.Split(args[2], ",")))
+	case len(args) == 3 && args[0] == "falsify":
+		check(serveFaultyProxy(args[1], args[2], endOfInput()))
 	default:
 		log.Fatal(usage)
 	}

@@ -24,7 +24,7 @@ import (
 type run struct {
 	profile   profile
 	endpoints []string
-	folder    string
+	directory string
 	// isRestored is true if the members start from a snapshot.
 	isRestored bool
 }
@@ -68,7 +68,7 @@ func (r run) record(logger *zap.Logger, finish <-chan struct{}) error {
 	}
 
 	detail := report.TrafficDetail{ExpectUniqueRevision: r.profile.traffic.ExpectUniqueRevision()}
-	seen, err := report.NewTestReport(logger, clientsIn(r.folder), nil, &detail)
+	seen, err := report.NewTestReport(logger, clientsIn(r.directory), nil, &detail)
 	if err != nil {
 		return err
 	}
@@ -145,6 +145,6 @@ func compareHashes(ctx context.Context, endpoints []string) error {
 	return nil
 }
 
-func clientsIn(folder string) string {
-	return filepath.Join(folder, "clients")
+func clientsIn(directory string) string {
+	return filepath.Join(directory, "clients")
 }

@@ -18,14 +18,14 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// liar is a proxy that falsifies a member's responses, which the checker must detect.
-type liar struct {
+// faultyProxy is a proxy that falsifies a member's responses, which the checker must detect.
+type faultyProxy struct {
 	member *grpc.ClientConn
-	// lie returns the response that the client receives, or nil to drop it.
-	lie func(method string, request, answer []byte) []byte
+	// falsify returns the response that the client receives, or nil to drop it.
+	falsify func(method string, request, answer []byte) []byte
 }
 
-var lies = map[string]func() func(method string, request, answer []byte) []byte{
+var faults = map[string]func() func(method string, request, answer []byte) []byte{
 	"stale-read": staleRead,
 	"lost-event": lostEvent,
 }
@@ -59,11 +59,11 @@ func lostEvent() func(method string, request, answer []byte) []byte {
 	}
 }
 
-// serveLies prints the proxy's address and serves until `finish`.
-func serveLies(name, member string, finish <-chan struct{}) error {
-	lie := lies[name]
-	if lie == nil {
-		return fmt.Errorf("there is no lie %q", name)
+// serveFaultyProxy prints the proxy's address and serves until `finish`.
+func serveFaultyProxy(name, member string, finish <-chan struct{}) error {
+	falsify := faults[name]
+	if falsify == nil {
+		return fmt.Errorf("unknown fault %q", name)
 	}
 	connection, err := grpc.NewClient(strings.TrimPrefix(member, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -73,8 +73,8 @@ func serveLies(name, member string, finish <-chan struct{}) error {
 	if err != nil {
 		return err
 	}
-	liar := liar{member: connection, lie: lie()}
-	server := grpc.NewServer(grpc.ForceServerCodec(bytesCodec{}), grpc.UnknownServiceHandler(liar.handle))
+	proxy := faultyProxy{member: connection, falsify: falsify()}
+	server := grpc.NewServer(grpc.ForceServerCodec(bytesCodec{}), grpc.UnknownServiceHandler(proxy.handle))
 	go func() {
 		<-finish
 		server.Stop()
@@ -83,7 +83,7 @@ func serveLies(name, member string, finish <-chan struct{}) error {
 	return server.Serve(listener)
 }
 
-func (l liar) handle(_ any, client grpc.ServerStream) error {
+func (l faultyProxy) handle(_ any, client grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(client)
 	ctx, cancel := context.WithCancel(client.Context())
 	defer cancel()
@@ -119,11 +119,11 @@ func (l liar) handle(_ any, client grpc.ServerStream) error {
 		} else if err != nil {
 			return err
 		}
-		told := l.lie(method, first, answer)
-		if told == nil {
+		falsified := l.falsify(method, first, answer)
+		if falsified == nil {
 			continue
 		}
-		if err := client.SendMsg(&told); err != nil {
+		if err := client.SendMsg(&falsified); err != nil {
 			return err
 		}
 	}

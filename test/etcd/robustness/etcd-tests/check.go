@@ -30,22 +30,22 @@ type verdict struct {
 	Events   int    `json:"events"`
 }
 
-// judge checks the client histories against etcd's model. Linearizable requests must have a valid order. Watches and
+// checkHistory checks the client histories against etcd's model. Linearizable requests must have a valid order. Watches and
 // historical reads must match the requests that the members persisted.
-func judge(logger *zap.Logger, folder string, dataFolders []string) error {
-	clients, err := report.LoadClientReports(clientsIn(folder))
+func checkHistory(logger *zap.Logger, directory string, dataDirectories []string) error {
+	clients, err := report.LoadClientReports(clientsIn(directory))
 	if err != nil {
 		return err
 	}
-	detail, err := report.LoadTrafficDetail(clientsIn(folder))
+	detail, err := report.LoadTrafficDetail(clientsIn(directory))
 	if err != nil {
 		return err
 	}
-	persisted, err := persistedRequests(logger, folder, dataFolders)
+	persisted, err := persistedRequests(logger, directory, dataDirectories)
 	if err != nil {
 		return err
 	}
-	if beginning, err := readRequests(filepath.Join(folder, "beginning.json")); err == nil {
+	if beginning, err := readRequests(filepath.Join(directory, "beginning.json")); err == nil {
 		clients = append(clients, historyOf(beginning))
 		persisted = slices.Concat(beginning, persisted)
 	} else if !errors.Is(err, os.ErrNotExist) {
@@ -58,7 +58,7 @@ func judge(logger *zap.Logger, folder string, dataFolders []string) error {
 	result := validate.ValidateAndReturnVisualize(logger, config, clients, persisted, patience)
 	if linearization := result.Linearization; linearization.Model.Step != nil && linearization.Status != validate.DeadlineExceeded {
 		// LinearizationResult.Visualize skips failed results, which are the interesting ones.
-		page := filepath.Join(folder, "history.html")
+		page := filepath.Join(directory, "history.html")
 		if err := porcupine.VisualizePath(linearization.Model, linearization.Info, page); err != nil {
 			return err
 		}
@@ -67,14 +67,14 @@ func judge(logger *zap.Logger, folder string, dataFolders []string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(folder, "verdict.json"), written, 0o644)
+	return os.WriteFile(filepath.Join(directory, "verdict.json"), written, 0o644)
 }
 
-func persistedRequests(logger *zap.Logger, folder string, dataFolders []string) ([]model.EtcdRequest, error) {
-	if dataFolders != nil {
-		return report.PersistedRequests(logger, dataFolders)
+func persistedRequests(logger *zap.Logger, directory string, dataDirectories []string) ([]model.EtcdRequest, error) {
+	if dataDirectories != nil {
+		return report.PersistedRequests(logger, dataDirectories)
 	}
-	return readRequests(filepath.Join(folder, "requests.json"))
+	return readRequests(filepath.Join(directory, "requests.json"))
 }
 
 func readRequests(path string) ([]model.EtcdRequest, error) {
