@@ -44,12 +44,22 @@ These variables of [\`quorate node\`](configuration.md) also apply, because etcd
 ${ownVariables.map(code).join(', ')}.
 \`QUORATE_DATA_DIR\` has no effect. The variables of all other settings are refused.
 
+## Exit codes and warnings
+
 | Exit code | Cause |
 |---|---|
 | 0 | The member stopped on SIGTERM or SIGINT. |
 | 1 | A variable or the file is invalid, settings conflict or are refused, or the member cannot start. |
 | 2 | A flag is unknown, or its value is malformed. |
 | 70 | The disk failed, or the member found an internal error. |
+
+| Warning in the log | Meaning |
+|---|---|
+| \`etcd_flag_ignored\` | A flag, variable or key has no effect. The line gives the reason. |
+| \`etcd_flag_capped\` | A limit is above Quorate's maximum, which applies instead. |
+| \`etcd_variables_unrecognized\` | These \`ETCD_*\` variables match no flag. |
+| \`listener_without_tls\` | Certificate checks are configured, but these URLs do not use TLS. |
+| \`data_dir_not_set\` | The data is in the default directory. In a container, check that it is on a volume. |
 
 ## Mapped flags
 

@@ -52,7 +52,8 @@ export function readConfigFile(file: string, readFile: (file: string) => string)
   const given: Given[] = [];
   const warnings: Warning[] = [];
   for (const [key, value] of entriesOf(file, parseFile(file, readFile))) {
-    if (value === null || value === '') continue;
+    // An empty member list must not fall back to the default, which would bootstrap a separate cluster.
+    if (value === null || (value === '' && key !== 'initial-cluster')) continue;
     const where = `${file}: ${key}`;
     if (key === 'client-transport-security.allowed-cn') {
       if (Array.isArray(value) && value.length === 0) continue;

@@ -118,6 +118,12 @@ peer-transport-security:
   assert.deepEqual([values['peer-cert-file'], values['peer-cert-allowed-cn']], ['a.pem', ['a', 'b']]);
 });
 
+test('an empty string in a file counts as unset, except as the member list', () => {
+  const invocation = parseInvocation(['--config-file=f'], {}, () => 'max-wals: ""\ninitial-cluster: ""');
+  assert.ok(invocation.kind === 'Run');
+  assert.deepEqual([...invocation.flags.given.keys()], ['initial-cluster']);
+});
+
 test('a key that etcd ignores causes a warning that names the right one', () => {
   const { values, warnings } = parse({ file: 'peer-cert-file: a.pem\ndata_dir: d' });
   assert.equal(values['peer-cert-file'], '');

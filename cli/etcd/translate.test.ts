@@ -131,6 +131,14 @@ test('conflicting settings are refused, with the name of the flag', () => {
   assertRefused(`${HTTPS} --auto-tls --client-cert-auth`, /^--client-cert-auth cannot be enforced with --auto-tls/);
 });
 
+test("in the image, a relative data directory does not hide the data in etcd's working directory", () => {
+  const hasData = (directory: string): boolean => directory === '/var/lib/etcd/default.etcd';
+  const inImage = { hasData, env: { QUORATE_DATA_DIR: '/data' } };
+  assertRefused('', /set --data-dir to \/var\/lib\/etcd\/default\.etcd$/, inImage);
+  assert.equal(configOf('--data-dir=/default.etcd', inImage).dataDir, '/default.etcd');
+  assert.equal(configOf('', { hasData }).dataDir, 'default.etcd');
+});
+
 test('QUORATE_* variables set only what etcd has no flag for', () => {
   const config = configOf('', { env: { QUORATE_MIN_FREE_SPACE: '1MiB', QUORATE_DATA_DIR: '/data' } });
   assert.deepEqual([config.minFreeBytes, config.dataDir], [1 << 20, 'default.etcd']);

@@ -1,8 +1,10 @@
 /** Translates etcd's flags into a member's configuration. It does no I/O itself. */
+import { isAbsolute, join } from 'node:path';
 import { type AutoCompaction, etcdAutoCompaction, etcdBackendQuota } from '../../node/config/api-policies.ts';
 import { authToken } from '../../node/config/auth-token-setting.ts';
 import type { Config } from '../../node/config/config.ts';
 import type { Environment } from '../../node/config/parse-config.ts';
+import { UserError } from '../user-error.ts';
 import { duration } from './flag-types.ts';
 import type { Flags, Warning } from './given-flags.ts';
 import { baseConfig } from './own-settings.ts';
@@ -24,6 +26,8 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
   const base = baseConfig(env);
   const name = values.name || 'default';
   const dataDir = values['data-dir'] || `${name}.etcd`;
+  // The image sets this variable.
+  if (env['QUORATE_DATA_DIR']) rejectMovedDirectory(flags, dataDir, machine);
   const network = translateNetwork(flags, dataDir, machine.defaultHost);
   const forceNewCluster = values['force-new-cluster'];
   const config: Config = {
@@ -48,6 +52,20 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
     logLevel: logLevel(flags),
   };
   return { config, warnings: [...network.warnings, ...cappedLimits(flags)] };
+}
+
+/** The working directories of etcd's images. */
+const ETCD_WORKING_DIRECTORIES = ['/var/lib/etcd', '/'];
+
+/** A relative path leads elsewhere in Quorate's image, where the member would start empty beside etcd's data. */
+function rejectMovedDirectory(flags: Flags, dataDir: string, { hasData }: Machine): void {
+  if (isAbsolute(dataDir) || hasData(dataDir)) return;
+  const found = ETCD_WORKING_DIRECTORIES.map((directory) => join(directory, dataDir)).find(hasData);
+  if (found === undefined) return;
+  throw new UserError(
+    `${dataDir} has no data, but ${found} does: this image has another working directory than etcd's, so set ` +
+      `${flags.where('data-dir')} to ${found}`,
+  );
 }
 
 const MIN_HEARTBEAT_MS = 5;

@@ -4,7 +4,7 @@ import { UserError } from '../user-error.ts';
 import { spellings } from './flag-table.ts';
 import { checked, type Given, type Source } from './given-flags.ts';
 
-export function etcdVariableOf(spelling: string): string {
+function etcdVariableOf(spelling: string): string {
   return `ETCD_${spelling.toUpperCase().replaceAll('-', '_')}`;
 }
 

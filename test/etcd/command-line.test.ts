@@ -38,7 +38,8 @@ test('a flag takes a value exactly if it does in etcd, and etcd accepts its defa
     defaults.push(`--${spelling}=${fallback}`);
   }
   assert.ok(defaults.length > 120);
-  const { code, output } = etcd(['--version', ...defaults]);
+  // The last value counts, so this prints the version instead of starting a server.
+  const { code, output } = etcd([...defaults, '--version']);
   assert.equal(code, 0, output);
 });
 
