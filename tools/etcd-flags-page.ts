@@ -18,10 +18,10 @@ Each flag is [mapped](#mapped-flags), [refused](#refused-flags) or [ignored](#ig
 
 | Where | How |
 |---|---|
-| Host | Link the program under etcd's name: \`ln -s "$(command -v quorate)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd. |
+| Host | Link the program under etcd's name: \`ln -s "$(command -v quorate-etcd)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd. A link to \`quorate\` works too, but under systemd it needs Node.js 22.15 or later on the \`PATH\`. |
 | Container | The image has \`/usr/local/bin/etcd\`. Use \`etcd\` or that path as the entrypoint, or as the first word of the command. |
 | Container without a command | The image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set. It starts \`quorate node\` instead if that command's addresses or data are present, or if \`ETCD_ROOT_PASSWORD\` is set. |
-| systemd | \`Type=notify\` works if the \`node\` on the unit's \`PATH\` is 22.15 or later. An older one starts Quorate as a child process, which needs \`NotifyAccess=all\`. Notification needs the Node.js version that npm installs with Quorate on Linux with glibc. |
+| systemd | Start that link, or \`quorate-etcd\`. \`Type=notify\` works with the Node.js version that npm installs with Quorate on Linux with glibc. Elsewhere, use \`Type=exec\`. |
 
 The image differs from etcd's in these ways:
 

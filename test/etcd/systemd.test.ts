@@ -1,15 +1,17 @@
 /** Starts the launcher under the name `etcd`, as a unit with `Type=notify` does. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { notifySystemd } from '../../cli/etcd/systemd.ts';
-import { Program } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+
+const BIN = join(import.meta.dirname, '../../bin');
 
 /** Prints each datagram after the PID of its sender, which is what systemd checks. */
 const RECEIVER = `
@@ -41,27 +43,31 @@ async function listen(socket: string): Promise<AsyncDisposable & { next(): Promi
 test('the main process notifies systemd once it accepts writes, and stops cleanly', { timeout: 120_000 }, async () => {
   await using directory = await temporaryDirectory();
   const [link, socket, logFile] = ['etcd', 'notify', 'log'].map((name) => join(directory.path, name));
-  symlinkSync(join(import.meta.dirname, '../../bin/quorate.cjs'), link!);
+  symlinkSync(join(BIN, 'quorate-etcd'), link!);
+  // The Node on the PATH must not matter, because an old one would run the member as a child process.
+  writeFileSync(join(directory.path, 'node'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
   await using systemd = await listen(socket!);
   const port = await freePorts(2);
   const [client, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
   const args = ['-name', 'a', '-listen-client-urls', client, '-advertise-client-urls', client, '--snapshot-count=5'];
   const env = {
+    PATH: `${directory.path}:${process.env['PATH']}`,
     NOTIFY_SOCKET: socket!,
     ETCD_DATA_DIR: join(directory.path, 'data'),
     ETCD_LISTEN_PEER_URLS: peer,
     ETCD_INITIAL_ADVERTISE_PEER_URLS: peer,
     ETCD_LOG_OUTPUTS: `stderr,${logFile}`,
   };
-  await using member = new Program(link!, args, { env });
+  using member = spawn(link!, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const ended = Promise.all([once(member, 'exit'), text(member.stderr)]);
 
-  assert.equal(await Promise.race([systemd.next(), member.ended]), `${member.child.pid} READY=1`);
+  assert.equal(await Promise.race([systemd.next(), ended]), `${member.pid} READY=1`);
   const put = await fetch(`${client}/v3/kv/put`, { method: 'POST', body: '{"key": "YQ==", "value": "Yg=="}' });
   assert.equal(put.status, 200, await put.text());
-  assert.match(readFileSync(`/proc/${member.child.pid}/cmdline`, 'utf8'), /--max-old-space-size=/);
+  assert.match(readFileSync(`/proc/${member.pid}/cmdline`, 'utf8'), /--max-old-space-size=/);
 
-  member.child.kill('SIGTERM');
-  const { code, stderr } = await member.ended;
+  member.kill('SIGTERM');
+  const [[code], stderr] = await ended;
   assert.equal(code, 0, stderr);
   for (const log of [stderr, readFileSync(logFile!, 'utf8')]) {
     const lines = log
@@ -71,6 +77,13 @@ test('the main process notifies systemd once it accepts writes, and stops cleanl
     assert.equal(lines.filter(({ flag }) => flag === '--snapshot-count').length, 1);
     assert.equal(lines.filter(({ msg }) => msg === 'ready to serve client requests').length, 1);
   }
+});
+
+test('a link named etcd to the quorate executable runs quorate etcd', async () => {
+  await using directory = await temporaryDirectory();
+  const link = join(directory.path, 'etcd');
+  symlinkSync(join(BIN, 'quorate.cjs'), link);
+  assert.match(execFileSync(link, ['--version'], { encoding: 'utf8' }), /^etcd Version: [\d.]+\nQuorate Version: /);
 });
 
 test('an abstract socket is notified, and a missing one is an error', async () => {

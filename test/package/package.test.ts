@@ -55,6 +55,7 @@ describe('the npm packages', {
     assert.match(await (await fetch(`${endpoint}/ui`)).text(), /<title>Quorate/);
     assert.match(await quorate('operator', '--help'), /RaftCluster/);
     assert.match(await project.run(oldestNode, ['node_modules/.bin/kubectl-quorate', '--help']), /kubectl quorate/);
+    assert.match(await project.run(project.path('node_modules/.bin/quorate-etcd'), ['--version']), /^etcd Version: /);
   });
 
   for (const name of ['quorate/client', 'quorate-client']) {
