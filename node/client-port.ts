@@ -103,6 +103,7 @@ export async function startClientPort({
       version: VERSION.etcdserver,
       peerScheme: config.peerTls === null ? 'http' : 'https',
       limits: etcdLimits(config),
+      policies: config,
       assertAdmin: async (request) => void (await assertAdmin(adminAuth, member.auth(), request, logger)),
       hasAdminToken: (authorization) => hasAdminToken(authorization, adminAuth.tokenFile, logger),
       tokens,
@@ -128,7 +129,7 @@ export async function startClientPort({
         service,
         responseBudget: member.responseBudget,
         isDraining: () => drain.isOn,
-        limits: http2Limits,
+        limits: { ...http2Limits, maxStreams: config.maxConcurrentStreams },
       }),
     tls: clientTls && {
       files: clientTls,

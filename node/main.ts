@@ -89,7 +89,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
  */
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
-  const tokens = authTokens(config.authToken);
+  const tokens = authTokens(config.authToken, config.simpleTokenTtlMs);
   const destination = logOutputs(hooks.openLogOutputs?.());
   const logger = createLogger({ level: config.logLevel, member: addresses.name, destination });
   hooks.onStart(logger.log);

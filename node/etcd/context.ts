@@ -24,6 +24,16 @@ export type EtcdLimits = {
   readonly maxStallMs: number;
 };
 
+/** See `ApiPolicies` in node/config/. */
+export type EtcdPolicies = {
+  readonly anonymousStatus: boolean;
+  readonly bcryptCost: number;
+  readonly grpcGateway: boolean;
+};
+
+/** The name of the health check that fails while the backend quota's NOSPACE alarm is active. */
+export const QUOTA_CHECK = 'backend_quota';
+
 const mebibyte = 1024 * 1024;
 
 /** Limits that are not configurable. */
@@ -44,6 +54,7 @@ export type EtcdOptions = {
   /** Readiness as reported by `/readyz`, which includes whether the process is shutting down. */
   readonly readiness: () => ApiReadiness;
   readonly limits: EtcdLimits;
+  readonly policies: EtcdPolicies;
   /** The etcd version that this API reports. */
   readonly version: string;
   /** The URL scheme for peer addresses, which etcd's API reports as URLs. */
@@ -62,6 +73,7 @@ export class EtcdContext {
   /** The member without permission checks. Use `memberOf` for operations on behalf of a caller. */
   readonly member: Member;
   readonly limits: EtcdLimits;
+  readonly policies: EtcdPolicies;
   readonly version: string;
   readonly peerScheme: 'http' | 'https';
   readonly tokens: Tokens;
@@ -70,12 +82,23 @@ export class EtcdContext {
   readonly #hasAdminToken: EtcdOptions['hasAdminToken'];
   #identity: { readonly clusterId: string; readonly memberId: number; readonly wire: Identity } | null = null;
 
-  constructor({ member, readiness, limits, version, peerScheme, assertAdmin, hasAdminToken, tokens }: EtcdOptions) {
+  constructor({
+    member,
+    readiness,
+    limits,
+    policies,
+    version,
+    peerScheme,
+    assertAdmin,
+    hasAdminToken,
+    tokens,
+  }: EtcdOptions) {
     this.#readiness = readiness;
     this.#assertAdmin = assertAdmin;
     this.#hasAdminToken = hasAdminToken;
     this.member = member;
     this.limits = limits;
+    this.policies = policies;
     this.version = version;
     this.peerScheme = peerScheme;
     this.tokens = tokens;
@@ -125,16 +148,17 @@ export class EtcdContext {
   }
 
   /**
-   * The member's health. It consists of the readiness checks of `/readyz`, plus one check that fails while the CORRUPT
-   * alarm is active. That check fails even though the member still serves reads.
+   * The member's health. It consists of the readiness checks of `/readyz`, plus a check that fails for each replicated
+   * alarm. Those checks fail even though the member still serves reads.
    *
    * @param ignored names of checks to skip
    */
   health(ignored: readonly string[] = []): ApiReadiness {
-    const { checks: ofMember } = this.#readiness();
-    const hasCorrupt = this.member.corruptMembers().length > 0;
-    const corrupt = { name: 'data_corruption', ok: false, message: 'ALARM CORRUPT' };
-    const checks = (hasCorrupt ? [...ofMember, corrupt] : ofMember).filter(({ name }) => !ignored.includes(name));
+    const alarms = [
+      { name: 'data_corruption', ok: this.member.corruptMembers().length === 0, message: 'ALARM CORRUPT' },
+      { name: QUOTA_CHECK, ok: this.member.membersOverQuota().length === 0, message: 'ALARM NOSPACE' },
+    ].filter(({ ok }) => !ok);
+    const checks = [...this.#readiness().checks, ...alarms].filter(({ name }) => !ignored.includes(name));
     return { ready: checks.every(({ ok }) => ok), checks };
   }
 

@@ -31,7 +31,7 @@ export type ConnectionOptions = {
   readonly flushScheduler: FlushScheduler;
   /** The budget for buffered responses, shared by all connections. */
   readonly responseBudget: ResponseBudget;
-  readonly maxStreams?: number;
+  readonly maxStreams?: number | null;
   readonly settingsTimeoutMs?: number;
 };
 
@@ -77,7 +77,7 @@ export class Connection implements StreamOwner {
   constructor(socket: Socket, options: ConnectionOptions) {
     this.socket = socket;
     this.#options = options;
-    this.#maxStreams = options.maxStreams ?? MAX_STREAMS;
+    this.#maxStreams = Math.min(options.maxStreams ?? MAX_STREAMS, MAX_STREAMS);
     const hold = (stream: Stream, bytes: number): BufferedResponse =>
       options.responseBudget.hold(bytes, () => this.#abortStream(stream), { isWhole: false });
     this.#sender = new Sender(socket, options.flushScheduler, (stream) => this.#finished(stream), hold);

@@ -25,9 +25,11 @@ export type Http2Limits = {
   readonly maxHttp1Requests: number;
   /** Interval between pings. A connection that has not acknowledged a ping when the next is due is considered dead. */
   readonly pingIntervalMs: number;
+  /** Maximum concurrent streams per connection, if lower than the built-in limit. */
+  readonly maxStreams: number | null;
 };
 
-export const http2Limits: Http2Limits = { maxHttp1Requests: 20_000, pingIntervalMs: 60_000 };
+export const http2Limits: Http2Limits = { maxHttp1Requests: 20_000, pingIntervalMs: 60_000, maxStreams: null };
 
 /** Handles HTTP/2 requests directly, without the HTTP/1.1 bridge. */
 export type Http2Service = {
@@ -67,12 +69,13 @@ export class Http2Server implements Http2Acceptor {
   }
 
   accept(socket: Socket, http1: Http1Server): void {
-    const { service, responseBudget } = this.#options;
+    const { service, responseBudget, limits } = this.#options;
     const connection = new Connection(socket, {
       onStream: (stream) => (service.takes(stream.head) ? service.serve(stream) : this.#serveAsHttp1(stream, http1)),
       onClose: () => this.#connections.delete(connection),
       flushScheduler: this.#flushScheduler,
       responseBudget,
+      maxStreams: limits.maxStreams,
     });
     this.#connections.add(connection);
     if (this.#isClosing) connection.close();

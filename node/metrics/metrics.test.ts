@@ -44,6 +44,7 @@ const status: MemberStatus = {
   },
   databaseBytes: 4096,
   logBytes: 2048,
+  quota: null,
   isSpaceLow: false,
   membership: {
     configIndex: 9,

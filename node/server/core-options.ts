@@ -43,5 +43,13 @@ export function raftOptions(
 
 export function storeOptions({ limits }: MemberOptions): StoreOptions {
   const { watcherQueueBytes, watchBatch, recentVersions, blockSizes, maxHeldEvents } = limits;
-  return { maxQueuedBytesPerWatch: watcherQueueBytes, watchBatch, recentVersions, blockSizes, maxHeldEvents };
+  const tracksSize = limits.backendQuotaBytes !== null;
+  return {
+    maxQueuedBytesPerWatch: watcherQueueBytes,
+    watchBatch,
+    recentVersions,
+    blockSizes,
+    maxHeldEvents,
+    tracksSize,
+  };
 }

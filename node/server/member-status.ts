@@ -48,6 +48,8 @@ export type RunningStatus = OwnStatus & {
   readonly lastTerm: number;
   readonly databaseBytes: number;
   readonly logBytes: number;
+  /** The backend quota and the size that counts toward it, or null if this member has none. */
+  readonly quota: { readonly limitBytes: number; readonly usedBytes: number } | null;
   /** Whether writes that grow the store are rejected because the disk is almost full. */
   readonly isSpaceLow: boolean;
   /** Null before the first snapshot has arrived. */
@@ -59,6 +61,11 @@ export type RunningStatus = OwnStatus & {
   /** The leader's view of the other members. Null unless this member is the leader. */
   readonly peers: readonly PeerStatus[] | null;
 };
+
+/** The size that etcd's API and metrics report: the usage of the backend quota, or else the size on disk. */
+export function dbSizeOf({ quota, databaseBytes, logBytes }: RunningStatus): number {
+  return quota?.usedBytes ?? databaseBytes + logBytes;
+}
 
 export type StoreStatus = {
   /** The format that the cluster has agreed on. */

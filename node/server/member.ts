@@ -53,6 +53,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from './types.ts';
+import { BackendQuota } from './writes/backend-quota.ts';
 import { withDefaults } from './writes/command-defaults.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
 
@@ -80,6 +81,7 @@ export class LocalMember implements Member {
   readonly #renewals: LeaseRenewals;
   readonly #rangeReads: RangeReadLimiter;
   readonly #guard = new QuotaGuard();
+  readonly #backendQuota: BackendQuota | null;
   #databaseBytes = 0;
 
   static async start(dependencies: LifecycleDependencies): Promise<LocalMember> {
@@ -96,6 +98,11 @@ export class LocalMember implements Member {
       dependencies.options.limits.maxBufferedResponseBytes,
     );
     this.#rangeReads = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.ensureCapacity());
+    const { backendQuotaBytes } = dependencies.options.limits;
+    this.#backendQuota =
+      backendQuotaBytes === null
+        ? null
+        : new BackendQuota(backendQuotaBytes, this, (...event) => dependencies.observer.log(...event));
     this.#conditions = new Conditions(dependencies.clock);
     this.#leaderCalls = new LeaderCalls({
       serving: () => this.#serving(),
@@ -198,6 +205,9 @@ export class LocalMember implements Member {
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
+      if (store !== null && this.#backendQuota?.isExceededBy(whole, store.retainedBytes)) {
+        return this.#backendQuota.refuse(store.retainedBytes, options);
+      }
       const isLimited = store !== null && store.usage.prefixes.length > 0;
       return isLimited ? this.#proposeWithin(store, replica, whole, options) : replica.writes.submit(whole, options);
     } catch (error) {
@@ -396,6 +406,10 @@ export class LocalMember implements Member {
 
   corruptMembers(): readonly number[] {
     return this.replica?.state.store?.corrupt ?? [];
+  }
+
+  membersOverQuota(): readonly number[] {
+    return this.replica?.state.store?.overQuota ?? [];
   }
 
   async hash(revision: number): Promise<StateHash> {

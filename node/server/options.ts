@@ -53,6 +53,8 @@ export type MemberOptions = {
     readonly maxBufferedResponseBytes: number;
     readonly minFreeBytes: number;
     readonly resumeFreeBytes: number;
+    /** The size at which this member raises the NOSPACE alarm (writes/backend-quota.ts), or null for no quota. */
+    readonly backendQuotaBytes: number | null;
   };
   readonly autoCompaction: CompactionPolicy;
   /** The time limit for a graceful shutdown. */

@@ -47,13 +47,23 @@ export function buildStatus({ options, identity, phase, ...sources }: StatusSour
     return { ...own, ...phase, initialCluster: phase.reason === 'NoData' ? (options.initialCluster ?? null) : null };
   }
   const { databaseBytes, logBytes } = sources;
-  return { ...own, ...runningStatus(phase.replica, options), state: phase.state, databaseBytes, logBytes };
+  const limitBytes = options.limits.backendQuotaBytes;
+  const quota = limitBytes === null ? null : { limitBytes, usedBytes: phase.replica.state.store?.retainedBytes ?? 0 };
+  return { ...own, ...runningStatus(phase.replica, options), state: phase.state, databaseBytes, logBytes, quota };
 }
 
 /** The membership, with the client URLs that the members have advertised. */
-export function showWithUrls(membership: Membership, { id: self, peers }: Replica, options: MemberOptions): ShownMembership {
+export function showWithUrls(
+  membership: Membership,
+  { id: self, peers }: Replica,
+  options: MemberOptions,
+): ShownMembership {
   const advertised = (id: number) => (id === self ? options : peers.states().find((peer) => peer.id === id)?.hello);
-  return showMembership(membership, (id) => peers.clientUrlOf(id), (id) => advertised(id)?.otherClientUrls);
+  return showMembership(
+    membership,
+    (id) => peers.clientUrlOf(id),
+    (id) => advertised(id)?.otherClientUrls,
+  );
 }
 
 function runningStatus(replica: Replica, options: MemberOptions) {

@@ -167,6 +167,8 @@ export interface Member {
   membersWithoutSpace(options: RequestOptions): Promise<readonly number[]>;
   /** The IDs of the members that are marked corrupt in this member's applied state. See `MarkCorrupt`. */
   corruptMembers(): readonly number[];
+  /** The IDs of the members that have the NOSPACE alarm in this member's applied state. See `MarkOverQuota`. */
+  membersOverQuota(): readonly number[];
   /** The hash of this member's keys at a revision. 0 means the newest. */
   hash(revision: number): Promise<StateHash>;
   /** The hash of all keys at a revision on which a quorum of members agrees. */

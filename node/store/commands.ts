@@ -27,7 +27,7 @@ type Traits<C extends Command> = {
   readonly failsIfCorrupt: boolean;
   /** Whether the command is rejected on a standby, which takes its keys, leases and users from its source. */
   readonly failsIfFollowing: boolean;
-  /** Whether the command grows the store, and is therefore rejected while a disk is nearly full. */
+  /** Whether the command grows the store, and is therefore rejected while a disk or the quota is full. */
   readonly grows: boolean | ((command: C) => boolean);
   /**
    * The size of the keys and values that the command carries. 0 means that it names no keys, so nothing is prefetched
@@ -171,6 +171,15 @@ export const COMMANDS = {
   },
   MarkCorrupt: {
     since: 3,
+    proposer: 'Member',
+    failsIfCorrupt: false,
+    failsIfFollowing: false,
+    grows: false,
+    bytes: 0,
+    hasLargeResult: false,
+  },
+  MarkOverQuota: {
+    since: 6,
     proposer: 'Member',
     failsIfCorrupt: false,
     failsIfFollowing: false,

@@ -11,7 +11,7 @@ import { REPLICATION_FORMAT } from './formats.ts';
 import { renewAllLeases } from './leases/stored-leases.ts';
 import { putReplication } from './replication/rows.ts';
 import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
-import { amongMembers, putCorrupt } from './rows/corrupt-members.ts';
+import { amongMembers, putAlarm } from './rows/alarms.ts';
 import { type Applied, type Cluster, putApplied, putCluster, readMeta } from './rows/meta.ts';
 import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
@@ -88,8 +88,9 @@ export async function restoredRows(
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
-    // Clear the corruption marks: all initial members start with the same data, and the IDs now refer to other members.
-    putCorrupt([]),
+    // Clear the alarms: all initial members start with the same data, and the IDs now refer to other members.
+    putAlarm('corrupt', []),
+    putAlarm('over-quota', []),
     ...(await renewAllLeases(reader)),
   ];
 }
@@ -103,7 +104,7 @@ export async function recoveryOperations(
   reader: EngineReader,
   { clusterId, survivorId }: { readonly clusterId: string; readonly survivorId: number },
 ): Promise<EngineOperation[]> {
-  const { applied, cluster, corrupt, replication } = await readMeta(reader);
+  const { applied, cluster, corrupt, overQuota, replication } = await readMeta(reader);
   const survivor = cluster.membership.members.find(({ id }) => id === survivorId);
   if (survivor === undefined)
     throw new Error(`member ${survivorId} is not in the membership: it cannot be the survivor`);
@@ -118,7 +119,8 @@ export async function recoveryOperations(
     // A standby needs no gap, because its source replays the lost writes under the same revisions.
     putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),
     putCluster({ clusterId, format: cluster.format, membership }),
-    putCorrupt(amongMembers(corrupt, membership)),
+    putAlarm('corrupt', amongMembers(corrupt, membership)),
+    putAlarm('over-quota', amongMembers(overQuota, membership)),
     ...(await renewAllLeases(reader)),
   ];
 }

@@ -36,6 +36,7 @@ import { type Applied, type Meta, readMeta } from './rows/meta.ts';
 import { prefetch, prefetchCommand } from './rows/prefetch.ts';
 import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
 import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
+import { RECORD_BYTES, RetainedSize } from './rows/retained-size.ts';
 import { recordedTimes } from './rows/revision-times.ts';
 import { attachmentRange, attachmentTable, currentKey } from './rows/row-keys.ts';
 import { decodeCurrent, type Version } from './rows/row-values.ts';
@@ -96,6 +97,8 @@ export type StoreOptions = {
   readonly blockSizes?: BlockSizes | undefined;
   /** A delete of more keys than this creates its events later, in small steps. */
   readonly maxHeldEvents?: number | undefined;
+  /** Whether to track `retainedBytes`, which takes a scan of history at startup. */
+  readonly tracksSize?: boolean | undefined;
 };
 
 /**
@@ -120,6 +123,7 @@ export class Store {
   readonly #leases: Map<LeaseId, Lease>;
   readonly #writeBuffer: WriteBuffer;
   readonly #compaction: Compaction;
+  readonly #size: RetainedSize | null;
   readonly #pointReads: PointReads;
   readonly #snapshotReads: SnapshotReads;
   readonly #memory: EngineCache;
@@ -139,6 +143,7 @@ export class Store {
     storedBlocks: StoredBlocks,
     tombstones: RangeTombstones,
     compaction: Compaction,
+    size: RetainedSize | null,
     options: StoreOptions,
   ) {
     this.#options = options;
@@ -148,6 +153,7 @@ export class Store {
     this.#leases = leases;
     this.#writeBuffer = writeBuffer;
     this.#compaction = compaction;
+    this.#size = size;
     const absent = new AbsentRows(engine, writeBuffer, meta.applied);
     this.#memory = new EngineCache(absent, meta.applied.revision, options.recentVersions, (id) =>
       this.#readLeaseKeys(id),
@@ -182,9 +188,10 @@ export class Store {
     const writes = new Mutex();
     const storedBlocks = await StoredBlocks.open(engine, meta.applied, options.blockSizes);
     const writeBuffer = new WriteBuffer(engine, writes, meta.applied, (applied) => storedBlocks.operations(applied));
-    const compaction = new Compaction(engine, writeBuffer.reader, writes, await readCompactionProgress(engine));
+    const size = options.tracksSize === true ? new RetainedSize(engine, meta.applied.revision) : null;
+    const compaction = new Compaction(engine, writeBuffer.reader, writes, await readCompactionProgress(engine), size);
     const tombstones = await RangeTombstones.load(engine, writeBuffer);
-    return new Store(engine, meta, leases, writeBuffer, storedBlocks, tombstones, compaction, options);
+    return new Store(engine, meta, leases, writeBuffer, storedBlocks, tombstones, compaction, size, options);
   }
 
   get appliedIndex(): number {
@@ -219,6 +226,16 @@ export class Store {
   /** The IDs of the members whose keys differ from a quorum's, or 0 if no quorum agrees. See `MarkCorrupt`. */
   get corrupt(): readonly number[] {
     return this.#meta.corrupt;
+  }
+
+  /** The IDs of the members that have the NOSPACE alarm. See `MarkOverQuota`. */
+  get overQuota(): readonly number[] {
+    return this.#meta.overQuota;
+  }
+
+  /** The size that counts toward the backend quota (rows/retained-size.ts), or 0 without `tracksSize`. */
+  get retainedBytes(): number {
+    return this.#size === null ? 0 : this.#size.bytes + RECORD_BYTES * this.#leases.size;
   }
 
   /** The cluster's role in replication between clusters. Any change makes a new object. */
@@ -281,10 +298,11 @@ export class Store {
       const applied = draft.stateAfter(last.index, last.term);
       const versions = draft.changedKeys();
       const operations = draft.operations();
-      const { cluster, auth, corrupt, replication, noted, limits } = draft;
+      const { cluster, auth, corrupt, overQuota, replication, noted, limits } = draft;
       if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
-      this.#meta = { applied, cluster, auth, corrupt, replication, noted, limits };
+      this.#meta = { applied, cluster, auth, corrupt, overQuota, replication, noted, limits };
       blocks.change(draft.events);
+      this.#size?.applied(draft.events);
       const isLarge = draft.tombstoned.length > 0 || draft.prewrittenDeletes !== null;
       if (isLarge) operations.push(...this.#forget(draft, applied));
       this.#writeBuffer.add({ operations, versions, answers: draft.answers.added, applied });

@@ -135,6 +135,16 @@ export type MarkCorrupt = {
 };
 
 /**
+ * Raises the NOSPACE alarm for members that reached their backend quota, or disarms it if `isOver` is false. While any
+ * member has the alarm, commands that grow the store fail.
+ */
+export type MarkOverQuota = {
+  readonly kind: 'MarkOverQuota';
+  readonly members: readonly number[];
+  readonly isOver: boolean;
+};
+
+/**
  * Records the leader's wall-clock time at a point in leader time (the monotonic timestamp in log entries). This maps
  * times to revisions and gives each entry a time.
  */
@@ -221,6 +231,7 @@ export type Command =
   | RaiseFormat
   | ChangeAuth
   | MarkCorrupt
+  | MarkOverQuota
   | NoteTime
   | Replay
   | Follow
@@ -283,6 +294,7 @@ export type StoreErrorCode =
   | 'auth_refused' // an invalid change of users or roles; the message is etcd's
   | 'auth_outdated' // users or roles changed after the command was authorized
   | 'corrupt' // members hold different keys
+  | 'no_space' // the NOSPACE alarm is raised
   | 'follower' // the store is a standby, or does not follow the replayed cluster
   | 'revision_mismatch'; // the store is not at the revision that the caller expected
 
@@ -331,6 +343,8 @@ export type MembershipResult = {
 export type AuthResult = { readonly kind: 'Auth'; readonly revision: number; readonly authRevision: number };
 /** The result of a MarkCorrupt: the sorted IDs of the members whose mark changed. */
 export type CorruptResult = { readonly kind: 'Corrupt'; readonly members: readonly number[] };
+/** The result of a MarkOverQuota: the sorted IDs of the members whose alarm changed. */
+export type OverQuotaResult = { readonly kind: 'OverQuota'; readonly members: readonly number[] };
 /** The result of a NoteTime: the revision whose time was recorded. */
 export type TimeResult = { readonly kind: 'Time'; readonly revision: number };
 /** The result of a Replay or Follow: the store's revision after it. */
@@ -356,6 +370,7 @@ export type Result =
   | FormatResult
   | AuthResult
   | CorruptResult
+  | OverQuotaResult
   | TimeResult
   | FollowResult
   | LimitResult

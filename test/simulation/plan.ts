@@ -66,6 +66,8 @@ export type Plan = {
   readonly maxLogArchiveBytes: number;
   readonly maxValueBytes: number;
   readonly autoCompaction: CompactionPolicy;
+  /** In random runs the quota is never reached. If there is one, an actor raises its alarm instead. */
+  readonly backendQuotaBytes: number | null;
   readonly clockRateSpread: number;
   readonly thinkMs: number;
   /** The relative frequency of each kind of client request. */
@@ -153,6 +155,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       { kind: 'Off' },
       { kind: 'Periodic', retentionMs: 2_000, intervalMs: 200 },
     ]),
+    backendQuotaBytes: random.fork('backendQuota').chance(0.1) ? 1 << 30 : null,
     clockRateSpread: random.pick([0, 0.01, 0.08]),
     thinkMs: random.pick(isDeposed ? [3, 15] : [3, 15, 50]),
     mixture: {

@@ -19,6 +19,7 @@ export type ScenarioSize = {
   readonly maxLogBytes?: number;
   readonly diskBytes?: number;
   readonly maxHeldEvents?: number;
+  readonly backendQuotaBytes?: number;
 };
 
 /** @param script may await only promises from the scenario, because the real event loop is blocked */
@@ -114,6 +115,7 @@ export function quietPlan(size: ScenarioSize): Plan {
     logTailBytes: maxLogBytes / 4,
     maxLogSegmentBytes: 4_096,
     maxHeldEvents: size.maxHeldEvents ?? plan.maxHeldEvents,
+    backendQuotaBytes: size.backendQuotaBytes ?? null,
     network: { leastDelayMs: 0.2, mostDelayMs: 0.5, lossChance: 0, duplicateChance: 0, reorderChance: 0 },
     disk: { latencyMs: 0.02, syncLatencyMs: 0.2, slowChance: 0, capacityBytes: diskBytes },
     faults: Object.fromEntries(Object.keys(plan.faults).map((kind) => [kind, null])) as unknown as FaultRates,

@@ -13,6 +13,7 @@ import { LogArchiver } from './actors/log-archiver.ts';
 import { replayAndCheck } from './actors/point-in-time-restores.ts';
 import { PrefixClient } from './actors/prefixes.ts';
 import { QuorumLoss } from './actors/quorum-loss.ts';
+import { QuotaAlarm } from './actors/quota-alarm.ts';
 import { restoredCluster } from './actors/restored-cluster.ts';
 import { watchBurst } from './actors/watch-burst.ts';
 import { Watcher } from './actors/watcher.ts';
@@ -90,13 +91,14 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
     ),
     ...(plan.bursts.leases > 0 ? [new LeaseBurst(cluster, faults)] : []),
   ];
+  const alarm = plan.backendQuotaBytes === null ? null : new QuotaAlarm(cluster);
   const watchers = [
     ...Array.from({ length: plan.watcherCount }, (_, at) => new Watcher(cluster, `w${at}`)),
     ...watchBurst(cluster),
   ];
   const logArchiver = new LogArchiver(cluster);
   const quorumLoss = new QuorumLoss(cluster, faults, losses);
-  const others = [backup, plan.disaster === 'QuorumLoss' ? quorumLoss : null].filter((actor) => actor !== null);
+  const others = [backup, alarm, plan.disaster === 'QuorumLoss' ? quorumLoss : null].filter((actor) => actor !== null);
   faults.start();
   void form().then(() => {
     for (const actor of [...clients, ...watchers, logArchiver, admin, ...others]) void actor.run();
@@ -107,6 +109,7 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   world.trace.add('faults end');
   faults.stop();
   admin.isQuiet = true;
+  if (alarm !== null) alarm.isQuiet = true;
   for (const client of clients) client.isIdle = true;
   for (const watcher of watchers) watcher.isEager = true;
   if (!demand(cluster, 'a backup completes', () => backup === null || backup.content !== null)) return;

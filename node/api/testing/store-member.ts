@@ -115,6 +115,7 @@ export class StoreMember implements Member {
       lastTerm: 1,
       databaseBytes: 0,
       logBytes: 0,
+      quota: null,
       isSpaceLow: false,
       store: {
         format,
@@ -258,6 +259,7 @@ export class StoreMember implements Member {
     this.#answer('membersWithoutSpace', options, () => (this.statusChange.isSpaceLow ? [1] : []));
 
   corruptMembers: Member['corruptMembers'] = () => this.store.corrupt;
+  membersOverQuota: Member['membersOverQuota'] = () => this.store.overQuota;
   hash: Member['hash'] = (revision) => this.#answer('hash', revision, () => this.store.hash(revision));
   quorumHash: Member['quorumHash'] = async (revision) => (await this.hash(revision)).hash;
 

@@ -9,12 +9,12 @@ import { RequestError } from '../../server/request-error.ts';
 import { createEtcdApi } from '../etcd-api.ts';
 import { allMethods } from '../methods.ts';
 import { protoRoot } from '../proto/reflected.ts';
-import { contextOf, testLimits } from '../testing/start-test-etcd.ts';
+import { contextOf, testLimits, testPolicies } from '../testing/start-test-etcd.ts';
 import { gatewayRoutes } from './routes.ts';
 
 type Json = Record<string, unknown>;
 
-async function start(t: TestContext, limits: Partial<typeof testLimits> = {}) {
+async function start(t: TestContext, limits: Partial<typeof testLimits & typeof testPolicies> = {}) {
   const member = await StoreMember.open();
   const drain = new Drain();
   const faults: object[] = [];
@@ -24,6 +24,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits> = {}) {
     member,
     readiness: () => drain.readiness(member.readiness()),
     limits: { ...testLimits, ...limits },
+    policies: { ...testPolicies, ...limits },
     version: '3.7.4',
     peerScheme: 'http',
     assertAdmin: async () => {},
@@ -224,6 +225,16 @@ test('/health follows readiness, and other paths are passed on', async (t) => {
   member.readinessResponse = { ready: false, checks: [{ name: 'same_keys', ok: false }] };
   assert.equal((await fetch(`${url}/health?serializable=true`)).status, 503);
   assert.equal((await fetch(`${url}/health?exclude=NOSPACE&exclude=CORRUPT`)).status, 200);
+});
+
+test('without the gateway, only the monitoring endpoints are served over HTTP', async (t) => {
+  const { url, post } = await start(t, { grpcGateway: false });
+  assert.equal((await post('/v3/kv/put', { key: base64('a') })).status, 404);
+  const statusOf = async (path: string): Promise<number> => (await fetch(url + path)).status;
+  for (const path of ['/v1/kv/a', '/ui', '/', '/metrics/v1/kv/a']) assert.equal(await statusOf(path), 404, path);
+  for (const path of ['/metrics', '/version', '/livez', '/readyz?verbose'])
+    assert.equal(await statusOf(path), 418, path);
+  assert.equal(await statusOf('/health?serializable=true'), 200);
 });
 
 function linesOf(response: Response): () => Promise<unknown> {

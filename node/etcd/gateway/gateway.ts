@@ -8,7 +8,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, ST
 import type { ResponseBudget } from '../../server/response-budget.ts';
 import { LARGE_RESPONSE_BYTES } from '../../server/response-budget.ts';
 import { documentText } from '../../utf8.ts';
-import type { EtcdContext } from '../context.ts';
+import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
 import { Call, type Metadata } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
@@ -38,6 +38,9 @@ const JSON_OVERHEAD = 2;
 /** Maximum size of the events that a watch combines into one message. */
 const MAX_JOINED_BYTES = 4 << 20;
 
+/** All that etcd serves over HTTP without its gateway. `/v1` and the console would bypass that restriction. */
+const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
+
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #open = new Set<ServerResponse>();
@@ -50,6 +53,10 @@ export class Gateway {
 
   /** Serves a request. Returns false if it is not for the gateway, which includes OPTIONS on any path. */
   serve(request: IncomingMessage, response: ServerResponse): boolean {
+    if (!this.#options.etcd.policies.grpcGateway && !MONITORING_URL.test(request.url ?? '')) {
+      fail(response, 404, Code.NotFound, 'Not Found: --enable-grpc-gateway=false turns off the JSON APIs');
+      return true;
+    }
     if (request.method === 'OPTIONS') return false;
     const [path = '', query] = (request.url ?? '').split('?', 2);
     if (path === '/health') {
@@ -80,6 +87,7 @@ export class Gateway {
     const ignored = [
       ...(isLocal ? ['leader'] : []),
       ...(query.getAll('exclude').includes('CORRUPT') ? ['data_corruption', 'same_keys'] : []),
+      ...(query.getAll('exclude').includes('NOSPACE') ? [QUOTA_CHECK] : []),
     ];
     const { ready, checks } = this.#options.etcd.health(ignored);
     const reason = checks.filter(({ ok }) => !ok).map(({ message, name }) => message ?? name);

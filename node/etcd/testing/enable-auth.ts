@@ -2,6 +2,7 @@
 import type { TestContext } from 'node:test';
 import type { TestApiOptions } from '../../api/testing/start-test-api.ts';
 import { SimpleTokens, type Tokens } from '../../server/auth/user-tokens.ts';
+import type { EtcdPolicies } from '../context.ts';
 import type { Message, Outcome } from './grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './start-test-etcd.ts';
 
@@ -23,8 +24,9 @@ export async function enableAuth(
   t: TestContext,
   tokens: Tokens = new SimpleTokens(),
   options: TestApiOptions = {},
+  policies: Partial<EtcdPolicies> = {},
 ): Promise<TestAuth> {
-  const etcd = await startTestEtcd(t, {}, { ...options, tokens });
+  const etcd = await startTestEtcd(t, policies, { ...options, tokens });
   const { call, client } = etcd;
   await call('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password: 'secret' });
   await call('Auth/RoleAdd', 'AuthRoleAddRequest', { name: 'root' });

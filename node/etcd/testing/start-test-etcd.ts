@@ -6,7 +6,7 @@ import { startTestApi, type TestApi, type TestApiOptions } from '../../api/testi
 import type { StoreMember } from '../../api/testing/store-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
-import { EtcdContext, type EtcdLimits, type EtcdOptions, fixedLimits } from '../context.ts';
+import { EtcdContext, type EtcdLimits, type EtcdOptions, type EtcdPolicies, fixedLimits } from '../context.ts';
 import { createEtcdApi } from '../etcd-api.ts';
 import type { Gateway } from '../gateway/gateway.ts';
 import { GrpcClient, type Message } from './grpc-client.ts';
@@ -20,6 +20,8 @@ export const testLimits: EtcdLimits = {
   watchProgressIntervalMs: 5000,
 };
 
+export const testPolicies: EtcdPolicies = { anonymousStatus: true, bcryptCost: 10, grpcGateway: true };
+
 export type TestEtcd = TestApi & {
   readonly client: GrpcClient;
   /** The internal errors that the etcd API has logged. */
@@ -32,7 +34,7 @@ export type TestEtcd = TestApi & {
 
 export async function startTestEtcd(
   t: TestContext,
-  limits: Partial<EtcdLimits & Http2Limits> = {},
+  limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits> = {},
   options: TestApiOptions = {},
   assertAdmin: EtcdOptions['assertAdmin'] = async () => {},
 ): Promise<TestEtcd> {
@@ -49,6 +51,7 @@ export async function startTestEtcd(
           member,
           readiness: () => drain.readiness(member.readiness()),
           limits: { ...testLimits, ...limits },
+          policies: { ...testPolicies, ...limits },
           version: '3.7.4',
           peerScheme: 'http',
           assertAdmin,
@@ -99,6 +102,7 @@ export function contextOf(member: StoreMember): EtcdContext {
     member,
     readiness: () => member.readiness(),
     limits: testLimits,
+    policies: testPolicies,
     version: '',
     peerScheme: 'http',
     assertAdmin: async () => {},

@@ -274,6 +274,10 @@ export class AuthorizedMember implements Member {
     return this.#inner.corruptMembers();
   }
 
+  membersOverQuota(): readonly number[] {
+    return this.#inner.membersOverQuota();
+  }
+
   async hash(revision: number): Promise<StateHash> {
     return this.#read(rootNeeds, () => this.#inner.hash(revision));
   }

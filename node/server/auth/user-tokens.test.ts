@@ -12,7 +12,7 @@ const invalid = { code: 'unauthenticated' };
 const YEAR_MS = 365 * 86_400_000;
 
 test('every member accepts a simple token, repeatedly and regardless of its clock', () => {
-  const token = new SimpleTokens().issue(state, user);
+  const token = new SimpleTokens().issue(state, user, 0);
   const other = new SimpleTokens();
   for (const nowMs of [0, Date.now(), Date.now() + 20 * YEAR_MS]) assert.equal(other.userOf(state, token, nowMs), user);
 });
@@ -27,14 +27,14 @@ test('a token from release 0.1.0 is valid until its expiry', () => {
 
 test('granting or revoking a role does not invalidate a token', () => {
   const tokens = new SimpleTokens();
-  const token = tokens.issue(state, user);
+  const token = tokens.issue(state, user, 0);
   const changed = { ...user, roles: [], changedAt: 9 };
   assert.equal(tokens.userOf({ ...state, users: [changed] }, token, 0), changed);
 });
 
 test('a password change, user deletion or re-enabling authentication invalidates a token', () => {
   const tokens = new SimpleTokens();
-  const token = tokens.issue(state, user);
+  const token = tokens.issue(state, user, 0);
   assert.equal(tokens.userOf(state, token, 0), user);
   const withPassword = (passwordHash: string | null) => ({
     ...state,
@@ -47,4 +47,15 @@ test('a password change, user deletion or re-enabling authentication invalidates
     assert.throws(() => tokens.userOf({ ...state, tokenKey }, token, 0), invalid);
   }
   assert.equal(tokens.userOf(state, token, 0), user);
+});
+
+test('with a TTL, a token expires on each member that has not seen it for that long', () => {
+  const [busy, idle] = [new SimpleTokens(1000), new SimpleTokens(1000)];
+  const token = busy.issue(state, user, 5000);
+  const unused = busy.issue(state, user, 5001);
+  assert.equal(idle.userOf(state, token, 5500), user);
+  for (const nowMs of [5999, 6998, 7997]) assert.equal(busy.userOf(state, token, nowMs), user);
+  assert.throws(() => busy.userOf(state, unused, 7997), invalid);
+  assert.throws(() => idle.userOf(state, token, 6500), invalid);
+  for (const nowMs of [8997, 8998, 20_000]) assert.throws(() => busy.userOf(state, token, nowMs), invalid);
 });

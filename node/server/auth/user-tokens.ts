@@ -1,11 +1,12 @@
 /**
  * User tokens. The `simple` type is a JWT (RFC 7519, HS256) signed with a replicated key, so every member accepts the
- * tokens of every other. A password change invalidates the user's tokens. Tokens do not expire, because programs log in
- * once and run for years, and a member cannot know whether a token is still in use on another member.
+ * tokens of every other. A password change invalidates the user's tokens. By default, tokens do not expire, because
+ * programs log in once and run for years, and a member cannot know whether a token is still in use on another member.
  */
 import { createHash, createSecretKey, type KeyObject } from 'node:crypto';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { RequestError } from '../request-error.ts';
+import { IdleTokens } from './idle-tokens.ts';
 import { jwtMethods } from './jwt-method.ts';
 import { VerifiedTokens } from './verified-tokens.ts';
 
@@ -27,7 +28,7 @@ export type Tokens = {
 export type Claims = { readonly username: string; readonly revision: number; readonly exp?: number };
 
 /** `password` is a fingerprint of the password for which the token was issued. Tokens from release 0.1.0 have none. */
-type SimpleClaims = Claims & { readonly password?: string | undefined };
+type SimpleClaims = Claims & { readonly password?: string | undefined; readonly iat?: number };
 
 const METHOD = 'HS256';
 const HEADER = encodeJson({ alg: METHOD, typ: 'JWT' });
@@ -39,10 +40,16 @@ export class SimpleTokens implements Tokens {
   #tokenKey = '';
   /** Caches password fingerprints, because clients send a token with every call. A changed user is a new object. */
   readonly #passwordMarks = new WeakMap<User, string>();
+  readonly #idle: IdleTokens | null;
 
-  issue(state: AuthState, user: User): string {
+  /** @param ttlMs how long a token may stay unused, or null for no limit */
+  constructor(ttlMs: number | null = null) {
+    this.#idle = ttlMs === null ? null : new IdleTokens(ttlMs);
+  }
+
+  issue(state: AuthState, user: User, nowMs: number): string {
     const password = user.passwordHash === null ? undefined : this.#passwordMark(user);
-    const claims: SimpleClaims = { username: user.name, revision: user.changedAt, password };
+    const claims: SimpleClaims = { username: user.name, revision: user.changedAt, password, iat: nowMs / 1000 };
     const content = `${HEADER}.${encodeJson(claims)}`;
     return `${content}.${jwtMethods[METHOD].sign(content, keyOf(state)).toString('base64url')}`;
   }
@@ -57,6 +64,7 @@ export class SimpleTokens implements Tokens {
     const isGood =
       claims.password === undefined ? user.changedAt === claims.revision : this.#passwordMark(user) === claims.password;
     if (!isGood) throw invalidToken();
+    if (this.#idle?.renew(user.name, (claims.iat ?? 0) * 1000, nowMs) === false) throw invalidToken();
     return user;
   }
 

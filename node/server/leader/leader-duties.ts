@@ -128,6 +128,7 @@ export class LeaderDuties {
       case 'RaiseFormat':
       case 'ChangeAuth':
       case 'MarkCorrupt':
+      case 'MarkOverQuota':
       case 'SetLimit':
         return;
       default:

@@ -45,6 +45,7 @@ const Kind = {
   Replicate: 18,
   /** A `Replay` with a session. A `Replay` without a session keeps the encoding of format 5. */
   SessionReplay: 19,
+  MarkOverQuota: 20,
 } as const;
 
 const COMPARISONS: readonly Comparison[] = ['Equal', 'NotEqual', 'Greater', 'Less'];
@@ -113,7 +114,8 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
       return;
     }
     case 'MarkCorrupt':
-      writer.u8(command.isCorrupt ? 1 : 0);
+    case 'MarkOverQuota':
+      writer.u8((command.kind === 'MarkCorrupt' ? command.isCorrupt : command.isOver) ? 1 : 0);
       writeList(writer, command.members, (_, id) => writer.varint(id));
       return;
     case 'NoteTime':
@@ -173,6 +175,10 @@ export function readCommand(reader: ByteReader): Command {
     case Kind.MarkCorrupt: {
       const isCorrupt = readFlags(reader, 1) === 1;
       return { kind: 'MarkCorrupt', isCorrupt, members: readList(reader, () => reader.varint()) };
+    }
+    case Kind.MarkOverQuota: {
+      const isOver = readFlags(reader, 1) === 1;
+      return { kind: 'MarkOverQuota', isOver, members: readList(reader, () => reader.varint()) };
     }
     case Kind.NoteTime:
       return { kind: 'NoteTime', timeMs: reader.varint(), wallMs: reader.varint() };

@@ -27,4 +27,5 @@ test('a result survives an encoding round trip, and a truncated one is rejected'
   assertRoundTrip({ kind: 'Membership', membership: { ...INITIAL_MEMBERS, leaving: [1, 2] }, id: 4 });
   assertRoundTrip({ kind: 'Format', format: 2 });
   assertRoundTrip({ kind: 'Corrupt', members: [0, 3] });
+  assertRoundTrip({ kind: 'OverQuota', members: [2] });
 });

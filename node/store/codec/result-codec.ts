@@ -22,6 +22,7 @@ const Kind = {
   Time: 13,
   Follow: 14,
   Limit: 15,
+  OverQuota: 16,
 } as const;
 
 export function encodeResult(result: Result): Buffer {
@@ -88,6 +89,7 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writer.varint(result.authRevision);
       return;
     case 'Corrupt':
+    case 'OverQuota':
       writer.varint(result.members.length);
       for (const id of result.members) writer.varint(id);
       return;
@@ -130,6 +132,8 @@ function readResult(reader: ByteReader): Result {
       return { kind: 'Auth', revision: reader.varint(), authRevision: reader.varint() };
     case Kind.Corrupt:
       return { kind: 'Corrupt', members: readMany(reader, () => reader.varint()) };
+    case Kind.OverQuota:
+      return { kind: 'OverQuota', members: readMany(reader, () => reader.varint()) };
     case Kind.Time:
       return { kind: 'Time', revision: reader.varint() };
     case Kind.Follow:

@@ -16,8 +16,8 @@ import { LeaseDraft } from '../leases/lease-draft.ts';
 import { putLimits } from '../quotas/prefix-quotas.ts';
 import { putReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';
+import { amongMembers, putAlarm } from '../rows/alarms.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
-import { amongMembers, putCorrupt } from '../rows/corrupt-members.ts';
 import { isIndexed } from '../rows/indexed-events.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, type Cluster, type Meta, putCluster } from '../rows/meta.ts';
@@ -103,6 +103,7 @@ export class Draft {
   cluster: Cluster;
   auth: AuthState;
   corrupt: readonly number[];
+  overQuota: readonly number[];
   replication: Replication;
   noted: RecordedTime | null;
   /** The author of the current command's changes, or null if unknown. */
@@ -136,7 +137,7 @@ export class Draft {
     limits: ResultLimits,
     maxHeldEvents: number,
   ) {
-    const { applied, auth, cluster, corrupt, replication, noted, limits: prefixLimits } = base;
+    const { applied, auth, cluster, corrupt, overQuota, replication, noted, limits: prefixLimits } = base;
     this.#stored = stored;
     this.#gone = stored.tombstonedAt(applied.revision);
     this.#maxHeldEvents = maxHeldEvents;
@@ -148,6 +149,7 @@ export class Draft {
     this.cluster = cluster;
     this.auth = auth;
     this.corrupt = corrupt;
+    this.overQuota = overQuota;
     this.replication = replication;
     this.noted = noted;
     this.limits = prefixLimits;
@@ -170,6 +172,7 @@ export class Draft {
   setMembership(membership: Membership): void {
     this.cluster = { ...this.cluster, membership };
     this.corrupt = amongMembers(this.corrupt, membership);
+    this.overQuota = amongMembers(this.overQuota, membership);
   }
 
   setFormat(format: number): void {
@@ -455,7 +458,8 @@ export class Draft {
     for (const operation of this.times) operations.push(operation);
     if (this.cluster !== this.#base.cluster) operations.push(putCluster(this.cluster));
     if (this.auth !== this.#base.auth) operations.push(putAuth(this.auth));
-    if (this.corrupt !== this.#base.corrupt) operations.push(putCorrupt(this.corrupt));
+    if (this.corrupt !== this.#base.corrupt) operations.push(putAlarm('corrupt', this.corrupt));
+    if (this.overQuota !== this.#base.overQuota) operations.push(putAlarm('over-quota', this.overQuota));
     for (const operation of this.stagedRows) operations.push(operation);
     if (this.replication !== this.#base.replication) operations.push(...putReplication(this.replication));
     if (this.limits !== this.#base.limits) operations.push(putLimits(this.limits));

@@ -2,13 +2,13 @@
 
 import { applyAuthChange } from '../auth/change.ts';
 import type { AuthState } from '../auth/state.ts';
-import { failsIfCorrupt, failsIfFollowing, isMemberCommand } from '../commands.ts';
+import { failsIfCorrupt, failsIfFollowing, growsStore, isMemberCommand } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
 import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
-import { marked } from '../rows/corrupt-members.ts';
+import { marked } from '../rows/alarms.ts';
 import { putRecordedTime } from '../rows/revision-times.ts';
 import { txnOperationsIn } from '../txn-size.ts';
 import type {
@@ -57,6 +57,7 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null
   }
   // These rejections are not stored under the idempotency key, so the request can be retried once the cause is gone.
   if (draft.corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(draft.corrupt);
+  if (draft.overQuota.length > 0 && growsStore(command)) return refusedAsOverQuota(draft.overQuota);
   if (!acceptsWrites(draft.replication) && failsIfFollowing(command)) {
     return failed('follower', whyReadOnly(draft.replication));
   }
@@ -136,9 +137,14 @@ function run(draft: Draft, command: Command, index: number): Result | Promise<Re
       return { kind: 'Auth', revision: draft.revision, authRevision: auth.revision };
     }
     case 'MarkCorrupt': {
-      const { corrupt, changed } = marked(draft.corrupt, command, draft.cluster.membership);
-      if (changed.length > 0) draft.corrupt = corrupt;
+      const { marks, changed } = marked(draft.corrupt, command.members, command.isCorrupt, draft.cluster.membership);
+      if (changed.length > 0) draft.corrupt = marks;
       return { kind: 'Corrupt', members: changed };
+    }
+    case 'MarkOverQuota': {
+      const { marks, changed } = marked(draft.overQuota, command.members, command.isOver, draft.cluster.membership);
+      if (changed.length > 0) draft.overQuota = marks;
+      return { kind: 'OverQuota', members: changed };
     }
     case 'NoteTime': {
       // Add the time that passed between reading the clock and appending the entry.
@@ -167,6 +173,13 @@ function refusedAsCorrupt(members: readonly number[]): Failed {
   return failed(
     'corrupt',
     `the keys of ${whose} differ from the rest of the cluster: writes are rejected until the CORRUPT alarm is cleared`,
+  );
+}
+
+function refusedAsOverQuota(members: readonly number[]): Failed {
+  return failed(
+    'no_space',
+    `member ${members.join(', ')} reached its database quota: delete keys and compact, and then disarm the NOSPACE alarm`,
   );
 }
 

@@ -46,6 +46,7 @@ export function validate(command: Command, maxTxnOperations: number = DEFAULT_TX
     case 'ChangeMembership':
     case 'ChangeAuth':
     case 'MarkCorrupt':
+    case 'MarkOverQuota':
     case 'Replicate':
       return null;
   }

@@ -18,6 +18,7 @@ export function resultBytes(result: Result): number {
     case 'Format':
     case 'Auth':
     case 'Corrupt':
+    case 'OverQuota':
     case 'Time':
     case 'Follow':
     case 'Limit':

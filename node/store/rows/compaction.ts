@@ -12,6 +12,8 @@ import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation, EngineReader, Row } from '../engine.ts';
 import type { Mutex } from '../mutex.ts';
+import { HistoryPages } from './history-pages.ts';
+import type { RetainedSize } from './retained-size.ts';
 import { forgetTimes } from './revision-times.ts';
 import { historyKey, indexKey, metaKey, positionOfHistory } from './row-keys.ts';
 import { decodeEvent, type Position } from './row-values.ts';
@@ -23,23 +25,27 @@ import { decodeEvent, type Position } from './row-values.ts';
 export type CompactionProgress = { readonly target: number; readonly next: Position; readonly isDone: boolean };
 
 const ROW = metaKey('compaction');
-const PAGE_BYTES = 4 << 20;
 const NOTHING_YET: CompactionProgress = { target: 0, next: { revision: 0, sub: 0 }, isDone: true };
 
 export class Compaction {
   readonly #engine: Engine;
   readonly #reader: EngineReader;
   readonly #writes: Mutex;
+  readonly #pages: HistoryPages;
+  readonly #size: RetainedSize | null;
   #progress: CompactionProgress;
   #erasedEvents = 0;
-  /**
-   * The expected number of events per page. The engine fetches dozens of rows at once and drops those that exceed the
-   * page's byte limit, so requesting too many rows would read each large value many times.
-   */
-  #pageRows = Number.POSITIVE_INFINITY;
 
   /** @param reader a reader that sees all applied changes, including those not yet written to the engine */
-  constructor(engine: Engine, reader: EngineReader, writes: Mutex, progress: CompactionProgress) {
+  constructor(
+    engine: Engine,
+    reader: EngineReader,
+    writes: Mutex,
+    progress: CompactionProgress,
+    size: RetainedSize | null,
+  ) {
+    this.#pages = new HistoryPages(reader);
+    this.#size = size;
     this.#engine = engine;
     this.#reader = reader;
     this.#writes = writes;
@@ -57,21 +63,17 @@ export class Compaction {
    * @param largeValueRevision the last revision that may have a value larger than a few KiB
    */
   async step(compactedRevision: number, maxRows: number, largeValueRevision: number): Promise<boolean> {
+    if (this.#size !== null && (await this.#size.countStep(maxRows))) return true;
     let progress = this.#progress;
     if (progress.isDone) {
       if (compactedRevision <= progress.target) return false;
       progress = { target: compactedRevision, next: progress.next, isDone: false };
     }
     const { target, next } = progress;
-    const range = { from: historyKey(next.revision, next.sub), to: historyKey(target + 1, 0) };
-    const hasSmallValues = next.revision > largeValueRevision;
-    const limit = Math.min(maxRows, this.#pageRows);
-    const rows = await this.#reader.scan(range, { limit, maxBytes: PAGE_BYTES, hasSmallValues });
-    this.#pageRows = rowsInPage(rows);
-    const last = rows.at(-1);
-    if (last === undefined) progress = { target, next: { revision: target, sub: 0 }, isDone: true };
-    else progress = { target, next: after(positionOfHistory(last.key)), isDone: false };
-    const erased = erasedBy(rows, target);
+    const page = await this.#pages.read(next, target, maxRows, next.revision > largeValueRevision);
+    progress = { target, next: page.next ?? { revision: target, sub: 0 }, isDone: page.next === null };
+    const erased = erasedBy(page.rows, target);
+    await this.#size?.erasing(erased.map(({ at }) => at));
     const operations = erased.flatMap(removals);
     if (progress.isDone) operations.push(...(await forgetTimes(this.#reader, target)));
     operations.push({ kind: 'Put', key: ROW, value: encodeProgress(progress) });
@@ -99,13 +101,6 @@ function encodeProgress({ target, next, isDone }: CompactionProgress): Buffer {
   return writer.finish();
 }
 
-/** The number of similarly sized rows that fill a page. */
-function rowsInPage(rows: readonly Row[]): number {
-  let bytes = 0;
-  for (const { key, value } of rows) bytes += key.length + value.length;
-  return bytes === 0 ? Number.POSITIVE_INFINITY : Math.ceil((rows.length * PAGE_BYTES) / bytes);
-}
-
 type Erased = { readonly key: Buffer; readonly at: Position };
 
 /** The events that become obsolete because of the events in `rows`. */
@@ -125,8 +120,4 @@ function removals({ key, at: { revision, sub } }: Erased): EngineOperation[] {
     { kind: 'Delete', key: historyKey(revision, sub) },
     { kind: 'Delete', key: indexKey(key, revision) },
   ];
-}
-
-function after({ revision, sub }: Position): Position {
-  return { revision, sub: sub + 1 };
 }

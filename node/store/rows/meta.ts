@@ -13,7 +13,7 @@ import { readLimits } from '../quotas/prefix-quotas.ts';
 import { readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
-import { readCorrupt } from './corrupt-members.ts';
+import { readAlarm } from './alarms.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
@@ -41,6 +41,8 @@ export type Meta = {
   readonly auth: AuthState;
   /** The sorted IDs of the members that are marked corrupt (see `MarkCorrupt`). */
   readonly corrupt: readonly number[];
+  /** The sorted IDs of the members that have the NOSPACE alarm (see `MarkOverQuota`). */
+  readonly overQuota: readonly number[];
   readonly replication: Replication;
   /** The last recorded wall-clock time. */
   readonly noted: RecordedTime | null;
@@ -66,7 +68,8 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
     applied: decodeApplied(applied),
     cluster: decodeCluster(cluster),
     auth: await readAuth(engine),
-    corrupt: await readCorrupt(engine),
+    corrupt: await readAlarm(engine, 'corrupt'),
+    overQuota: await readAlarm(engine, 'over-quota'),
     replication: await readReplication(engine),
     noted: await newestRecordedTime(engine),
     limits: await readLimits(engine),

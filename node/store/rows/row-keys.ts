@@ -169,6 +169,7 @@ type MetaName =
   | 'follow'
   | 'goes-on'
   | 'limits'
+  | 'over-quota'
   | 'replication';
 
 export function metaKey(name: MetaName): Buffer {

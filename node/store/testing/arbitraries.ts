@@ -246,6 +246,7 @@ const plainProposals: fc.Arbitrary<Proposal> = record({
     record({ kind: fc.constant('RaiseFormat' as const), format: fc.nat() }),
     record({ kind: fc.constant('ChangeAuth' as const), change: authChanges }),
     record({ kind: fc.constant('MarkCorrupt' as const), members: fc.array(fc.nat(9)), isCorrupt: fc.boolean() }),
+    record({ kind: fc.constant('MarkOverQuota' as const), members: fc.array(fc.nat(9)), isOver: fc.boolean() }),
     record({ kind: fc.constant('NoteTime' as const), timeMs: fc.nat(), wallMs: fc.nat() }),
     replays,
     record({

@@ -89,6 +89,7 @@ const commands: { readonly [Kind in Command['kind']]: readonly CommandOf<Kind>[]
   RaiseFormat: [{ kind: 'RaiseFormat', format: 2 }],
   ChangeAuth: Object.values(authChanges).map((change) => ({ kind: 'ChangeAuth', change })),
   MarkCorrupt: [{ kind: 'MarkCorrupt', members: [2], isCorrupt: true }],
+  MarkOverQuota: [{ kind: 'MarkOverQuota', members: [2], isOver: true }],
   NoteTime: [{ kind: 'NoteTime', timeMs: 1000, wallMs: 2000 }],
   Replay: [
     {

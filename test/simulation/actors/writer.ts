@@ -45,7 +45,9 @@ export class Writer {
       world.trace.add(`client ${this.#name} ${command.kind} ${describe(answer)}`);
       world.count(`writes ${answer.kind}`);
       if (answer.kind === 'Unknown') mayHaveHappened = true;
-      const isFailed = answer.kind === 'Answered' && answer.value.kind === 'Failed';
+      const failure = answer.kind === 'Answered' && answer.value.kind === 'Failed' ? answer.value.code : null;
+      // An alarm's rejection is not stored, so an earlier attempt can still succeed after the alarm is disarmed.
+      const isFailed = failure !== null && !(failure === 'no_space' && mayHaveHappened);
       if (isFailed) for (const value of values) this.#oracle.failed(value);
       else if (answer.kind === 'Refused' && !mayHaveHappened) for (const value of values) this.#oracle.refused(value);
       if (answer.kind === 'Answered') return answer;

@@ -79,6 +79,8 @@ export class History {
 
   #takeOver(index: number): void {
     this.model.raise();
+    // A restored cluster starts a new log, and has no alarms.
+    if (index === 1) this.model.overQuota.clear();
     this.firstRevision = this.model.revision;
     this.lastIndex = index;
     this.#revisionAt.clear();

@@ -36,6 +36,8 @@ export class ModelStore {
   revision = 1;
   compactedRevision = 0;
   readonly leases: Map<LeaseId, ModelLease> = new Map();
+  /** The members that have the NOSPACE alarm. */
+  readonly overQuota: Set<number> = new Set();
   /** Each key's versions, oldest first. */
   readonly #versions = new Map<string, ModelEvent[]>();
   readonly #events = new Map<number, ModelEvent[]>();
@@ -92,6 +94,12 @@ export class ModelStore {
       case 'ChangeAuth':
       case 'NoteTime':
       case 'SetLimit':
+        break;
+      case 'MarkOverQuota':
+        for (const id of command.members) {
+          if (command.isOver) this.overQuota.add(id);
+          else this.overQuota.delete(id);
+        }
         break;
       case 'MarkCorrupt':
         throw new Error(`members ${command.members.join(', ')} were wrongly reported as inconsistent`);
@@ -167,8 +175,9 @@ export class ModelStore {
     return branch.every((operation) => this.#leasesExist(operation));
   }
 
-  #isRefused({ kind }: Command): boolean {
-    return this.#followed !== null && (KEYS_AND_LEASES as readonly string[]).includes(kind);
+  #isRefused(command: Command): boolean {
+    if (this.overQuota.size > 0 && mayAdd(command)) return true;
+    return this.#followed !== null && (KEYS_AND_LEASES as readonly string[]).includes(command.kind);
   }
 
   /** Applies a revision from the source unchanged. */
@@ -249,4 +258,11 @@ function ordered<T extends string | number | bigint>(compare: Compare, actual: T
     case 'Less':
       return actual < wanted;
   }
+}
+
+/** Whether any branch of the command adds a key or a lease. */
+function mayAdd(command: Command): boolean {
+  if (command.kind === 'Txn') return [...command.success, ...command.failure].some(mayAdd);
+  if (command.kind === 'Replay') return command.events.some(({ kind }) => kind === 'Put');
+  return command.kind === 'Put' || command.kind === 'LeaseGrant';
 }

@@ -31,6 +31,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       maxBufferedResponseBytes: 1_000_000,
       minFreeBytes: MIN_FREE_BYTES,
       resumeFreeBytes: 2 * MIN_FREE_BYTES,
+      backendQuotaBytes: plan.backendQuotaBytes,
     },
     autoCompaction: plan.autoCompaction,
     stopTimeoutMs: 5 * plan.electionTimeoutMs,

@@ -52,7 +52,7 @@ export function authMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Auth/Authenticate': authenticate(etcd),
     '/etcdserverpb.Auth/UserAdd': change<Password>(etcd, 'AuthUserAdd', async (request) => {
       if (request.name === '') throw etcdError('userEmpty');
-      return { kind: 'AddUser', name: request.name, passwordHash: await hashOf(request) };
+      return { kind: 'AddUser', name: request.name, passwordHash: await hashOf(etcd, request) };
     }),
     '/etcdserverpb.Auth/UserGet': read<Named>(etcd, 'AuthUserGet', (state, { name }, caller) => {
       // Users may read their own record.
@@ -70,7 +70,7 @@ export function authMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Auth/UserChangePassword': change<Password>(etcd, 'AuthUserChangePassword', async (request) => ({
       kind: 'ChangePassword',
       name: request.name,
-      passwordHash: await hashOf(request),
+      passwordHash: await hashOf(etcd, request),
     })),
     '/etcdserverpb.Auth/UserGrantRole': change<UserAndRole>(etcd, 'AuthUserGrantRole', ({ user = '', role }) => ({
       kind: 'GrantRole',
@@ -210,10 +210,10 @@ function assertAdministers(state: AuthState, caller: string | null): void {
  * Hashes a password. Client-supplied hashes are rejected: they use bcrypt, which members of the previous release cannot
  * verify.
  */
-async function hashOf({ password, hashedPassword, options }: Password): Promise<string | null> {
+async function hashOf(etcd: EtcdContext, { password, hashedPassword, options }: Password): Promise<string | null> {
   if (options?.no_password) return null;
   if (hashedPassword !== '') throw etcdError('hashedPassword');
-  return hashPassword(password);
+  return hashPassword(password, etcd.policies.bcryptCost);
 }
 
 /** Whether a permission covers any keys. Granting an empty range is a user error. */

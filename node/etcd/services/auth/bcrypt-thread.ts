@@ -3,8 +3,5 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
 import type { BcryptTask } from './bcrypt.ts';
 
-/** etcd's default. */
-const COST = 10;
-
-const { password, stored } = workerData as BcryptTask;
-parentPort!.postMessage(stored === null ? hashSync(password, COST) : compareSync(password, stored));
+const task = workerData as BcryptTask;
+parentPort!.postMessage('cost' in task ? hashSync(task.password, task.cost) : compareSync(task.password, task.stored));

@@ -6,14 +6,14 @@ import { once } from 'node:events';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 
-/** @param stored the hash to verify the password against, or null to create a hash */
-export type BcryptTask = { readonly password: string; readonly stored: string | null };
+/** Creates a hash with this cost, or verifies the password against a stored hash. */
+export type BcryptTask = { readonly password: string } & ({ readonly cost: number } | { readonly stored: string });
 
 /** The file extension differs in compiled builds. */
 const THREAD = new URL(`bcrypt-thread${extname(import.meta.url)}`, import.meta.url);
 
-export function hashWithBcrypt(password: string): Promise<string> {
-  return run({ password, stored: null });
+export function hashWithBcrypt(password: string, cost: number): Promise<string> {
+  return run({ password, cost });
 }
 
 export function isBcryptOf(password: string, stored: string): Promise<boolean> {

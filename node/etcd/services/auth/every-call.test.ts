@@ -236,7 +236,7 @@ async function startWithUsers(
   await change({ kind: 'Enable', tokenKey: Buffer.alloc(32, 7).toString('base64') });
   const auth = etcd.member.auth();
   const tokens: Partial<Record<Caller, string>> = {};
-  for (const user of auth.users) tokens[user.name as Caller] = kind.issue(auth, user);
+  for (const user of auth.users) tokens[user.name as Caller] = kind.issue(auth, user, 0);
   return { etcd, tokens: { ...(tokens as Record<Caller, string>), nobody: null, liar: 'no token' } };
 }
 

@@ -4,7 +4,7 @@ import test from 'node:test';
 import { hashPassword, isPassword } from './password.ts';
 
 test('only the correct password matches a hash, and no password matches a missing hash', async () => {
-  const stored = await hashPassword('secret');
+  const stored = await hashPassword('secret', 10);
   assert.deepEqual(await Promise.all([isPassword('secret', stored), isPassword('other', stored)]), [true, false]);
   assert.equal(await isPassword('', null), false);
 });
@@ -22,14 +22,18 @@ test('concurrent password checks leave threads free for disk I/O', async () => {
 });
 
 test('a queued password check is skipped if its caller has gone', async () => {
-  const stored = await hashPassword('secret');
+  const stored = await hashPassword('secret', 10);
   assert.equal(await isPassword('secret', stored, () => false), false);
 });
 
 test('bcrypt hashes from etcd are verified, and new passwords include a bcrypt hash for etcd', async () => {
   const ofEtcd = '$2a$10$k87L/MF28Q673VKh8/cPi.SUl7MU/rWuSiIDDFayrKk/1tBsSQu4u';
   assert.deepEqual(await Promise.all([isPassword('a', ofEtcd), isPassword('other', ofEtcd)]), [true, false]);
-  const stored = await hashPassword('secret');
+  const stored = await hashPassword('secret', 10);
   const forEtcd = stored.slice(stored.indexOf('$$') + 1);
   assert.deepEqual(await Promise.all([isPassword('secret', forEtcd), isPassword('other', forEtcd)]), [true, false]);
+});
+
+test('the bcrypt hash has the requested cost', async () => {
+  assert.match(await hashPassword('secret', 4), /\$2[aby]\$04\$/);
 });

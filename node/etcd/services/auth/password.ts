@@ -22,10 +22,10 @@ const BYTES = 32;
 const MAX_AT_ONCE = 2;
 
 /** Returns both hashes with their salts and parameters. Members of the previous release read only the first. */
-export async function hashPassword(password: string): Promise<string> {
+export async function hashPassword(password: string, bcryptCost: number): Promise<string> {
   const salt = randomBytes(16);
   const hash = await serialized(() => derive(password, salt, BYTES, COST));
-  const forEtcd = await serialized(() => hashWithBcrypt(password));
+  const forEtcd = await serialized(() => hashWithBcrypt(password, bcryptCost));
   return ['scrypt', COST.N, COST.r, COST.p, salt.toString('base64'), hash.toString('base64'), forEtcd].join('$');
 }
 

@@ -1,10 +1,11 @@
 /**
- * `Maintenance.Alarm`. NOSPACE tracks the members' free disk space and clears automatically. CORRUPT is raised when the
- * leader detects diverged data, and is cleared by an administrator.
+ * `Maintenance.Alarm`. CORRUPT, and NOSPACE for the backend quota, are replicated and last until an administrator
+ * disarms them. NOSPACE for a nearly full disk is known to the leader and clears automatically.
  */
 
 import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
 import type { Member } from '../../../server/types.ts';
+import type { MarkCorrupt, MarkOverQuota } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import { errorOfCode } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
@@ -49,9 +50,7 @@ async function answer(
     case DEACTIVATE:
       member.assertRoot();
       await etcd.assertAdministrator(call);
-      // NOSPACE cannot be disarmed. It clears when space is freed.
-      if (!isAsked(request, CORRUPT) || request.memberID > Number.MAX_SAFE_INTEGER) return [];
-      return liftCorrupt(member, Number(request.memberID), call);
+      return request.memberID > Number.MAX_SAFE_INTEGER ? [] : disarm(member, request, call);
     default:
       member.assertRoot();
       throw new GrpcError(
@@ -61,26 +60,42 @@ async function answer(
   }
 }
 
-async function liftCorrupt(member: AuthorizedMember, memberId: number, call: Call): Promise<readonly Alarm[]> {
-  const command = { kind: 'MarkCorrupt', members: [memberId], isCorrupt: false } as const;
-  const result = await member.propose(command, { timeoutMs: call.timeoutMs });
-  if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
-  if (result.kind !== 'Corrupt') throw new Error(`unexpected result ${result.kind} for clearing a CORRUPT alarm`);
-  return result.members.map((memberID) => ({ memberID, alarm: CORRUPT }));
+async function disarm(member: AuthorizedMember, request: AlarmRequest, { timeoutMs }: Call): Promise<readonly Alarm[]> {
+  const members = [Number(request.memberID)];
+  const disarmed: Alarm[] = [];
+  const propose = async (kind: number, command: MarkCorrupt | MarkOverQuota): Promise<void> => {
+    const result = await member.propose(command, { timeoutMs });
+    if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
+    if (result.kind !== 'Corrupt' && result.kind !== 'OverQuota') {
+      throw new Error(`unexpected result ${result.kind} for disarming an alarm`);
+    }
+    disarmed.push(...result.members.map((memberID) => ({ memberID, alarm: kind })));
+  };
+  if (isAsked(request, NOSPACE)) {
+    // Propose only if there is an alarm, because a cluster that never had one may lack the command's format.
+    await member.readBarrier({ timeoutMs });
+    if (member.membersOverQuota().length > 0) await propose(NOSPACE, { kind: 'MarkOverQuota', members, isOver: false });
+  }
+  if (isAsked(request, CORRUPT)) await propose(CORRUPT, { kind: 'MarkCorrupt', members, isCorrupt: false });
+  return disarmed;
 }
 
 function isAsked(request: AlarmRequest, kind: number): boolean {
   return request.alarm === NONE || request.alarm === kind;
 }
 
-/** The active alarms: CORRUPT from this member's applied state, and NOSPACE from the leader. */
+/** The active alarms: those in this member's applied state, and the full disks that the leader knows of. */
 export async function raisedAlarms(member: Member, timeoutMs: number): Promise<readonly Alarm[]> {
-  const withoutSpace = await member.membersWithoutSpace({ timeoutMs });
-  return [...withoutSpace.map((memberID) => ({ memberID, alarm: NOSPACE })), ...corruptAlarms(member)];
+  const fullDisks = await member.membersWithoutSpace({ timeoutMs });
+  const others = fullDisks.filter((id) => !member.membersOverQuota().includes(id));
+  return [...others.map((memberID) => ({ memberID, alarm: NOSPACE })), ...replicatedAlarms(member)];
 }
 
-export function corruptAlarms(member: Member): readonly Alarm[] {
-  return member.corruptMembers().map((memberID) => ({ memberID, alarm: CORRUPT }));
+export function replicatedAlarms(member: Member): readonly Alarm[] {
+  return [
+    ...member.membersOverQuota().map((memberID) => ({ memberID, alarm: NOSPACE })),
+    ...member.corruptMembers().map((memberID) => ({ memberID, alarm: CORRUPT })),
+  ];
 }
 
 export function alarmName({ alarm: kind }: Alarm): string {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import test from 'node:test';
 import { RequestError } from '../../../server/request-error.ts';
+import { enableAuth } from '../../testing/enable-auth.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
 const types = (name: string): readonly [string, string] => [
@@ -57,6 +58,42 @@ test('a full disk raises NOSPACE, which only free space clears', async (t) => {
   assert.deepEqual(await get(), [{ memberID: 1n, alarm: 1 }]);
   member.statusChange = {};
   assert.deepEqual(await get(), []);
+});
+
+test('the NOSPACE alarm of the quota fails growing writes in both APIs and /health until it is disarmed', async (t) => {
+  const { call, client, member, url } = await startTestEtcd(t);
+  const key = Buffer.from('a');
+  await call('KV/Put', 'PutRequest', { key });
+  await member.propose({ kind: 'MarkOverQuota', members: [2], isOver: true }, { timeoutMs: 1 });
+  member.statusChange = { databaseBytes: 1 << 20, quota: { limitBytes: 9000, usedBytes: 8000 } };
+  const raised = [{ memberID: 2n, alarm: 1 }];
+  assert.deepEqual((await call('Maintenance/Alarm', 'AlarmRequest', {}))['alarms'], raised);
+  const { dbSize, dbSizeInUse, dbSizeQuota, errors } = await call('Maintenance/Status', 'StatusRequest', {});
+  assert.deepEqual([dbSize, dbSizeInUse, dbSizeQuota, errors], [8000n, 8000n, 9000n, ['memberID:2 alarm:NOSPACE ']]);
+
+  const exceeded = /etcdserver: mvcc: database space exceeded$/;
+  await assert.rejects(call('KV/Put', 'PutRequest', { key }), exceeded);
+  await assert.rejects(call('KV/Txn', 'TxnRequest', { failure: [{ request_put: { key } }] }), exceeded);
+  await assert.rejects(call('Lease/LeaseGrant', 'LeaseGrantRequest', { TTL: 5n, ID: 1n }), exceeded);
+  assert.equal((await fetch(`${url}/v1/kv/a`, { method: 'PUT', body: 'x' })).status, 507);
+  assert.equal((await call('KV/Range', 'RangeRequest', { key }))['count'], 1n);
+  assert.equal((await call('KV/DeleteRange', 'DeleteRangeRequest', { key }))['deleted'], 1n);
+
+  const health = await fetch(`${url}/health`);
+  assert.deepEqual([health.status, await health.json()], [503, { health: 'false', reason: 'ALARM NOSPACE' }]);
+  for (const path of ['/health?exclude=NOSPACE', '/readyz']) assert.equal((await fetch(url + path)).status, 200, path);
+  const types = ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'] as const;
+  assert.equal((await client.call('/grpc.health.v1.Health/Check', types, {}))['status'], 1);
+
+  assert.deepEqual((await call('Maintenance/Alarm', 'AlarmRequest', { action: 2, ...raised[0] }))['alarms'], raised);
+  await call('KV/Put', 'PutRequest', { key });
+  assert.equal((await fetch(`${url}/health`)).status, 200);
+});
+
+test('status requires a user if anonymous status is off', async (t) => {
+  const { call, asRootOf } = await enableAuth(t, undefined, {}, { anonymousStatus: false, bcryptCost: 4 });
+  await assert.rejects(call('Maintenance/Status', 'StatusRequest', {}), /etcdserver: user name is empty/);
+  assert.equal((await asRootOf('Maintenance/Status', 'StatusRequest', {}))['leader'], 1n);
 });
 
 test('diverged members raise CORRUPT, which fails writes and health checks until it is disarmed', async (t) => {

@@ -31,7 +31,9 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Maintenance/Alarm': unary(alarmRequest.decode, alarmResponse.encode, (request, call) =>
       alarm(etcd, request, call),
     ),
-    '/etcdserverpb.Maintenance/Status': unary(empty.decode, statusResponse.encode, () => status(etcd)),
+    '/etcdserverpb.Maintenance/Status': unary(empty.decode, statusResponse.encode, (_request, call) =>
+      status(etcd, call),
+    ),
     '/etcdserverpb.Maintenance/Defragment': unary(empty.decode, defragmentResponse.encode, async (_request, call) => {
       await untilAborted(etcd.memberOf(call).defragment(), call);
       return headerOnly();

@@ -1,9 +1,10 @@
 /** `Maintenance.Status`: this member's local view, available even when it serves no other calls. */
-import type { MemberStatus } from '../../../server/member-status.ts';
+import { dbSizeOf, type MemberStatus } from '../../../server/member-status.ts';
 import type { EtcdContext } from '../../context.ts';
+import type { Call } from '../../grpc/call.ts';
 import type { HeaderMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
-import { type Alarm, alarmName, corruptAlarms, raisedAlarms } from './alarms.ts';
+import { type Alarm, alarmName, raisedAlarms, replicatedAlarms } from './alarms.ts';
 
 export const statusResponse = reflected<StatusResponse>('etcdserverpb.StatusResponse');
 
@@ -12,6 +13,7 @@ type StatusResponse = {
   readonly version: string;
   readonly dbSize: number;
   readonly dbSizeInUse: number;
+  readonly dbSizeQuota: number;
   readonly leader: number;
   readonly raftIndex: number;
   readonly raftTerm: number;
@@ -24,15 +26,16 @@ type StatusResponse = {
 /** Timeout for fetching alarms from the leader. It is short because status must respond promptly without a leader. */
 const ALARMS_TIMEOUT_MS = 500;
 
-export async function status(etcd: EtcdContext): Promise<StatusResponse> {
+export async function status(etcd: EtcdContext, call: Call): Promise<StatusResponse> {
   // Wait for the member to catch up, because clients compare this response with those from before a restart. If
   // catching up is slow, report the current position before the client times out.
   await etcd.member.caughtUp({ timeoutMs: etcd.limits.requestTimeoutMs / 2 }).catch(() => undefined);
+  if (!etcd.policies.anonymousStatus) etcd.memberOf(call).assertUser();
   const own = await etcd.member.status();
   const running = own.state === 'Parked' ? null : own;
   const errors = [...(await knownAlarms(etcd)), ...errorsOf(own)];
   const term = running?.term ?? 0;
-  const size = running === null ? 0 : running.databaseBytes + running.logBytes;
+  const size = running === null ? 0 : dbSizeOf(running);
   return {
     header: {
       cluster_id: BigInt(`0x${own.clusterId ?? '0'}`),
@@ -42,8 +45,9 @@ export async function status(etcd: EtcdContext): Promise<StatusResponse> {
     },
     version: etcd.version,
     dbSize: size,
-    // Report all RocksDB space as in use, because RocksDB reclaims unused space automatically.
+    // Report all space as in use, because RocksDB reclaims unused space automatically.
     dbSizeInUse: size,
+    dbSizeQuota: running?.quota?.limitBytes ?? 0,
     leader: running?.leader ?? 0,
     raftIndex: running?.commit ?? 0,
     raftTerm: term,
@@ -65,7 +69,7 @@ async function knownAlarms({ member }: EtcdContext): Promise<readonly string[]> 
   try {
     alarms = await raisedAlarms(member, ALARMS_TIMEOUT_MS);
   } catch {
-    alarms = corruptAlarms(member);
+    alarms = replicatedAlarms(member);
   }
   return alarms.map((alarm) => `memberID:${alarm.memberID} alarm:${alarmName(alarm)} `);
 }

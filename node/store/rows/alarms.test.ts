@@ -95,6 +95,41 @@ test('initial members of a restored cluster start unmarked, but a survivor keeps
   assert.deepEqual(subject.store.corrupt, []);
 });
 
+const overQuota = (isOver: boolean, ...members: number[]): Command => ({ kind: 'MarkOverQuota', members, isOver });
+
+test('the NOSPACE alarm survives a restart, and rejects only commands that grow the store', async () => {
+  const subject = await StoreUnderTest.found();
+  await subject.applyAll([{ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 }, put('a', '1'), put('b', '1')]);
+  assert.deepEqual(await subject.apply(overQuota(true, 2, 9)), { kind: 'OverQuota', members: [2] });
+  await subject.reopen();
+  const outcomesOf = async (commands: readonly Command[]) =>
+    (await subject.applyAll(commands)).map((result) => (result?.kind === 'Failed' ? result.code : result?.kind));
+  const growing: Command[] = [put('a', '2'), txn, { kind: 'LeaseGrant', id: 8n, ttlSeconds: 60 }];
+  assert.deepEqual(await outcomesOf(growing), ['no_space', 'no_space', 'no_space']);
+  const freeing: Command[] = [
+    del('a'),
+    { kind: 'Txn', compares: [], success: [del('b')], failure: [] },
+    { kind: 'LeaseRevoke', id: 7n },
+    { kind: 'Compact', revision: 4 },
+  ];
+  assert.deepEqual(await outcomesOf(freeing), ['DeleteRange', 'Txn', 'Leases', 'Compact']);
+  assert.deepEqual(await outcomesOf([overQuota(false, 2), ...growing]), ['OverQuota', 'Put', 'Txn', 'Lease']);
+});
+
+test('a NOSPACE alarm ends with its member, and is not restored from a snapshot', async () => {
+  const subject = await StoreUnderTest.found();
+  await subject.apply(overQuota(true, 1, 2, 3));
+  await subject.apply({ kind: 'ChangeMembership', expectedConfigIndex: 1, change: { kind: 'Remove', id: 3 } });
+  await subject.reopen();
+  assert.deepEqual(subject.store.overQuota, [1, 2]);
+  await subject.engine.write(await recoveryOperations(subject.engine, { clusterId: 'c2', survivorId: 2 }));
+  await subject.reopen();
+  assert.deepEqual(subject.store.overQuota, [2]);
+  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c3', membership: INITIAL_MEMBERS }));
+  await subject.reopen();
+  assert.deepEqual(subject.store.overQuota, []);
+});
+
 test('a changed, missing or extra row changes the hash, whether it is small, large or no longer current', async () => {
   const used = async (): Promise<StoreUnderTest> => {
     const subject = await StoreUnderTest.found();

@@ -1,0 +1,28 @@
+/**
+ * Expires tokens that are not used, as `--auth-token-ttl` does in etcd. Each member keeps its own record, so using a
+ * token on one member does not renew it on another.
+ */
+export class IdleTokens {
+  readonly #ttlMs: number;
+  readonly #lastUsedMs = new Map<string, number>();
+  #sweptMs = 0;
+
+  constructor(ttlMs: number) {
+    this.#ttlMs = ttlMs;
+  }
+
+  /** Renews a user's token. Returns false if it has expired. */
+  renew(user: string, issuedMs: number, nowMs: number): boolean {
+    if (nowMs - this.#sweptMs >= this.#ttlMs) this.#sweep(nowMs);
+    const id = `${issuedMs} ${user}`;
+    if (nowMs - (this.#lastUsedMs.get(id) ?? issuedMs) >= this.#ttlMs) return false;
+    this.#lastUsedMs.set(id, Math.max(nowMs, issuedMs));
+    return true;
+  }
+
+  /** A forgotten token stays expired, because it was issued before its last use. */
+  #sweep(nowMs: number): void {
+    this.#sweptMs = nowMs;
+    for (const [id, usedMs] of this.#lastUsedMs) if (nowMs - usedMs >= this.#ttlMs) this.#lastUsedMs.delete(id);
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * etcd's backend quota. The member that receives a write compares its own size (store/rows/retained-size.ts) with its
+ * own quota. If the write does not fit, the member raises the replicated NOSPACE alarm, and from then on every member
+ * rejects writes that grow the store until an administrator disarms it.
+ */
+import { COMMANDS, payloadBytes } from '../../store/commands.ts';
+import { RECORD_BYTES } from '../../store/rows/retained-size.ts';
+import type { Command } from '../../store/types.ts';
+import type { Observer } from '../observer.ts';
+import { RequestError } from '../request-error.ts';
+import type { Member, RequestOptions } from '../types.ts';
+
+type AlarmingMember = Pick<Member, 'membersOverQuota' | 'position' | 'propose' | 'raiseFormat'>;
+
+export class BackendQuota {
+  readonly #limitBytes: number;
+  readonly #member: AlarmingMember;
+  readonly #log: Observer['log'];
+  /** The proposal of the alarm while it is in flight, which all rejected writes share. */
+  #raising: Promise<void> | null = null;
+
+  constructor(limitBytes: number, member: AlarmingMember, log: Observer['log']) {
+    this.#limitBytes = limitBytes;
+    this.#member = member;
+    this.#log = log;
+  }
+
+  /** Whether the command could take a store of this size over the quota. */
+  isExceededBy(command: Command, sizeBytes: number): boolean {
+    const growth = growthOf(command);
+    return growth > 0 && sizeBytes + growth > this.#limitBytes;
+  }
+
+  /** Rejects a write once the alarm is raised, so that the client finds the alarm when it sees the error. */
+  async refuse(sizeBytes: number, { timeoutMs }: RequestOptions): Promise<never> {
+    this.#raising ??= this.#raiseAlarm(sizeBytes, { timeoutMs }).finally(() => {
+      this.#raising = null;
+    });
+    await this.#raising;
+    throw new RequestError(
+      'no_space',
+      `the write would exceed the database quota (${sizeBytes} of ${this.#limitBytes} bytes used): ` +
+        'delete keys and compact, or raise --quota-backend-bytes, and then disarm the NOSPACE alarm',
+    );
+  }
+
+  /** If this fails, for example without a leader, the next rejected write tries again. */
+  async #raiseAlarm(sizeBytes: number, options: RequestOptions): Promise<void> {
+    const member = this.#member;
+    const fields = { size_bytes: sizeBytes, quota_bytes: this.#limitBytes };
+    try {
+      const { memberId } = member.position();
+      if (member.membersOverQuota().includes(memberId)) return;
+      await member.raiseFormat(COMMANDS.MarkOverQuota.since, options);
+      await member.propose({ kind: 'MarkOverQuota', members: [memberId], isOver: true }, options);
+      this.#log('error', 'quota_exceeded', fields);
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      this.#log('warn', 'quota_alarm_not_raised', { ...fields, reason: error.message });
+    }
+  }
+}
+
+/** The most that a command can add to the size. As in etcd, a transaction counts its larger branch. */
+function growthOf(command: Command): number {
+  if (command.kind === 'Put') return RECORD_BYTES + payloadBytes(command);
+  if (command.kind === 'Txn') return Math.max(growthOfAll(command.success), growthOfAll(command.failure));
+  if (command.kind === 'Replay' && COMMANDS.Replay.grows(command)) return payloadBytes(command);
+  return command.kind === 'LeaseGrant' ? RECORD_BYTES : 0;
+}
+
+function growthOfAll(commands: readonly Command[]): number {
+  let bytes = 0;
+  for (const command of commands) bytes += growthOf(command);
+  return bytes;
+}

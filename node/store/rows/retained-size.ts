@@ -1,0 +1,66 @@
+/**
+ * The size that counts toward the backend quota: the key and value of every version that compaction has not erased.
+ * etcd's database file holds the same versions with a larger overhead, so a store that fit its quota in etcd fits it
+ * here. RocksDB's files do not have that property, because they hold small values twice and deleted rows for a while.
+ *
+ * The size is not stored. A member counts its history once, in the background, and then tracks the changes.
+ */
+import type { EngineReader } from '../engine.ts';
+import { HistoryPages } from './history-pages.ts';
+import { historyKey, positionOfHistory } from './row-keys.ts';
+import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
+
+/** The size of an empty store, which stands for its metadata. */
+export const EMPTY_STORE_BYTES = 4096;
+/** What a version or a lease counts in addition to its key and value. */
+export const RECORD_BYTES = 32;
+/** Each row could have the maximum value size. */
+const ROWS_PER_LOOKUP = 32;
+
+export class RetainedSize {
+  readonly #engine: EngineReader;
+  readonly #pages: HistoryPages;
+  /** The last revision that was in the engine when the store was opened. Later ones are counted as they are applied. */
+  readonly #openedAt: number;
+  /** The next event to count, or null when counting has finished. */
+  #next: Position | null = { revision: 0, sub: 0 };
+  #bytes = EMPTY_STORE_BYTES;
+
+  constructor(engine: EngineReader, revision: number) {
+    this.#engine = engine;
+    this.#pages = new HistoryPages(engine);
+    this.#openedAt = revision;
+  }
+
+  /** The size without leases. It is too low until `countStep` has returned false. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Counts up to `maxRows` stored events, and returns true if more remain. Nothing may be erased until then. */
+  async countStep(maxRows: number): Promise<boolean> {
+    if (this.#next === null) return false;
+    const { rows, next } = await this.#pages.read(this.#next, this.#openedAt, maxRows, false);
+    for (const { key, value } of rows) this.#bytes += bytesOf(decodeEvent(positionOfHistory(key), value));
+    this.#next = next;
+    return next !== null;
+  }
+
+  applied(events: readonly { readonly event: StoredEvent }[]): void {
+    for (const { event } of events) this.#bytes += bytesOf(event);
+  }
+
+  /** Subtracts the events that compaction is about to erase. Some of them may be erased already. */
+  async erasing(positions: readonly Position[]): Promise<void> {
+    for (let from = 0; from < positions.length; from += ROWS_PER_LOOKUP) {
+      const some = positions.slice(from, from + ROWS_PER_LOOKUP);
+      const rows = await this.#engine.getMany(some.map(({ revision, sub }) => historyKey(revision, sub)));
+      for (const [n, row] of rows.entries()) if (row !== null) this.#bytes -= bytesOf(decodeEvent(some[n]!, row));
+    }
+  }
+}
+
+/** Deletes count nothing, so that they never bring a store closer to its quota. */
+function bytesOf({ kind, item }: StoredEvent): number {
+  return kind === 'Put' ? RECORD_BYTES + item.key.length + item.value.length : 0;
+}
