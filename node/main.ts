@@ -11,6 +11,7 @@ import { Drain } from './api/drain.ts';
 import { type HealthServer, startHealthServer } from './api/health-server.ts';
 import type { HttpServer } from './api/http-server.ts';
 import { authTokens } from './auth-tokens.ts';
+import { untilRemoved } from './bootstrap/member-exit.ts';
 import { startClientPort } from './client-port.ts';
 import type { Config } from './config/config.ts';
 import { etcdDataProblem } from './config/etcd-data.ts';
@@ -36,8 +37,8 @@ import { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
 import { type DirectoryLock, lockDataDirectory } from './storage/directory-lock.ts';
 import { createTcpNetwork } from './transport/network.ts';
+import type { TcpNetworkOptions } from './transport/options.ts';
 import type { ReloadingTls } from './transport/tls.ts';
-import type { Network } from './transport/types.ts';
 import { documentText } from './utf8.ts';
 
 const SEND_QUEUE_BYTES = 64 << 20;
@@ -128,9 +129,19 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     logger.flush();
     process.exit(FATAL);
   };
+  const peerBootstrapper =
+    addresses.formation.kind === 'Peers'
+      ? new (await import('./bootstrap/peer-bootstrap.ts')).PeerBootstrapper(addresses.formation, logger.log)
+      : undefined;
+  const network = { ...networkOptions(config, addresses, peerTls, logger.log), inquiries: peerBootstrapper };
   let member: LocalMember;
   try {
-    member = await startMember({ config, addresses, directory: dataDirectory, logger, metrics, peerTls, onFatal });
+    if (peerBootstrapper !== undefined) {
+      const { forceNewCluster } = await import('./bootstrap/force-new-cluster.ts');
+      const open = () => openDirectory(dataDirectory, config.logArchiveBytes);
+      await forceNewCluster({ isSet: config.membership.forceNewCluster, path: dataDirectory, open, log: logger.log });
+    }
+    member = await startMember({ config, addresses, directory: dataDirectory, logger, metrics, network, onFatal });
   } catch (error) {
     await health?.close();
     await lock.release();
@@ -155,7 +166,16 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
       peer: addresses.advertisePeer,
       data_dir: dataDirectory,
     });
-    if (member.phase.state === 'Parked' && member.phase.reason === 'NoData' && addresses.formation.kind !== 'Wait') {
+    if (config.membership.exitWhenRemoved) {
+      untilRemoved(member, logger.log).then(() => ending.resolve(CLEAN_STOP), ending.reject);
+    }
+    if (peerBootstrapper !== undefined) {
+      peerBootstrapper.run(member, network, forming.signal).catch(ending.reject);
+    } else if (
+      member.phase.state === 'Parked' &&
+      member.phase.reason === 'NoData' &&
+      addresses.formation.kind !== 'Wait'
+    ) {
       autoBootstrap(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
     }
     const { onReady } = hooks;
@@ -217,12 +237,12 @@ type MemberParts = {
   readonly directory: string;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  readonly peerTls: ReloadingTls | null;
+  readonly network: TcpNetworkOptions;
   readonly onFatal: (error: unknown) => void;
 };
 
 async function startMember(parts: MemberParts): Promise<LocalMember> {
-  const { config, addresses, directory, logger, metrics, peerTls, onFatal } = parts;
+  const { config, addresses, directory, logger, metrics, network, onFatal } = parts;
   const { log } = logger;
   const member = await LocalMember.start({
     options: memberOptions(config, addresses, VERSION.quorate),
@@ -231,7 +251,7 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
       return initialSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
     },
     openDirectory: () => openDirectory(directory, config.logArchiveBytes),
-    createNetwork: () => createNetwork(config, addresses, peerTls, log),
+    createNetwork: () => createTcpNetwork(network),
     clock: systemClock,
     random: Math.random,
     observer: createObserver(log, metrics),
@@ -259,8 +279,8 @@ function createObserver(log: Log, metrics: Metrics): Observer {
   };
 }
 
-function createNetwork(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): Network {
-  return createTcpNetwork({
+function networkOptions(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): TcpNetworkOptions {
+  return {
     listen: addresses.listeners.peer[0]!.at,
     alsoListen: addresses.listeners.peer.slice(1).map(({ at }) => at),
     tls,
@@ -274,7 +294,7 @@ function createNetwork(config: Config, addresses: Addresses, tls: ReloadingTls |
     clock: systemClock,
     random: Math.random,
     log: transportLog(log),
-  });
+  };
 }
 
 async function startHealth(

@@ -18,6 +18,7 @@ export type InitialMember = {
   readonly id: number;
   readonly name: string;
   readonly peerAddress: string;
+  /** Empty for a member that had not started. It claims its ID later, through the log. */
   readonly incarnation: Incarnation;
 };
 

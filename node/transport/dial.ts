@@ -90,11 +90,11 @@ export function dial(
     connection.flushSoon();
   };
   try {
-    socket = open(options, peer.address, calledFrom, greet);
-    socket.on('error', (error) => fail(describe(error)));
+    socket = openSocket(options, peer.address, calledFrom, greet);
+    socket.on('error', (error) => fail(describeDialError(error)));
   } catch (error) {
     // Report this failure asynchronously like all others, because the caller does not have our return value yet.
-    queueMicrotask(() => fail(describe(error)));
+    queueMicrotask(() => fail(describeDialError(error)));
   }
   return {
     cancel: () => {
@@ -107,7 +107,12 @@ export function dial(
 }
 
 /** Resolves the name on every attempt, because a rescheduled pod keeps its name but changes its address. */
-function open(options: TcpNetworkOptions, address: string, calledFrom: string | null, connected: () => void): Socket {
+export function openSocket(
+  options: TcpNetworkOptions,
+  address: string,
+  calledFrom: string | null,
+  connected: () => void,
+): Socket {
   const { host, port } = parseAddress(address);
   // Keep the peer's name as the host even if an IP address is given, because its certificate is verified against that
   // name.
@@ -122,8 +127,8 @@ function lookupAs(address: string): LookupFunction {
     all === true ? callback(null, [{ address, family }]) : callback(null, address, family);
 }
 
-function describe(error: unknown): string {
+export function describeDialError(error: unknown): string {
   // A name with several addresses fails with an AggregateError, whose own message is empty.
-  if (error instanceof AggregateError) return error.errors.map(describe).join('; ');
+  if (error instanceof AggregateError) return error.errors.map(describeDialError).join('; ');
   return error instanceof Error ? error.message : String(error);
 }

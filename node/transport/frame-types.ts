@@ -9,6 +9,8 @@ export const FrameType = {
   Goodbye: 4,
   Ping: 5,
   Pong: 6,
+  Inquiry: 7,
+  Answer: 8,
 
   Raft: 16,
   ForwardedProposals: 17,

@@ -2,15 +2,20 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { formatAddress, type HostPort } from './address.ts';
+import { BodyReader } from './body-reader.ts';
 import { Connection, type ConnectionEnd } from './connection.ts';
 import { FrameType } from './frame-types.ts';
 import type { Expected } from './handshake.ts';
 import { type Opening, type Purpose, readOpening, writeRefused, writeWelcome } from './handshake-frames.ts';
+import { isFromEtcdPeer, sendAnswer } from './inquiry.ts';
+import { readJson } from './json-frame.ts';
+import { NO_MIXED_CLUSTERS } from './mixed-cluster.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Hello, RefusedHandshake } from './types.ts';
 
 export type ListenerHandler = {
+  readonly own: Hello;
   /** Returns why the caller is refused, or null to accept it. */
   refuse(hello: Hello, expected: Expected): RefusedHandshake | null;
   /** The handshake succeeded. Replace the connection's handler synchronously. */
@@ -22,20 +27,22 @@ export type ListenerHandler = {
 const MAX_CONNECTIONS = 1024;
 /** How long `close` waits for connections to end cleanly, including those still in the TLS handshake. */
 const CLOSE_MS = 1000;
+/** etcd reconnects many times per second. */
+const ETCD_LOG_INTERVAL_MS = 60_000;
 
 export class Listener {
   readonly #options: TcpNetworkOptions;
-  readonly #own: Hello;
-  readonly #handler: ListenerHandler;
+  readonly #handler: ListenerHandler | null;
   readonly #server: Server;
   /** The servers on further addresses, which pass their connections to `#server`. */
   readonly #others: Server[] = [];
   readonly #greeting = new Set<Socket>();
   readonly #sockets = new Set<Socket>();
+  #etcdLoggedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: TcpNetworkOptions, own: Hello, handler: ListenerHandler) {
+  /** @param handler null for a member without a cluster, which only answers inquiries */
+  constructor(options: TcpNetworkOptions, handler: ListenerHandler | null) {
     this.#options = options;
-    this.#own = own;
     this.#handler = handler;
     const common = { noDelay: true };
     const greet = (socket: Socket): void => this.#greet(socket);
@@ -110,8 +117,13 @@ export class Listener {
       timer.cancel();
       this.#greeting.delete(socket);
     };
+    let isEtcd = false;
+    socket.once('data', (chunk: Buffer) => {
+      isEtcd = isFromEtcdPeer(chunk);
+    });
     const connection = new Connection(socket, this.#options.clock, this.#options.maxFrameBytes, {
       frame: (body) => {
+        if (body[0] === FrameType.Inquiry) return this.#inquired(connection, body, over);
         if (body[0] !== FrameType.Hello) throw new ProtocolError(`a frame of type ${body[0]} came before the hello`);
         const opening = readOpening(body);
         over();
@@ -120,12 +132,39 @@ export class Listener {
       ended: ({ isDeliberate, reason }: ConnectionEnd) => {
         over();
         if (isDeliberate) return;
+        if (isEtcd) return this.#logEtcd(connection.remoteAddress);
         this.#options.log.warn({ address: connection.remoteAddress, reason }, 'peer_handshake_failed');
       },
     });
   }
 
+  /** @param over called after the answer, so that the handshake deadline also limits an inquiry */
+  #inquired(connection: Connection, body: Buffer, over: () => void): void {
+    const { inquiries, log } = this.#options;
+    if (inquiries === undefined) throw new ProtocolError('this member was not started with the command line of etcd');
+    inquiries
+      .answer(readJson(new BodyReader(body)))
+      .then((answer) => sendAnswer(connection, answer))
+      .catch((error: unknown) => {
+        log.warn({ address: connection.remoteAddress, reason: String(error) }, 'peer_handshake_failed');
+        connection.closeWithoutGoodbye();
+      })
+      .finally(over);
+  }
+
+  #logEtcd(address: string): void {
+    const { clock, log } = this.#options;
+    if (clock.nowMs() - this.#etcdLoggedAtMs < ETCD_LOG_INTERVAL_MS) return;
+    this.#etcdLoggedAtMs = clock.nowMs();
+    log.warn({ address, message: `an etcd member connected to the peer port. ${NO_MIXED_CLUSTERS}` }, 'peer_is_etcd');
+  }
+
   #answer(connection: Connection, { hello, purpose, expected }: Opening): void {
+    if (this.#handler === null) {
+      writeRefused(connection.writer, { code: 'NotReady', message: 'this member has no cluster yet; retry later' });
+      connection.closeWithoutGoodbye();
+      return;
+    }
     const refusal = this.#handler.refuse(hello, expected);
     if (refusal !== null) {
       writeRefused(connection.writer, refusal);
@@ -133,7 +172,7 @@ export class Listener {
       this.#handler.refused(connection.remoteAddress, refusal);
       return;
     }
-    writeWelcome(connection.writer, this.#own);
+    writeWelcome(connection.writer, this.#handler.own);
     connection.flushSoon();
     this.#handler.accepted(connection, hello, purpose);
   }

@@ -62,12 +62,14 @@ class SocketNetwork implements TcpNetwork {
   }
 
   async start(hello: Hello, events: NetworkEvents): Promise<void> {
-    const listener = new Listener(this.#options, hello, {
+    const listener = new Listener(this.#options, {
+      own: hello,
       refuse: (theirs, expected) => this.#refuse(theirs, expected),
       accepted: (connection, theirs, purpose) => this.#accepted(connection, theirs, purpose),
       refused: (address, refusal) => events.refused(address, refusal, 'Theirs'),
     });
     this.#running = { hello, events, listener, intake: new SnapshotIntake(events, this.#options.log) };
+    await this.#options.inquiries?.releasePort();
     await listener.listen();
     this.#tick();
     if (this.#listed !== null) this.#link();

@@ -8,6 +8,13 @@ export interface TransportClock {
   after(delayMs: number, callback: () => void): { cancel(): void };
 }
 
+/** Serves inquiries (inquiry.ts). */
+export interface InquiryHandler {
+  answer(question: unknown): Promise<unknown>;
+  /** Called before the network listens, because the handler uses the peer port while the member has no cluster. */
+  releasePort(): Promise<void>;
+}
+
 export type TcpNetworkOptions = {
   /** The listen address. Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
@@ -31,4 +38,6 @@ export type TcpNetworkOptions = {
   /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly log: TransportLog;
+  /** If absent, inquiries are rejected. */
+  readonly inquiries?: InquiryHandler | undefined;
 };

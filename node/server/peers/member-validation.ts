@@ -39,7 +39,8 @@ export function assertValidInitialMembers(
   }
   for (const field of ['id', 'name', 'peerAddress', 'incarnation'] as const) {
     const values = founders.map((initialMember) => initialMember[field]);
-    const twice = values.find((value, at) => values.indexOf(value) !== at);
+    // An empty incarnation marks an unclaimed ID, and there may be several.
+    const twice = values.find((value, at) => value !== '' && values.indexOf(value) !== at);
     if (twice !== undefined) throw invalid(`two initial members have the ${WORDS[field]} ${twice}`);
   }
 }

@@ -1,0 +1,74 @@
+/**
+ * etcd's `--force-new-cluster`: a quorum recovery at startup, before the member contacts any peer.
+ *
+ * The flag is often left in a unit file, where it would split the cluster at the next restart. It therefore takes
+ * effect once, and again only after the member has started without it. A marker file records this.
+ */
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ConfigError } from '../config/parse-config.ts';
+import { EntryKind } from '../raft/types.ts';
+import type { Observer } from '../server/observer.ts';
+import { newerOf } from '../server/state/state-at-start.ts';
+import { describeState } from '../server/stored-state.ts';
+import { DataDamaged, GrantConflict, NewerFormat } from '../storage/errors.ts';
+import { writeRecordFile } from '../storage/record-file.ts';
+import { systemDisk } from '../storage/system-disk.ts';
+import type { DataDirectory } from '../storage/types.ts';
+
+const MARKER = 'force-new-cluster.done';
+
+export type ForceNewClusterOptions = {
+  readonly isSet: boolean;
+  readonly path: string;
+  readonly open: () => Promise<DataDirectory>;
+  readonly log: Observer['log'];
+};
+
+/** @throws ConfigError if this member cannot be the survivor */
+export async function forceNewCluster({ isSet, path, open, log }: ForceNewClusterOptions): Promise<void> {
+  const marker = join(path, MARKER);
+  if (!isSet) return rm(marker, { force: true });
+  if (existsSync(marker)) {
+    return log('warn', 'force_new_cluster_ignored', {
+      message: `--force-new-cluster has already taken effect: remove the flag. To force again, delete ${marker}`,
+    });
+  }
+  let directory: DataDirectory | null = null;
+  try {
+    directory = await open();
+    await keepOnlySelf(directory, log);
+  } catch (error) {
+    if (!(error instanceof GrantConflict || error instanceof DataDamaged || error instanceof NewerFormat)) throw error;
+    throw new ConfigError([`--force-new-cluster: ${error.message}`]);
+  } finally {
+    await directory?.close();
+  }
+  // After a crash before this write, the member is already alone, so the next start changes nothing.
+  await writeRecordFile(systemDisk, path, MARKER, Buffer.alloc(0));
+}
+
+async function keepOnlySelf(directory: DataDirectory, log: Observer['log']): Promise<void> {
+  const { grant } = directory.identity;
+  if (grant.kind === 'None') return;
+  const id = grant.kind === 'Joiner' ? grant.record.memberId : grant.memberId;
+  const applied = directory.engine === null ? null : await describeState(directory.engine);
+  const isListed = ({ members }: { members: readonly { id: number }[] }) => members.some((member) => member.id === id);
+  if (applied === null || !isListed(applied.membership)) {
+    throw new GrantConflict('this member never finished joining, or was removed: choose another surviving member');
+  }
+  const { configuration, entries } = directory.restored;
+  const { members, configIndex } = newerOf(configuration?.membership ?? null, applied.membership)!;
+  const tail = entries.filter(({ index }) => index > applied.index);
+  const mayChange = tail.some(({ index, kind }) => kind === EntryKind.Configuration && index > configIndex);
+  if (members.length === 1 && members[0]!.id === id && !mayChange) return;
+  const record = { clusterId: randomBytes(8).toString('hex'), nonce: randomBytes(8).toString('hex') };
+  await directory.acceptRecovery(record, id, tail);
+  log('warn', 'new_cluster_forced', {
+    old_cluster_id: grant.record.clusterId,
+    cluster_id: record.clusterId,
+    removed: members.filter((member) => member.id !== id).map(({ name }) => name),
+  });
+}

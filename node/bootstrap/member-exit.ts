@@ -1,0 +1,41 @@
+/** Decides when the process ends because its member no longer participates. etcd exits where a member would park. */
+import { ConfigError } from '../config/parse-config.ts';
+import type { LocalMember } from '../server/member.ts';
+import type { Observer } from '../server/observer.ts';
+
+const REJOIN =
+  'run "etcdctl member remove" if the cluster still lists this member, empty its data directory, run ' +
+  '"etcdctl member add", and start it with --initial-cluster-state existing';
+
+/**
+ * Resolves when the cluster has removed the member, which is a clean exit in etcd.
+ *
+ * @throws ConfigError when the member stops participating for another reason
+ */
+export function untilRemoved(member: LocalMember, log: Observer['log']): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const check = (): void => {
+      const { phase } = member;
+      if (phase.state !== 'Parked') return;
+      switch (phase.reason) {
+        case 'Removed':
+          log('warn', 'member_removed', {
+            message: `the member has been permanently removed from the cluster. To join again, ${REJOIN}`,
+          });
+          return resolve();
+        case 'NotAMember':
+        case 'ForeignCluster':
+        case 'Damaged':
+          return reject(new ConfigError([`${phase.message}. To replace this member, ${REJOIN}`]));
+        case 'NewerFormat':
+          return reject(new ConfigError([phase.message]));
+        case 'NoData':
+        case 'Starting':
+        case 'Stopped':
+          return;
+      }
+    };
+    member.onEvent(check);
+    check();
+  });
+}

@@ -1,0 +1,174 @@
+/** Bootstraps or joins a cluster through the peer ports, and answers other members that do so. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
+import { ConfigError } from '../config/parse-config.ts';
+import type { LocalMember } from '../server/member.ts';
+import type { Observer } from '../server/observer.ts';
+import { RequestError } from '../server/request-error.ts';
+import { isUnclaimed } from '../store/execute/membership.ts';
+import { inquire } from '../transport/inquiry.ts';
+import { Listener } from '../transport/listener.ts';
+import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
+import {
+  type Answer,
+  answerSchema,
+  type EmptyStatus,
+  type JoinQuestion,
+  type Question,
+  questionSchema,
+} from './peer-messages.ts';
+import {
+  coordinatorOf,
+  emptyStatus,
+  joinStep,
+  nextPeerStep,
+  type PeerStep,
+  type PeerView,
+  peerAddressesOf,
+  type Self,
+} from './peer-steps.ts';
+
+const POLL_MS = 100;
+/** How long a majority waits for the remaining initial members. Those that start later join the running cluster. */
+const STRAGGLER_WAIT_MS = 3000;
+/** For each of the two steps of a join. Together they stay below the asking member's timeout. */
+const JOIN_STEP = { timeoutMs: 2000 };
+
+export class PeerBootstrapper implements InquiryHandler {
+  readonly #settings: PeerBootstrap;
+  readonly #log: Observer['log'];
+  #member: LocalMember | null = null;
+  /** What this member reports while it waits to bootstrap. */
+  #empty: EmptyStatus | null = null;
+  /** Serves the peer port until the member has a cluster. */
+  #listener: Listener | null = null;
+
+  constructor(settings: PeerBootstrap, log: Observer['log']) {
+    this.#settings = settings;
+    this.#log = log;
+  }
+
+  /**
+   * Resolves when the member has a cluster, which is immediately if it has data.
+   *
+   * @throws ConfigError if it cannot bootstrap or join. The message says what to do.
+   */
+  async run(member: LocalMember, network: TcpNetworkOptions, signal: AbortSignal): Promise<void> {
+    this.#member = member;
+    if (!hasNoData(member)) return;
+    const { name, incarnation } = await member.status();
+    const self = { name, incarnation: incarnation!, settings: this.#settings };
+    try {
+      if (this.#settings.state === 'new' && this.#settings.members.length > 1) {
+        this.#empty = emptyStatus(self, null);
+        this.#listener = new Listener(network, null);
+        await this.#listener.listen();
+      }
+      await this.#form(member, self, network, signal);
+    } catch (error) {
+      // A bootstrap or join through the client API may have come first.
+      if (!(error instanceof RequestError)) throw error;
+      if (hasNoData(member)) throw new ConfigError([`--initial-cluster: ${error.message}`]);
+    } finally {
+      await this.releasePort();
+    }
+  }
+
+  async releasePort(): Promise<void> {
+    const listener = this.#listener;
+    this.#listener = null;
+    await listener?.close();
+  }
+
+  async answer(body: unknown): Promise<Answer> {
+    const { data: question } = questionSchema.safeParse(body);
+    if (question === undefined) return { kind: 'Unavailable', reason: 'it does not support this inquiry' };
+    const member = this.#member;
+    if (member === null) return { kind: 'Unavailable', reason: 'it is starting' };
+    if (question.kind === 'Join') return admit(member, question);
+    const { clusterId, founding } = await member.status();
+    if (clusterId !== null) return { kind: 'InCluster', clusterId, founders: founding?.founders ?? null };
+    return this.#empty ?? { kind: 'Unavailable', reason: 'it is starting' };
+  }
+
+  async #form(member: LocalMember, self: Self, network: TcpNetworkOptions, signal: AbortSignal): Promise<void> {
+    const others = this.#settings.members.filter(({ name }) => name !== self.name);
+    let hasSeenCluster = false;
+    let majoritySinceMs: number | null = null;
+    for (let logged = ''; hasNoData(member); await sleep(POLL_MS, undefined, { signal })) {
+      const views = await Promise.all(
+        others.map(async (peer) => ({ peer, answer: await ask(network, peer, { kind: 'Status' }) })),
+      );
+      signal.throwIfAborted();
+      this.#empty = emptyStatus(self, coordinatorOf(self, views));
+      const next = nextPeerStep(self, views, hasSeenCluster);
+      hasSeenCluster ||= next.kind === 'AskToJoin';
+      const step = next.kind === 'AskToJoin' ? await askToJoin(network, self, next) : next;
+      const nowMs = network.clock.nowMs();
+      majoritySinceMs = step.kind === 'BootstrapSoon' ? (majoritySinceMs ?? nowMs) : null;
+      if (step.kind === 'Refuse') throw new ConfigError([step.message]);
+      if (step.kind === 'Join') return member.join(step.record);
+      if (step.kind === 'Bootstrap' || (step.kind === 'BootstrapSoon' && nowMs - majoritySinceMs! >= STRAGGLER_WAIT_MS))
+        return void (await member.bootstrap(step.record));
+      if (step.message !== logged) this.#log('info', 'forming_waits', { message: step.message });
+      logged = step.message;
+    }
+  }
+}
+
+function hasNoData({ phase }: LocalMember): boolean {
+  return phase.state === 'Parked' && phase.reason === 'NoData';
+}
+
+async function askToJoin(
+  network: TcpNetworkOptions,
+  { name, incarnation, settings }: Self,
+  { peers, claim }: Extract<PeerStep, { kind: 'AskToJoin' }>,
+): Promise<ReturnType<typeof joinStep>> {
+  const peerAddresses = settings.members.filter((peer) => peer.name === name).flatMap(peerAddressesOf);
+  const question: JoinQuestion = { kind: 'Join', name, incarnation, peerAddresses, claim: claim === true };
+  let reason = '';
+  for (const peer of peers) {
+    const answer = await ask(network, peer, question);
+    if (answer.kind === 'Members') return joinStep(question, answer, claim === null);
+    if (answer.kind === 'Rejected') return { kind: 'Refuse', message: `cannot join the cluster: ${answer.reason}` };
+    if (answer.kind === 'Unavailable') reason = ` ('${peer.name}': ${answer.reason})`;
+  }
+  return {
+    kind: 'Wait',
+    message:
+      `waiting for the existing cluster to have a quorum${reason}. If most members have lost their data, start a ` +
+      'member that still has data with --force-new-cluster',
+  };
+}
+
+async function ask(network: TcpNetworkOptions, peer: InitialPeer, question: Question): Promise<PeerView['answer']> {
+  const outcome = await inquire(network, peerAddressesOf(peer)[0]!, question);
+  if (outcome.kind === 'Etcd') return outcome;
+  if (outcome.kind === 'Failed') return { kind: 'Unavailable', reason: outcome.reason };
+  return answerSchema.safeParse(outcome.answer).data ?? { kind: 'Unavailable', reason: 'its answer is invalid' };
+}
+
+/**
+ * Assigns an unclaimed ID to the asking member, and returns the membership. It needs no credentials, because an
+ * administrator has already added the peer address. It never adds a member.
+ */
+async function admit(member: LocalMember, { name, incarnation, peerAddresses, claim }: JoinQuestion): Promise<Answer> {
+  try {
+    const { clusterId, membership } = await member.cluster(JOIN_STEP);
+    const { members, configIndex } = membership;
+    const place = members.find((listed) => isUnclaimed(listed) && peerAddresses.includes(listed.peerAddress));
+    if (!claim || place === undefined || members.some((listed) => listed.incarnation === incarnation)) {
+      return { kind: 'Members', clusterId, members };
+    }
+    // The config index ensures that the ID is still unclaimed when the change is applied.
+    const change = { kind: 'AddLearner', name, peerAddress: place.peerAddress, incarnation } as const;
+    await member.changeMembership(change, configIndex, JOIN_STEP);
+    const claimed = members.map((listed) => (listed === place ? { ...place, name, incarnation } : listed));
+    return { kind: 'Members', clusterId, members: claimed };
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    const isPermanent = error.code === 'member_exists' || error.code === 'invalid_request';
+    return { kind: isPermanent ? 'Rejected' : 'Unavailable', reason: error.message };
+  }
+}

@@ -1,0 +1,84 @@
+/** The inquiries (transport/inquiry.ts) with which members bootstrap and join through their peer ports. */
+import { z } from 'zod';
+import type { InitialMember } from '../storage/types.ts';
+
+export type Question = { readonly kind: 'Status' } | JoinQuestion;
+
+/** Asks for the current membership. */
+export type JoinQuestion = {
+  readonly kind: 'Join';
+  readonly name: string;
+  readonly incarnation: string;
+  readonly peerAddresses: readonly string[];
+  /** Whether to first assign the asking member an unclaimed ID that has one of its peer addresses. */
+  readonly claim: boolean;
+};
+
+/** The status of a member that waits to bootstrap. */
+export type EmptyStatus = {
+  readonly kind: 'Empty';
+  readonly name: string;
+  readonly incarnation: string;
+  /** Its `--initial-cluster`, in a canonical order. */
+  readonly initialCluster: string;
+  readonly tokenHash: string;
+  /** The name of the member that it expects to create the bootstrap record; null until it has asked the others. */
+  readonly coordinator: string | null;
+};
+
+export type ClusterStatus = {
+  readonly kind: 'InCluster';
+  readonly clusterId: string;
+  /** The members of the bootstrap record, if this member accepted one. */
+  readonly founders: readonly InitialMember[] | null;
+};
+
+export type Members = {
+  readonly kind: 'Members';
+  readonly clusterId: string;
+  readonly members: readonly InitialMember[];
+};
+
+export type Answer =
+  | EmptyStatus
+  | ClusterStatus
+  | Members
+  | { readonly kind: 'Unavailable'; readonly reason: string }
+  | { readonly kind: 'Rejected'; readonly reason: string };
+
+const incarnation = z.string().regex(/^[0-9a-f]{32}$/);
+const clusterId = z.string().regex(/^[0-9a-f]{16}$/);
+const members = z.array(
+  z.object({
+    id: z.int().positive(),
+    name: z.string(),
+    peerAddress: z.string(),
+    incarnation: incarnation.or(z.literal('')),
+  }),
+);
+
+export const questionSchema: z.ZodType<Question> = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('Status') }),
+  z.object({
+    kind: z.literal('Join'),
+    name: z.string(),
+    incarnation,
+    peerAddresses: z.array(z.string()),
+    claim: z.boolean(),
+  }),
+]);
+
+export const answerSchema: z.ZodType<Answer> = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('Empty'),
+    name: z.string(),
+    incarnation,
+    initialCluster: z.string(),
+    tokenHash: z.string(),
+    coordinator: z.string().nullable(),
+  }),
+  z.object({ kind: z.literal('InCluster'), clusterId, founders: members.nullable() }),
+  z.object({ kind: z.literal('Members'), clusterId, members }),
+  z.object({ kind: z.literal('Unavailable'), reason: z.string() }),
+  z.object({ kind: z.literal('Rejected'), reason: z.string() }),
+]);

@@ -1,0 +1,188 @@
+/**
+ * Pure decisions of a member without data that knows only the peer URLs of the others. See "Bootstrap through peer
+ * URLs" in docs/internals/operator-contract.md.
+ */
+import { createHash } from 'node:crypto';
+import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
+import { quorumOf } from '../server/leader/membership-guard.ts';
+import type { BootstrapRecord, InitialMember, JoinRecord } from '../storage/types.ts';
+import { isUnclaimed } from '../store/execute/membership.ts';
+import { NO_MIXED_CLUSTERS } from '../transport/mixed-cluster.ts';
+import type { Answer, EmptyStatus, JoinQuestion, Members } from './peer-messages.ts';
+
+export type Self = { readonly name: string; readonly incarnation: string; readonly settings: PeerBootstrap };
+
+/** Another listed member, and its answer to a status inquiry. */
+export type PeerView = { readonly peer: InitialPeer; readonly answer: Answer | { readonly kind: 'Etcd' } };
+
+type Wait = { readonly kind: 'Wait'; readonly message: string };
+type Refuse = { readonly kind: 'Refuse'; readonly message: string };
+
+export type PeerStep =
+  | Wait
+  | Refuse
+  | { readonly kind: 'Bootstrap'; readonly record: BootstrapRecord }
+  /** A majority agrees. The member waits a little for the others, and then bootstraps without them. */
+  | { readonly kind: 'BootstrapSoon'; readonly record: BootstrapRecord; readonly message: string }
+  /** A cluster exists. `claim` is null if no member could confirm that it has this member's bootstrap settings. */
+  | { readonly kind: 'AskToJoin'; readonly peers: readonly InitialPeer[]; readonly claim: boolean | null };
+
+export function peerAddressesOf({ peerUrls }: InitialPeer): string[] {
+  return peerUrls.map((url) => url.replace(/^\w+:\/\/|\/$/g, ''));
+}
+
+export function emptyStatus({ name, incarnation, settings }: Self, coordinator: string | null): EmptyStatus {
+  const entries = settings.members.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`));
+  const initialCluster = entries.sort().join(',');
+  return { kind: 'Empty', name, incarnation, initialCluster, tokenHash: hash(settings.token), coordinator };
+}
+
+/** The member that should create the bootstrap record: the first by name among those that are ready to bootstrap. */
+export function coordinatorOf(self: Self, views: readonly PeerView[]): string {
+  const ready = views.filter((view) => view.answer.kind === 'Empty' && disagreement(self, view) === null);
+  return [self.name, ...ready.map(({ peer }) => peer.name)].sort()[0]!;
+}
+
+/** @param hasSeenCluster whether a listed member has ever reported a cluster, which rules out a new one */
+export function nextPeerStep(self: Self, views: readonly PeerView[], hasSeenCluster: boolean): PeerStep {
+  const etcd = views.find(({ answer }) => answer.kind === 'Etcd');
+  if (etcd !== undefined) return refuse(`${describe(etcd.peer)} runs etcd. ${NO_MIXED_CLUSTERS}`);
+  if (views.some(({ answer }) => answer.kind === 'InCluster')) return stepIntoCluster(self, views);
+  if (self.settings.state === 'new' && !hasSeenCluster) return stepToNewCluster(self, views);
+  if (views.length === 0) {
+    return refuse(
+      '--initial-cluster-state is existing, but the data directory is empty and --initial-cluster lists no other ' +
+        'member: list the members of the cluster to join, or use --initial-cluster-state new',
+    );
+  }
+  return { kind: 'Wait', message: `waiting for a member of the existing cluster: ${explain(self, views)}` };
+}
+
+function stepIntoCluster(self: Self, views: readonly PeerView[]): PeerStep {
+  const running = views.flatMap(({ peer, answer }) => (answer.kind === 'InCluster' ? [{ peer, ...answer }] : []));
+  const records = running.flatMap(({ clusterId, founders }) =>
+    founders === null ? [] : [{ clusterId, founders, snapshotPath: null }],
+  );
+  const record = records.find(({ founders }) => founders.some(({ incarnation }) => incarnation === self.incarnation));
+  if (record !== undefined) return { kind: 'Bootstrap', record };
+  const peers = running.map(({ peer }) => peer);
+  if (self.settings.state === 'existing') return { kind: 'AskToJoin', peers, claim: true };
+  if (records.length === 0) return { kind: 'AskToJoin', peers, claim: null };
+  const matching = records.find(({ clusterId, founders }) => clusterId === clusterIdOf(self.settings, founders));
+  if (matching === undefined) return { kind: 'AskToJoin', peers, claim: false };
+  const sameCluster = running.filter(({ clusterId }) => clusterId === matching.clusterId);
+  return { kind: 'AskToJoin', peers: sameCluster.map(({ peer }) => peer), claim: true };
+}
+
+function stepToNewCluster(self: Self, views: readonly PeerView[]): PeerStep {
+  const { members } = self.settings;
+  const quorum = quorumOf(members.length);
+  const disagreeing = views.filter((view) => disagreement(self, view) !== null);
+  // One misconfigured member must not stop the others, so a member gives up only when it cannot be in a majority.
+  if (members.length - disagreeing.length < quorum) {
+    return refuse(
+      `cannot bootstrap: ${explain(self, disagreeing)}. Give all members the same --initial-cluster and ` +
+        '--initial-cluster-token',
+    );
+  }
+  const coordinator = coordinatorOf(self, views);
+  if (coordinator !== self.name) {
+    return { kind: 'Wait', message: `waiting for '${coordinator}' to bootstrap the cluster` };
+  }
+  const incarnations = new Map([[self.name, self.incarnation]]);
+  for (const view of views) {
+    const { answer } = view;
+    if (answer.kind !== 'Empty' || answer.coordinator !== self.name || disagreeing.includes(view)) continue;
+    incarnations.set(answer.name, answer.incarnation);
+  }
+  const missing = views.filter(({ peer }) => !incarnations.has(peer.name));
+  const message = `waiting for ${explain(self, missing)}`;
+  if (incarnations.size < quorum) return { kind: 'Wait', message };
+  // Absent members are voters with unclaimed IDs. A record therefore needs a majority of all listed members, and since
+  // a member accepts only one record, at most one record can ever elect a leader.
+  const founders = [...members]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .map((member, index) => ({
+      id: index + 1,
+      name: member.name,
+      peerAddress: peerAddressesOf(member)[0]!,
+      incarnation: incarnations.get(member.name) ?? '',
+    }));
+  const record = { clusterId: clusterIdOf(self.settings, founders), founders, snapshotPath: null };
+  return missing.length === 0 ? { kind: 'Bootstrap', record } : { kind: 'BootstrapSoon', record, message };
+}
+
+/** Decides on the membership that a quorum confirmed, after the cluster has handled the question. */
+export function joinStep(
+  { name, incarnation, peerAddresses }: JoinQuestion,
+  { clusterId, members }: Members,
+  isSettingsUnconfirmed: boolean,
+): Wait | Refuse | { readonly kind: 'Join'; readonly record: JoinRecord } {
+  const own = members.find((member) => member.incarnation === incarnation);
+  if (own !== undefined) {
+    const peers = members
+      .filter((member) => member !== own && !isUnclaimed(member))
+      .map((member) => ({ id: member.id, peerAddress: member.peerAddress, incarnation: member.incarnation }));
+    return { kind: 'Join', record: { clusterId, memberId: own.id, incarnation, peers } };
+  }
+  const add = `run "etcdctl member add ${name} --peer-urls=URL", and start it with --initial-cluster-state existing`;
+  const holder = members.find((member) => peerAddresses.includes(member.peerAddress));
+  if (holder === undefined) {
+    return refuse(`cluster ${clusterId} has no member with the peer address ${peerAddresses.join(' or ')}: ${add}`);
+  }
+  if (!isUnclaimed(holder)) {
+    const id = holder.id.toString(16);
+    return refuse(
+      `member ${id} ('${holder.name}') of cluster ${clusterId} has already been bootstrapped, but this data ` +
+        'directory is empty. A member that lost its data cannot keep its ID. Check --data-dir, or run ' +
+        `"etcdctl member remove ${id}", then ${add}`,
+    );
+  }
+  if (holder.name === '') {
+    return refuse(`this member was added to the running cluster ${clusterId}: use --initial-cluster-state existing`);
+  }
+  if (isSettingsUnconfirmed) {
+    return { kind: 'Wait', message: `waiting for a member that bootstrapped cluster ${clusterId}` };
+  }
+  return refuse(
+    `cluster ${clusterId} was bootstrapped with a different --initial-cluster or --initial-cluster-token: use the ` +
+      'values of its other members',
+  );
+}
+
+/**
+ * The incarnations make the ID unique, even if the same settings are used again. The settings let a member that starts
+ * late check that it has the same ones.
+ */
+function clusterIdOf(settings: PeerBootstrap, founders: readonly InitialMember[]): string {
+  const { initialCluster } = emptyStatus({ name: '', incarnation: '', settings }, null);
+  const incarnations = founders.map(({ incarnation }) => incarnation);
+  return hash(JSON.stringify([settings.token, initialCluster, incarnations])).slice(0, 16);
+}
+
+/** Why an empty member cannot bootstrap together with this one; null if it can, or if it is not empty. */
+function disagreement(self: Self, { peer, answer }: PeerView): string | null {
+  if (answer.kind !== 'Empty') return null;
+  const own = emptyStatus(self, null);
+  if (answer.name !== peer.name) return `its --name is '${answer.name}'`;
+  if (answer.initialCluster !== own.initialCluster) return `its --initial-cluster is ${answer.initialCluster}`;
+  return answer.tokenHash === own.tokenHash ? null : 'it has a different --initial-cluster-token';
+}
+
+function explain(self: Self, views: readonly PeerView[]): string {
+  const why = (view: PeerView): string =>
+    'reason' in view.answer ? view.answer.reason : (disagreement(self, view) ?? 'it is waiting too');
+  return views.map((view) => `${describe(view.peer)} (${why(view)})`).join(', ');
+}
+
+function describe({ name, peerUrls }: InitialPeer): string {
+  return `'${name}' at ${peerUrls[0]}`;
+}
+
+function hash(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
+}
+
+function refuse(message: string): Refuse {
+  return { kind: 'Refuse', message };
+}
