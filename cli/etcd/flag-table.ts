@@ -137,7 +137,11 @@ const current = {
   // Access
   cors: mapped(list, '*', 'Origins whose pages may call the JSON gateway.'),
   'host-whitelist': mapped(list, '*', 'Hosts that HTTP requests without TLS may name.'),
-  'enable-grpc-gateway': mapped(bool, 'true', 'Serve the JSON gateway under /v3.'),
+  'enable-grpc-gateway': mapped(
+    bool,
+    'true',
+    'Serve the JSON gateway under /v3. If false, the HTTP API under /v1 and the console are off too.',
+  ),
   'auth-token': mapped(text('KIND'), 'simple', 'Type of authentication tokens: simple, or jwt with its options.'),
   'auth-token-ttl': mapped(uint, '300', 'Time after which an unused simple token expires, in seconds.'),
   'bcrypt-cost': mapped(uint, '10', 'Cost of bcrypt password hashes, from 4 to 31.'),

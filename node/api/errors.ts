@@ -160,8 +160,8 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   no_space: {
     status: 507,
     meaning:
-      'A member’s disk is almost full, so the cluster rejects writes that grow the store. Deletes, compaction ' +
-      'and membership changes still work.',
+      'A member’s disk is almost full or its backend quota is reached, so the cluster rejects writes that grow the ' +
+      'store. Deletes, compaction and membership changes still work.',
   },
 };
 

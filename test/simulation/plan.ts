@@ -155,7 +155,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       { kind: 'Off' },
       { kind: 'Periodic', retentionMs: 2_000, intervalMs: 200 },
     ]),
-    backendQuotaBytes: random.fork('backendQuota').chance(0.1) ? 1 << 30 : null,
+    backendQuotaBytes: random.fork('backend quota').chance(0.1) ? 1 << 30 : null,
     clockRateSpread: random.pick([0, 0.01, 0.08]),
     thinkMs: random.pick(isDeposed ? [3, 15] : [3, 15, 50]),
     mixture: {
