@@ -109,6 +109,7 @@ export async function startClientPort({
       tokens,
       log: logger,
       observe: grpcMetrics(metrics),
+      meter: metrics.etcd?.calls,
     },
     rules?.assertOrigin ?? assertSameOrigin,
   );

@@ -122,7 +122,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const drain = new Drain();
   // Open the health port before reading any data, so that probes do not mistake a long replay for a hung process.
   const health = await startHealth(config, addresses, drain, logger.log);
-  const metrics = createMetrics();
+  const metrics = await memberMetrics(config);
   const onFatal = (error: unknown): void => {
     // The disk failed or an invariant was violated, so nothing that this process does can be trusted anymore.
     logger.log('error', 'fatal', { error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
@@ -260,6 +260,12 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
   noteDamage(member, config.terminationLog);
   collectAfterStart(member, member.phase.state === 'Member');
   return member;
+}
+
+async function memberMetrics({ etcdMetrics: level, backendQuotaBytes: quotaBytes }: Config): Promise<Metrics> {
+  if (level === 'off') return createMetrics();
+  const { createEtcdMetrics } = await import('./metrics/etcd/etcd-metrics.ts');
+  return createMetrics(true, createEtcdMetrics({ level, quotaBytes, version: VERSION }));
 }
 
 function createObserver(log: Log, metrics: Metrics): Observer {

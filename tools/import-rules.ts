@@ -62,6 +62,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/metrics/': {
     allowed: [
       'node/server/',
+      'node/etcd/grpc/method.ts',
+      'node/etcd/grpc/status.ts',
       'node/store/quotas/prefix-quotas.ts',
       'node/transport/types.ts',
       'node/raft/types.ts',
@@ -207,6 +209,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'node/config/',
       'node/metrics/metrics.ts',
+      'node/metrics/etcd/',
       'monitoring/',
       'operator/api/',
       'operator/metrics.ts',

@@ -194,7 +194,7 @@ const current = {
   'log-rotation-config-json': ignored(text('JSON'), '', ROTATION),
   'warning-apply-duration': ignored(duration, '100ms', SLOW_REQUESTS),
   'warning-unary-request-duration': ignored(duration, '300ms', SLOW_REQUESTS),
-  metrics: ignored(text('basic|extensive'), 'basic', 'Quorate always serves the same metrics.'),
+  metrics: mapped(text('basic|extensive'), 'basic', 'extensive adds histograms of gRPC latency.'),
   'enable-pprof': ignored(bool, 'false', 'Quorate is not a Go program, and has no pprof endpoints.'),
   'enable-distributed-tracing': ignored(bool, 'false', TRACING),
   'distributed-tracing-address': ignored(text('ADDRESS'), 'localhost:4317', TRACING),

@@ -47,6 +47,11 @@ test("a member that listens on 0.0.0.0 advertises the machine's address instead 
   );
 });
 
+test("etcd's metrics are always on, at the level of --metrics", () => {
+  const levels = ['', '--metrics=extensive', '--metrics=other'].map((args) => configOf(args).etcdMetrics);
+  assert.deepEqual(levels, ['basic', 'extensive', 'basic']);
+});
+
 test('each address gets one listener', () => {
   const { listeners } = configOf(`--auto-tls --listen-client-http-urls=http://[::1]:1
     --listen-client-urls=http://localhost:2,https://localhost:2,unixs:///run/etcd.sock`);

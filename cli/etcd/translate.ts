@@ -48,7 +48,8 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
     etcdImport: { walDirectory: values['wal-dir'] || null, forceNewCluster },
     autoCompaction: autoCompaction(flags),
     grpcGateway: values['enable-grpc-gateway'],
-    etcdMetrics: true,
+    // etcd treats any other value as basic.
+    etcdMetrics: values.metrics === 'extensive' ? 'extensive' : 'basic',
     logLevel: logLevel(flags),
   };
   return { config, warnings: [...network.warnings, ...cappedLimits(flags)] };

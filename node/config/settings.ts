@@ -288,9 +288,11 @@ const shape = {
     placeholder: 'LEVEL',
     help: 'Minimum log level. Logs are written to standard error as JSON.',
   }),
-  etcdMetrics: always(bool, 'Operation', 'etcd-metrics', 'false', {
-    placeholder: null,
-    help: "Also serve metrics under etcd's names on /metrics, for existing etcd alerts and dashboards.",
+  etcdMetrics: always(oneOf(['off', 'basic', 'extensive'] as const), 'Operation', 'etcd-metrics', 'off', {
+    placeholder: 'LEVEL',
+    help:
+      "Whether /metrics also serves etcd's metrics, for existing etcd alerts and dashboards: off, basic or " +
+      "extensive. As with etcd's --metrics, extensive adds histograms of gRPC latency.",
   }),
   terminationLog: always(filePath, 'Operation', 'termination-log', '/dev/termination-log', {
     placeholder: 'FILE',

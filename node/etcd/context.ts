@@ -6,6 +6,7 @@ import { RequestError } from '../server/request-error.ts';
 import type { Member, MemberPosition } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
+import type { CallMeter } from './grpc/method.ts';
 import { Code, GrpcError } from './grpc/status.ts';
 import { type Header, type Identity, identityOf } from './proto/header.ts';
 
@@ -67,6 +68,8 @@ export type EtcdOptions = {
   readonly log: { error(fields: object, event: string): void };
   /** Called when a gRPC or gateway call ends, with its status code and duration. */
   readonly observe?: (path: string, code: string, seconds: number) => void;
+  /** Present if etcd's metrics are on. */
+  readonly meter?: CallMeter | undefined;
 };
 
 export class EtcdContext {

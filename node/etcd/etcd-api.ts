@@ -23,11 +23,16 @@ export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway };
 
 /** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
 export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
-  const { limits, member, observe: onCall } = options;
+  const { limits, member, meter, observe: onCall } = options;
   const etcd = new EtcdContext(options);
-  const methods = allMethods(etcd);
+  const served = allMethods(etcd);
+  const methods = meter?.attach(served) ?? served;
   const log = (cause: unknown, path: string): void => options.log.error({ err: cause, path }, 'etcd_request_failed');
-  const observe = (path: string, code: Code, seconds: number): void => onCall?.(path, codeName(code), seconds);
+  const onStart = meter?.started.bind(meter);
+  const observe = (path: string, code: Code, seconds: number): void => {
+    onCall?.(path, codeName(code), seconds);
+    meter?.ended(path, code, seconds);
+  };
   const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
   const before = (call: Call, kind: Method['kind']): void => {
     if (call.metadata('hasleader') !== 'true') return;
@@ -44,10 +49,11 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     },
     before,
     errorOf: (error, call) => errorOf(error, call, log),
+    onStart,
     observe,
     stopped: etcdError('stopped'),
     tooMany: etcdError('tooManyRequests'),
     overloaded: etcdError('overloaded'),
   });
-  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, before, observe, log }) };
+  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, before, onStart, observe, log }) };
 }

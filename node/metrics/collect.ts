@@ -10,6 +10,7 @@ import type { PrefixStatus } from '../server/writes/quota-guard.ts';
 import { textOfPrefix } from '../store/quotas/prefix-quotas.ts';
 import type { PeerState } from '../transport/types.ts';
 import type { Metrics } from './metrics.ts';
+import type { MemberSample } from './types.ts';
 
 export type MetricSources = {
   status(): Promise<MemberStatus>;
@@ -35,7 +36,7 @@ const reasons: readonly ParkedReason[] = [
 ];
 const roles: readonly RunningStatus['role'][] = ['Leader', 'Follower', 'Candidate', 'PreCandidate', 'Learner'];
 
-export async function collect(metrics: Metrics, sources: MetricSources): Promise<void> {
+export async function collect(metrics: Metrics, sources: MetricSources): Promise<MemberSample> {
   const [status, disk] = await Promise.all([sources.status(), sources.disk()]);
   collectStatus(metrics, status);
   metrics.ready.set(sources.isReady() ? 1 : 0);
@@ -44,7 +45,8 @@ export async function collect(metrics: Metrics, sources: MetricSources): Promise
   for (const { use, notAfterMs } of sources.certificates()) {
     metrics.certificateNotAfterSeconds.set({ use }, notAfterMs / 1000);
   }
-  collectPeers(metrics, status.state === 'Parked' ? null : status, sources.peers());
+  const peers = sources.peers();
+  collectPeers(metrics, status.state === 'Parked' ? null : status, peers);
   const counts = sources.counts();
   metrics.proposalsPending.set(counts.proposalsPending);
   metrics.keys.set(counts.keyCount);
@@ -54,6 +56,7 @@ export async function collect(metrics: Metrics, sources: MetricSources): Promise
   metrics.logArchiveSizeBytes.set(counts.logArchiveBytes);
   collectLimits(metrics, counts.limits);
   metrics.followBehindSeconds.set(counts.behindSourceMs / 1000);
+  return { status, peers, counts };
 }
 
 function collectStatus(metrics: Metrics, status: MemberStatus): void {
@@ -135,7 +138,7 @@ function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: re
 }
 
 /** Sets a counter to exactly these totals. `inc` alone would add them to those of the previous scrape. */
-function setTotals<Label extends string>(
+export function setTotals<Label extends string>(
   counter: Counter<Label>,
   totals: readonly (readonly [labels: LabelValues<Label>, total: number])[],
 ): void {

@@ -30,8 +30,9 @@ export function httpMetrics(metrics: Metrics, sources: MetricSources): HttpMetri
       ).value += 1;
     },
     exposition: async () => {
-      await collect(metrics, sources);
-      return { contentType: metrics.registry.contentType, text: await metrics.registry.metrics() };
+      const sample = await collect(metrics, sources);
+      const [own, etcd = ''] = await Promise.all([metrics.registry.metrics(), metrics.etcd?.exposition(sample)]);
+      return { contentType: metrics.registry.contentType, text: own + etcd };
     },
   };
 }

@@ -82,6 +82,7 @@ const leading: MetricSources = {
   ],
   counts: () => ({
     proposalsPending: 4,
+    proposalsFailed: 6,
     keyCount: 30,
     leaseCount: 2,
     answerCount: 5,
@@ -114,6 +115,7 @@ const parked: MetricSources = {
   peers: () => [],
   counts: () => ({
     proposalsPending: 0,
+    proposalsFailed: 0,
     keyCount: 0,
     leaseCount: 0,
     answerCount: 0,

@@ -5,6 +5,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { FastCounter } from './fast-counter.ts';
 import { FastHistogram } from './fast-histogram.ts';
+import type { EtcdMetrics } from './types.ts';
 
 /**
  * Sampling interval for the event loop delay. Each sample wakes an idle process, and the measured delay includes this
@@ -12,16 +13,20 @@ import { FastHistogram } from './fast-histogram.ts';
  */
 const EVENT_LOOP_SAMPLE_MS = 25;
 
-export type Metrics = Readonly<ReturnType<typeof declareMetrics>> & { readonly registry: Registry };
+export type Metrics = Readonly<ReturnType<typeof declareMetrics>> & {
+  readonly registry: Registry;
+  /** The metrics under etcd's names, or null if they are off. */
+  readonly etcd: EtcdMetrics | null;
+};
 
 /** @param withProcess whether to include process metrics (CPU, memory, event loop delay, garbage collection) */
-export function createMetrics(withProcess = true): Metrics {
+export function createMetrics(withProcess = true, etcd: EtcdMetrics | null = null): Metrics {
   const registry = new Registry();
   // Process metrics keep their standard names, which existing dashboards expect.
   if (withProcess) {
     collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS });
   }
-  return { registry, ...declareMetrics(registry) };
+  return { registry, etcd, ...declareMetrics(registry) };
 }
 
 function declareMetrics(registry: Registry) {

@@ -1,16 +1,16 @@
 /** Records the events of the member's Raft loop as metrics. */
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
-import type { Observer } from '../server/observer.ts';
 import type { Metrics } from './metrics.ts';
+import type { MetricsObserver } from './types.ts';
 
-export function metricsObserver(metrics: Metrics): Omit<Observer, 'log'> {
+export function metricsObserver(metrics: Metrics): MetricsObserver {
   let lastLeader = NO_MEMBER;
   const seenLeader = (leader: number): void => {
     if (leader === NO_MEMBER || leader === lastLeader) return;
     lastLeader = leader;
     metrics.leaderChanges.inc();
   };
-  return {
+  const observer: MetricsObserver = {
     raftEvent: (event) => {
       if (event.kind === 'RoleChanged') seenLeader(event.leader);
       countElection(metrics, event);
@@ -41,6 +41,7 @@ export function metricsObserver(metrics: Metrics): Omit<Observer, 'log'> {
       (direction === 'sent' ? metrics.snapshotSentBytes : metrics.snapshotReceivedBytes).inc(bytes);
     },
   };
+  return metrics.etcd?.observer(observer) ?? observer;
 }
 
 function countElection(metrics: Metrics, event: RaftEvent): void {

@@ -62,6 +62,7 @@ const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
 
 export type MemberCounts = StoreStats & {
   readonly proposalsPending: number;
+  readonly proposalsFailed: number;
   /** The size of the log that is retained for archiving. */
   readonly logArchiveBytes: number;
   /** See `LeaderDuties`. Known only on the leader. */
@@ -135,6 +136,7 @@ export class LocalMember implements Member {
     return {
       ...(replica?.state.store?.stats() ?? NO_STORE),
       proposalsPending: replica?.writes.pendingCount ?? 0,
+      proposalsFailed: replica?.writes.failedCount ?? 0,
       logArchiveBytes: this.#lifecycle.directory?.log.archiveBytes ?? 0,
       behindSourceMs: replica?.leadership.duties?.behindSourceMs ?? 0,
       limits: this.limits(),

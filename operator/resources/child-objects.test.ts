@@ -7,6 +7,7 @@ import type { Deployment, EndpointSlice, PodDisruptionBudget, Service, StatefulS
 import type { KubeObject } from '../kube/types.ts';
 import { childObjects, prunedKinds } from './child-objects.ts';
 import { grafanaDashboardKind } from './grafana-dashboard.ts';
+import type { PodMonitor } from './pod-monitor.ts';
 import { anySpec, clusterOf, desired, nothingLive } from './testing/specs.ts';
 import type { ChildObject } from './types.ts';
 
@@ -83,6 +84,23 @@ test('monitoring objects have the configured labels', () => {
   const children = childObjects(clusterOf({ monitoring: { labels } }), desired, nothingLive);
   const labelled = children.filter(({ object }) => object.metadata?.labels?.['release'] === labels.release);
   assert.deepEqual(summary(labelled), ['PodMonitor db', 'PrometheusRule db', 'GrafanaDashboard db']);
+});
+
+test("with etcd's metrics, the voters get a job that etcd's alerts select", () => {
+  const endpointsOf = (cluster: ReturnType<typeof clusterOf>) =>
+    named<PodMonitor>(childObjects(cluster, desired, nothingLive), 'PodMonitor', 'db')?.spec.podMetricsEndpoints;
+  const endpoint = { port: 'health', path: '/metrics' };
+  assert.deepEqual(endpointsOf(clusterOf({})), [endpoint]);
+  assert.deepEqual(endpointsOf(clusterOf({ monitoring: { etcdMetrics: 'Disabled' } })), [endpoint]);
+  const cluster = clusterOf({ monitoring: { etcdMetrics: 'Basic' } });
+  const relabeling = {
+    action: 'replace',
+    sourceLabels: ['__meta_kubernetes_pod_label_quorate_dev_set'],
+    regex: 'voters',
+    targetLabel: 'job',
+    replacement: `${cluster.metadata.namespace}/db-etcd`,
+  };
+  assert.deepEqual(endpointsOf(cluster), [{ ...endpoint, relabelings: [relabeling] }]);
 });
 
 test('for any spec, each object has an owner, labels, a unique name and the right kind', () => {

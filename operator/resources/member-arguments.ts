@@ -119,6 +119,13 @@ export function adminCertificatesVariable({ tls: { client } }: RaftClusterSpec):
   return policy === undefined ? [] : [{ name: 'QUORATE_ADMIN_CERTIFICATES', value: policy.toLowerCase() }];
 }
 
+/** `spec.monitoring.etcdMetrics` as an environment variable, because an older image would reject an unknown flag. */
+export function etcdMetricsVariable({
+  monitoring: { etcdMetrics = 'Disabled' },
+}: RaftClusterSpec): typeof podVariables {
+  return etcdMetrics === 'Disabled' ? [] : [{ name: 'QUORATE_ETCD_METRICS', value: etcdMetrics.toLowerCase() }];
+}
+
 function tls({ tls: { peer, client } }: RaftClusterSpec): Readonly<Record<string, string | true>> {
   return {
     ...(peer.mode === 'Disabled'

@@ -1,14 +1,26 @@
 /** Tells the Prometheus operator which pods to scrape (github.com/prometheus-operator/prometheus-operator). */
-import { labels, monitor } from '../api/names.ts';
+import { labels, monitor, setLabel } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Kind, KubeObject } from '../kube/types.ts';
 import { childMeta } from './child-meta.ts';
+
+type Relabeling = {
+  readonly action: 'replace';
+  readonly sourceLabels: readonly string[];
+  readonly regex: string;
+  readonly targetLabel: string;
+  readonly replacement: string;
+};
 
 export type PodMonitor = KubeObject & {
   readonly spec: {
     readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };
     readonly podTargetLabels: readonly string[];
-    readonly podMetricsEndpoints: readonly { readonly port: string; readonly path: string }[];
+    readonly podMetricsEndpoints: readonly {
+      readonly port: string;
+      readonly path: string;
+      readonly relabelings?: readonly Relabeling[];
+    }[];
   };
 };
 
@@ -20,6 +32,8 @@ export const podMonitorKind: Kind<PodMonitor> = {
 };
 
 export function podMonitor(cluster: RaftCluster): PodMonitor {
+  const { etcdMetrics = 'Disabled' } = cluster.spec.monitoring;
+  const relabeled = etcdMetrics === 'Disabled' ? {} : { relabelings: [etcdJob(cluster)] };
   return {
     apiVersion: podMonitorKind.apiVersion,
     kind: podMonitorKind.kind,
@@ -27,7 +41,21 @@ export function podMonitor(cluster: RaftCluster): PodMonitor {
     spec: {
       selector: { matchLabels: { [labels.cluster]: cluster.metadata.name } },
       podTargetLabels: [labels.cluster, labels.set],
-      podMetricsEndpoints: [{ port: 'health', path: '/metrics' }],
+      podMetricsEndpoints: [{ port: 'health', path: '/metrics', ...relabeled }],
     },
+  };
+}
+
+/**
+ * etcd's alerts select `job=~".*etcd.*"`. Readers keep their job, because etcdInsufficientMembers expects every target
+ * to be a voter.
+ */
+function etcdJob({ metadata: { namespace, name } }: RaftCluster): Relabeling {
+  return {
+    action: 'replace',
+    sourceLabels: [`__meta_kubernetes_pod_label_${labels.set.replaceAll(/\W/g, '_')}`],
+    regex: setLabel('Voters'),
+    targetLabel: 'job',
+    replacement: `${namespace}/${name}-etcd`,
   };
 }

@@ -262,6 +262,23 @@ test('other settings do not change the template hash', () => {
   assert.equal(hash(moved), hash(other));
 });
 
+test('monitoring.etcdMetrics reaches a member as a variable, which older images ignore', () => {
+  const before = podOf({});
+  assert.deepEqual(podOf({ monitoring: { etcdMetrics: 'Disabled' } }), before);
+  assert.doesNotMatch(JSON.stringify(before), /etcd.metrics/i);
+  for (const [etcdMetrics, expected] of [
+    ['Basic', 'basic'],
+    ['Extensive', 'extensive'],
+  ] as const) {
+    const { args, env = [] } = memberOf(podOf({ monitoring: { etcdMetrics } }));
+    const variables = Object.fromEntries(
+      env.filter(({ name }) => name.includes('METRICS')).map(({ name, value }) => [name, value]),
+    );
+    assert.equal(parseConfig({}, variables, () => '').etcdMetrics, expected);
+    assert.deepEqual(args, memberOf(before).args);
+  }
+});
+
 test('tls.client.adminCertificates reaches a member as a variable, which older images ignore', () => {
   for (const [adminCertificates, expected] of [
     [undefined, 'auto'],

@@ -10,6 +10,7 @@ import { hashOf } from './hash.ts';
 import {
   adminCertificatesVariable,
   clientScheme,
+  etcdMetricsVariable,
   gracePeriodSeconds,
   logArchiveVariable,
   memberArguments,
@@ -128,6 +129,7 @@ function memberContainer(
       ...heapVariable(spec.resources),
       ...logArchiveVariable(spec),
       ...adminCertificatesVariable(spec),
+      ...etcdMetricsVariable(spec),
       ...(spec.podTemplate.env as Variables),
     ],
     ports: [

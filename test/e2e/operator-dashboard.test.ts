@@ -26,7 +26,7 @@ const ONLY_AFTER_FAILURES = ['quorate_operator_cache_failures_total'];
 test("every panel of the operator's dashboard shows data", async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
-  const prometheus = await Prometheus.start(await forwardedOperators(t, kubectl), true);
+  const prometheus = await Prometheus.start(await forwardedOperators(t, kubectl), { honorLabels: true });
   t.after(() => prometheus.stop());
   const hasData = async (expr: string) => (await prometheus.query(expr)).length > 0;
   await eventually('both operators in Prometheus', 30_000, () => hasData('count(quorate_operator_leader) > 1'));

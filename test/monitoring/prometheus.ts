@@ -13,16 +13,27 @@ export type Target = { readonly address: string; readonly labels: Readonly<Recor
 
 export type Sample = { readonly metric: Readonly<Record<string, string>>; readonly value: readonly [number, string] };
 
+type Options = {
+  /** As in the chart's PodMonitor. */
+  readonly honorLabels?: boolean;
+  /** Alerts that fire as soon as their expression has a result. */
+  readonly alerts?: readonly { readonly alert: string; readonly expr: string }[];
+};
+
 export class Prometheus {
   readonly #url: string;
   readonly #directory: string;
   readonly #process: ChildProcess;
 
-  /** @param honorLabels as in the chart's PodMonitor */
-  static async start(targets: readonly Target[], honorLabels = false): Promise<Prometheus> {
+  static async start(
+    targets: readonly Target[],
+    { honorLabels = false, alerts = [] }: Options = {},
+  ): Promise<Prometheus> {
     const directory = await makeDirectory();
+    await writeFile(path.join(directory, 'alerts.yaml'), stringify({ groups: [{ name: 'alerts', rules: alerts }] }));
     const config = {
-      global: { scrape_interval: '1s', scrape_timeout: '1s' },
+      global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
+      rule_files: ['alerts.yaml'],
       scrape_configs: [
         {
           job_name: 'quorate',

@@ -32,6 +32,7 @@ const integration: Suite = {
   'test/docs/monitoring.test.ts': ['curl', 'prometheus'],
   'test/kubectl/': [],
   'test/monitoring/': ['prometheus'],
+  'test/monitoring/etcd-mixin.test.ts': ['prometheus', 'go'],
   'test/operator/simulation/injected-bugs.test.ts': [],
   'test/processes/': [],
   'test/processes/lost-data.test.ts': ['mount'],

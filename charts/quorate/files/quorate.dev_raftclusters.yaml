@@ -1022,6 +1022,13 @@ spec:
                         - Enabled
                         - Disabled
                       type: string
+                    etcdMetrics:
+                      description: Whether members also serve etcd's metrics, for existing etcd alerts and dashboards. Extensive adds histograms of gRPC latency. If enabled, the PodMonitor sets the job label of voters to NAMESPACE/NAME-etcd, which those alerts select. A change restarts the members one at a time. Images before 0.2.0 ignore it. Defaults to Disabled.
+                      enum:
+                        - Disabled
+                        - Basic
+                        - Extensive
+                      type: string
                     labels:
                       description: Additional labels for these objects, so that Prometheus selects them. For example, kube-prometheus-stack selects only objects whose release label is its Helm release name.
                       default: {}

@@ -26,6 +26,7 @@ export type GatewayOptions = {
   readonly assertSameOrigin: (headers: IncomingHttpHeaders) => void;
   /** Runs before each call's method. @throws any error that `errorOf` handles */
   readonly before: (call: Call, kind: Method['kind']) => void;
+  readonly onStart?: ((path: string) => void) | undefined;
   /** Called when a call ends. */
   readonly observe: (path: string, code: Code, seconds: number) => void;
   readonly log: (error: unknown, path: string) => void;
@@ -103,6 +104,7 @@ export class Gateway {
     const timeoutMs = parseTimeout(request.headers['grpc-timeout'] as string | undefined);
     if (Number.isNaN(timeoutMs)) return fail(response, 400, Code.InvalidArgument, 'malformed grpc-timeout');
     const call = new Call(route.method, metadataOf(request.headers), response, timeoutMs, etcd.limits.requestTimeoutMs);
+    this.#options.onStart?.(route.method);
     this.#calls += 1;
     response.once('close', () => {
       this.#calls -= 1;

@@ -37,6 +37,14 @@ export type Method =
 
 export type Methods = Readonly<Record<string, Method>>;
 
+/** Measures the calls of a method table. */
+export type CallMeter = {
+  /** Returns the methods to serve instead of these. Must be called first, and only once. */
+  attach(methods: Methods): Methods;
+  started(path: string): void;
+  ended(path: string, code: Code, seconds: number): void;
+};
+
 export function unary<Request, Response>(
   decode: Decode<Request>,
   encode: Encode<Response>,

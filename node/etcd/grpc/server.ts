@@ -36,7 +36,9 @@ export type GrpcServerOptions = {
   readonly before: (call: Call, kind: Method['kind']) => void;
   /** Maps an error thrown by a handler to the error sent to the client. */
   readonly errorOf: (error: unknown, call: Call) => GrpcError;
-  /** Called with the status code and duration of every call that reached its handler. */
+  /** Called when a call of a known method arrives. */
+  readonly onStart?: ((path: string) => void) | undefined;
+  /** Called with the status code and duration when a call of a known method ends. */
   readonly observe?: (path: string, code: Code, seconds: number) => void;
   /** The error that ends streaming calls at shutdown. */
   readonly stopped: GrpcError;
@@ -96,12 +98,13 @@ export class GrpcServer implements Http2Service {
     if (!ENCODINGS.has(encoding ?? '')) return refuseEncoding(stream, encoding!);
     const method = this.#methods.get(path);
     if (method === undefined) return refuse(stream, this.#unknownMethod(path));
-    if (this.#calls >= limits.maxCalls) return refuse(stream, method.kind === 'Unary' ? tooMany : overloaded);
     const call = new Call(path, headers, stream, timeoutMs, limits.maxTimeoutMs);
+    this.#options.onStart?.(path);
+    if (this.#calls >= limits.maxCalls) return this.#fail(stream, call, method.kind === 'Unary' ? tooMany : overloaded);
     try {
       before(call, method.kind);
     } catch (error) {
-      return refuse(stream, errorOf(error, call));
+      return this.#fail(stream, call, errorOf(error, call));
     }
     this.#calls += 1;
     if (method.kind === 'Unary') return new UnaryRequest(stream, call, method, this.#unary);
@@ -140,12 +143,15 @@ export class GrpcServer implements Http2Service {
         replyOnce(stream, frame);
         this.#observe(call, Code.Ok);
       },
-      (error: unknown) => {
-        const failure = this.#options.errorOf(error, call);
-        replyFailure(stream, failure);
-        this.#observe(call, failure.code);
-      },
+      (error: unknown) => this.#fail(stream, call, this.#options.errorOf(error, call)),
     );
+  }
+
+  /** Ends a call that has not sent anything yet. */
+  #fail(stream: Stream, call: Call, failure: GrpcError): null {
+    replyFailure(stream, failure);
+    this.#observe(call, failure.code);
+    return null;
   }
 
   #serveServerStream(stream: Stream, call: Call, method: ServerStream): Receiver {
@@ -170,7 +176,7 @@ export class GrpcServer implements Http2Service {
       maxMessageBytes: this.#options.limits.maxMessageBytes,
       budget: this.#budget,
       take,
-      fail: (stream, call, error) => replyFailure(stream, this.#options.errorOf(error, call)),
+      fail: (stream, call, error) => this.#fail(stream, call, this.#options.errorOf(error, call)),
       closed: this.#callClosed,
     };
   }

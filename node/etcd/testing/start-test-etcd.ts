@@ -37,6 +37,7 @@ export async function startTestEtcd(
   limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits> = {},
   options: TestApiOptions = {},
   assertAdmin: EtcdOptions['assertAdmin'] = async () => {},
+  meter?: EtcdOptions['meter'],
 ): Promise<TestEtcd> {
   const faults: { fields: object; event: string }[] = [];
   const calls: string[] = [];
@@ -60,6 +61,7 @@ export async function startTestEtcd(
           tokens: options.tokens ?? new SimpleTokens(),
           log: { error: (fields, event) => void faults.push({ fields, event }) },
           observe: (path, code) => void calls.push(`${path} ${code}`),
+          meter,
         },
         () => {},
       );

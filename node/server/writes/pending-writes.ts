@@ -58,6 +58,8 @@ export class PendingWrites {
   #lowestTerm = Number.MAX_SAFE_INTEGER;
   /** When a write from any member was last applied, which counts as progress for the queued writes. */
   lastAppliedMs: number = Number.NEGATIVE_INFINITY;
+  /** The number of pending writes that have been rejected. */
+  failedCount = 0;
 
   /** @param origin a random number for this process, so that entries from before a restart match no request */
   constructor(origin: number, maxCount: number, maxBytes: number) {
@@ -210,6 +212,7 @@ export class PendingWrites {
     if (!this.#pending.has(pending.sequence)) return;
     const isUncertain = this.#uncertain.has(pending.sequence) && error.code !== 'outcome_unknown';
     this.#forget(pending);
+    this.failedCount += 1;
     pending.reject(isUncertain ? outcomeUnknown(error.message) : error);
   }
 

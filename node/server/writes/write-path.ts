@@ -78,6 +78,11 @@ export class WritePath {
     return this.#own.count;
   }
 
+  /** The number of writes from this member's clients that were pending and then failed. */
+  get failedCount(): number {
+    return this.#own.failedCount;
+  }
+
   /** When this member last applied a write from any member. */
   get lastAppliedMs(): number {
     return this.#own.lastAppliedMs;

@@ -20,6 +20,12 @@ export const monitoring = z.object({
     .describe(
       "Whether to create a GrafanaDashboard for this cluster's members. Auto: if the CRD is installed. Enabled: always; the cluster is Degraded if the CRD is missing. Defaults to Auto.",
     ),
+  etcdMetrics: z
+    .enum(['Disabled', 'Basic', 'Extensive'])
+    .optional()
+    .describe(
+      "Whether members also serve etcd's metrics, for existing etcd alerts and dashboards. Extensive adds histograms of gRPC latency. If enabled, the PodMonitor sets the job label of voters to NAMESPACE/NAME-etcd, which those alerts select. A change restarts the members one at a time. Images before 0.2.0 ignore it. Defaults to Disabled.",
+    ),
   labels: foreignKeys('labels')
     .default({})
     .describe(

@@ -1,0 +1,60 @@
+/** Copies a member's current state into etcd's metrics on each scrape. */
+import type { RunningStatus } from '../../server/member-status.ts';
+import type { PeerState } from '../../transport/types.ts';
+import { setTotals } from '../collect.ts';
+import type { TimingSeries } from '../fast-histogram.ts';
+import { series } from '../series-cache.ts';
+import type { MemberSample } from '../types.ts';
+import type { EtcdSeries } from './metrics.ts';
+
+export function etcdCollector(metrics: EtcdSeries): (sample: MemberSample) => void {
+  const roundTrips = new Map<number, TimingSeries>();
+  return ({ status, peers, counts }) => {
+    const running = status.state === 'Parked' ? null : status;
+    collectStatus(metrics, running);
+    metrics.proposalsPending.set(counts.proposalsPending);
+    setTotals(metrics.proposalsFailed, [[{}, counts.proposalsFailed]]);
+    metrics.keys.set(counts.keyCount);
+    metrics.watchers.set(counts.watcherCount);
+    metrics.slowWatchers.set(counts.unsyncedWatcherCount);
+    collectPeers(metrics, running?.memberId ?? 0, peers);
+    // etcd also observes the smoothed value at an interval, so the rate of scrapes does not affect the quantiles.
+    for (const { id, roundTripMs } of peers) {
+      if (roundTripMs === null) continue;
+      series(roundTrips, id, () => metrics.peerRoundTripSeconds.addSeries({ To: hex(id) })).observe(roundTripMs / 1000);
+    }
+  };
+}
+
+function collectStatus(metrics: EtcdSeries, running: RunningStatus | null): void {
+  metrics.serverId.reset();
+  if (running !== null) metrics.serverId.set({ server_id: hex(running.memberId) }, 1);
+  metrics.hasLeader.set((running?.leader ?? 0) === 0 ? 0 : 1);
+  metrics.isLeader.set(running?.role === 'Leader' ? 1 : 0);
+  metrics.isLearner.set(running?.role === 'Learner' ? 1 : 0);
+  metrics.commitIndex.set(running?.commit ?? 0);
+  metrics.appliedIndex.set(running?.applied ?? 0);
+  metrics.revision.set(running?.store?.revision ?? 0);
+  metrics.compactedRevision.set(running?.store?.compactedRevision ?? 0);
+  const sizeBytes = running === null ? 0 : running.databaseBytes + running.logBytes;
+  metrics.sizeBytes.set(sizeBytes);
+  metrics.sizeInUseBytes.set(sizeBytes);
+}
+
+function collectPeers(metrics: EtcdSeries, ownId: number, peers: readonly PeerState[]): void {
+  const totalsBy = <Label extends string>(label: Label, total: 'bytesSent' | 'bytesReceived' | 'messagesDropped') =>
+    peers.map((peer) => [{ [label]: hex(peer.id) } as Record<Label, string>, peer[total]] as const);
+  setTotals(metrics.peerSentBytes, totalsBy('To', 'bytesSent'));
+  setTotals(metrics.peerReceivedBytes, totalsBy('From', 'bytesReceived'));
+  setTotals(metrics.peerSentFailures, totalsBy('To', 'messagesDropped'));
+  // Reset first, so that a removed member's series disappears.
+  metrics.activePeers.reset();
+  for (const { id, isConnected } of peers) {
+    metrics.activePeers.set({ Local: hex(ownId), Remote: hex(id) }, isConnected ? 1 : 0);
+  }
+}
+
+/** A member ID as etcd's metrics and `etcdctl member list` print it. */
+function hex(id: number): string {
+  return id.toString(16);
+}
