@@ -43,6 +43,9 @@ function verify(flags: Flags, members: readonly InitialPeer[], self: Self): void
   const urls = members.flatMap(({ peerUrls }) => peerUrls);
   const repeated = urls.find((url, index) => urls.indexOf(url) !== index);
   if (repeated !== undefined) throw flags.invalid('initial-cluster', `must not list ${repeated} twice`);
+  if (new Set(urls.map((url) => url.split(':')[0])).size > 1) {
+    throw flags.invalid('initial-cluster', 'is not supported: use either http or https for all peer URLs');
+  }
   const matches =
     listed.peerUrls.length === self.peerUrls.length &&
     listed.peerUrls.every((url) => self.peerUrls.some((own) => mayBeSame(url, own)));

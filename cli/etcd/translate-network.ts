@@ -32,6 +32,13 @@ export function translateNetwork(flags: Flags, dataDir: string, defaultHost: str
   const clientFlags = ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'] as const;
   const client = tlsFor(flags, 'client', clientFlags, dataDir);
   const peer = tlsFor(flags, 'peer', ['listen-peer-urls'], dataDir);
+  if (peer.tls === null && peerUrls.some(hasTls)) {
+    // Members dial with TLS only if they listen with it, so this would silently send plaintext.
+    throw flags.invalid(
+      'initial-advertise-peer-urls',
+      `uses https, so ${flags.where('listen-peer-urls')} must use https too`,
+    );
+  }
   const { cors, 'host-whitelist': hosts, 'client-cert-auth': certificatesNameUsers } = flags.values;
   return {
     config: {
@@ -149,6 +156,10 @@ function tlsFor(
   if (tls.selfSigned !== undefined && restrictions !== '') {
     const [auto, cert] = side === 'peer' ? ['peer-auto-tls', 'peer-cert-file'] : ['auto-tls', 'cert-file'];
     throw new UserError(`${restrictions} cannot be enforced with --${auto}: provide a certificate with --${cert}`);
+  }
+  if (!tls.requireClientCert && restrictions !== '') {
+    const ca = side === 'peer' ? 'peer-trusted-ca-file' : 'trusted-ca-file';
+    throw new UserError(`${restrictions} cannot be enforced unless callers must present a certificate: set --${ca}`);
   }
   return { tls, warnings };
 }

@@ -144,6 +144,15 @@ test("in the image, a relative data directory does not hide the data in etcd's w
   assert.equal(configOf('', { hasData }).dataDir, 'default.etcd');
 });
 
+test('settings that would leave a connection less protected than they say are refused', () => {
+  for (const flag of ['--client-crl-file', '--client-cert-allowed-hostname']) {
+    assertRefused(`${CERTIFICATE} ${flag}=x`, new RegExp(`^${flag} cannot be enforced .* --trusted-ca-file$`));
+    assert.equal(configOf(`${CERTIFICATE} ${flag}=x --trusted-ca-file=ca`).clientTls?.requireClientCert, true);
+  }
+  assertRefused('--initial-advertise-peer-urls=https://localhost:2380', /--listen-peer-urls.* must use https too/);
+  assertRefused('--initial-cluster=default=http://localhost:2380,b=https://b:2380', /either http or https/);
+});
+
 test('QUORATE_* variables set only what etcd has no flag for', () => {
   const config = configOf('', { env: { QUORATE_MIN_FREE_SPACE: '1MiB', QUORATE_DATA_DIR: '/data' } });
   assert.deepEqual([config.minFreeBytes, config.dataDir], [1 << 20, 'default.etcd']);
