@@ -116,6 +116,7 @@ export async function startClientPort({
   const serve: RequestListener = (request, response) => {
     if (!gateway.serve(request, response)) api.listener(request, response);
   };
+  const caFlag = config.clientTls?.flags?.ca ?? '--client-tls-ca';
   const optional = caFile === null ? 'None' : 'Request';
   return startListeners(addresses.listeners, {
     http: rules?.forClients(serve) ?? serve,
@@ -136,7 +137,8 @@ export async function startClientPort({
       files: clientTls,
       clientCertificates: config.clientTls?.requireClientCert === true ? 'Require' : optional,
       certificatesNameUsers: etcdAccess?.certificatesNameUsers ?? true,
-      onRefused: (refusal) => log('warn', 'client_tls_refused', { ...refusal }),
+      onRefused: ({ address, reason }) =>
+        log('warn', 'client_tls_refused', { address, reason: reason.replace('--client-tls-ca', caFlag) }),
     },
   });
 }

@@ -13,7 +13,7 @@ import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { etcdctl } from './etcdctl.ts';
 
-const ca = await makeCa('root');
+const ca = await makeCa('test CA');
 
 /** The first name is also the common name. */
 async function certificate(t: TestContext, ...names: string[]) {
@@ -56,7 +56,8 @@ function call(url: string, options: RequestOptions = {}, body?: object): Promise
       );
     });
     if (body !== undefined) request.setHeader('Content-Type', 'application/json');
-    request.on('error', reject).end(body && JSON.stringify(body));
+    request.on('error', (cause) => reject(new Error(`${url} failed`, { cause })));
+    request.end(body && JSON.stringify(body));
   });
 }
 
@@ -153,7 +154,7 @@ test('a certificate grants only the permissions of its user, and names a user on
     await ready(member);
     assert.equal(await statusOf(`${grpc}/version`, own.tls), 404);
     await assert.rejects(etcdctl(http, ...own.etcdctlFlags, 'get', 'k'));
-    assert.deepEqual(await statuses('/v1/hash'), [200, 200, 200]);
+    assert.deepEqual(await statuses('/v1/hash?revision=1'), [200, 200, 200]);
     for (const path of ['/v1/bootstrap', '/v1/join', '/v1/recover']) {
       assert.match((await call(http + path, root.tls, {})).body, /is disabled on a member that was started as etcd/);
     }
@@ -161,7 +162,7 @@ test('a certificate grants only the permissions of its user, and names a user on
     for (const command of ['user add root --no-password', 'user add alice --no-password', 'auth enable']) {
       await etcdctl(grpc, ...own.etcdctlFlags, ...command.split(' '));
     }
-    for (const path of ['/v1/hash', '/v1/snapshot', '/v1/limits', '/v1/follow']) {
+    for (const path of ['/v1/hash?revision=1', '/v1/snapshot', '/v1/limits', '/v1/follow']) {
       assert.deepEqual(await statuses(path), [200, 403, 401], path);
     }
     for (const path of ['/v1/status', '/v1/cluster']) assert.deepEqual(await statuses(path), [200, 200, 401], path);
@@ -172,7 +173,7 @@ test('a certificate grants only the permissions of its user, and names a user on
   }
   await using member = startAlone(directory.path, port + 2, flags);
   await ready(member);
-  assert.deepEqual(await statuses('/v1/hash'), [401, 401, 401]);
+  assert.deepEqual(await statuses('/v1/hash?revision=1'), [401, 401, 401]);
   await assert.rejects(etcdctl(grpc, ...root.etcdctlFlags, 'put', 'k', 'v'), /user name is empty/);
 });
 
