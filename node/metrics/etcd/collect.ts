@@ -1,5 +1,5 @@
 /** Copies a member's current state into etcd's metrics on each scrape. */
-import type { RunningStatus } from '../../server/member-status.ts';
+import { dbSizeOf, type RunningStatus } from '../../server/member-status.ts';
 import type { PeerState } from '../../transport/types.ts';
 import { setTotals } from '../collect.ts';
 import type { TimingSeries } from '../fast-histogram.ts';
@@ -36,7 +36,7 @@ function collectStatus(metrics: EtcdSeries, running: RunningStatus | null): void
   metrics.appliedIndex.set(running?.applied ?? 0);
   metrics.revision.set(running?.store?.revision ?? 0);
   metrics.compactedRevision.set(running?.store?.compactedRevision ?? 0);
-  const sizeBytes = running === null ? 0 : running.databaseBytes + running.logBytes;
+  const sizeBytes = running === null ? 0 : dbSizeOf(running);
   metrics.sizeBytes.set(sizeBytes);
   metrics.sizeInUseBytes.set(sizeBytes);
 }
