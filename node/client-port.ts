@@ -82,20 +82,22 @@ export async function startClientPort({
     certificateNames: caFile === null || etcdAccess !== null ? null : 'Any',
     certificatePolicy: config.adminCertificates,
   };
-  const api = createHttpApi({
-    member,
-    metrics: shownMetrics,
-    drain,
-    adminAuth,
-    authorize: rules?.authorize,
-    tokens,
-    limits: apiLimits(config),
-    logger,
-    version: VERSION,
-    disk: lastMeasured(disk),
-    statusOf: statusOverHttp(() => clientTls?.requestOptions() ?? null),
-    etcdSnapshotOf,
-  });
+  const api = createHttpApi(
+    {
+      member,
+      metrics: shownMetrics,
+      drain,
+      adminAuth,
+      tokens,
+      limits: apiLimits(config),
+      logger,
+      version: VERSION,
+      disk: lastMeasured(disk),
+      statusOf: statusOverHttp(() => clientTls?.requestOptions() ?? null),
+      etcdSnapshotOf,
+    },
+    rules?.authorize,
+  );
   const { grpc, gateway } = createEtcdApi(
     {
       member,

@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import type { Exchange } from './api/exchange.ts';
+import type { Authorize } from './api/http-api.ts';
 import type { Route } from './api/routes.ts';
 import { assertSameOrigin } from './api/same-origin.ts';
 import type { EtcdAccess } from './config/listeners.ts';
@@ -13,8 +14,7 @@ import type { Member } from './server/types.ts';
 export type EtcdRules = {
   /** The origin check of the JSON gateway. @throws RequestError */
   readonly assertOrigin: (headers: IncomingHttpHeaders) => void;
-  /** An additional check before each route of the HTTP API. @throws RequestError */
-  readonly authorize: (exchange: Exchange, route: Route) => void;
+  readonly authorize: Authorize;
   /** Wraps the handler of the client listeners. */
   readonly forClients: (serve: RequestListener) => RequestListener;
   /** Reduces the handler of the client listeners to the paths of `--listen-metrics-urls`. */

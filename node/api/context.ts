@@ -7,13 +7,11 @@ import type { AdminAuth } from './admin-auth.ts';
 import type { Admission } from './admission-control.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { Drain } from './drain.ts';
-import type { Exchange } from './exchange.ts';
 import type { ApiLimits } from './limits.ts';
 import type { ApiLogger } from './logger.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { OptionDefaults } from './request-options.ts';
-import type { Route } from './routes.ts';
 
 /** The part of node/metrics that the API records and exposes. */
 export type HttpMetrics = {
@@ -27,8 +25,6 @@ export type HttpApiOptions = {
   readonly member: Member;
   readonly metrics: HttpMetrics;
   readonly adminAuth: AdminAuth;
-  /** An additional access check before each route. @throws RequestError */
-  readonly authorize?: ((exchange: Exchange, route: Route) => void) | undefined;
   readonly tokens: Tokens;
   readonly limits: ApiLimits;
   readonly logger: ApiLogger;

@@ -20,7 +20,10 @@ export type HttpApi = {
   endStreams(): void;
 };
 
-export function createHttpApi(options: HttpApiOptions): HttpApi {
+/** An additional access check before each route. @throws RequestError */
+export type Authorize = (exchange: Exchange, route: Route) => void;
+
+export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): HttpApi {
   const { limits, member, statusOf } = options;
   const api: ApiContext = {
     ...options,
@@ -38,7 +41,7 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
   for (const route of routes) {
     app.all(route.path, (request, response) => {
       const exchange = new Exchange(api, request, response, route.path);
-      return serve(exchange, route, request.params as Readonly<Record<string, string>>);
+      return serve(exchange, route, request.params as Readonly<Record<string, string>>, authorize);
     });
   }
   app.use((request, response) => {
@@ -70,7 +73,12 @@ const keyRoute = '/v1/kv/:key';
 /** All unknown paths share one metrics label, to bound cardinality. */
 const unknownRoute = 'unknown';
 
-async function serve(exchange: Exchange, route: Route, parameters: Readonly<Record<string, string>>): Promise<void> {
+async function serve(
+  exchange: Exchange,
+  route: Route,
+  parameters: Readonly<Record<string, string>>,
+  authorize: Authorize | undefined,
+): Promise<void> {
   const { request } = exchange;
   try {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
@@ -86,7 +94,7 @@ async function serve(exchange: Exchange, route: Route, parameters: Readonly<Reco
     }
     if (route.access === 'Administrator') await assertAdministrator(exchange);
     else if (route.access === 'Open' && method === 'GET') await recognizeAdministrator(exchange);
-    exchange.api.authorize?.(exchange, route);
+    authorize?.(exchange, route);
     if (route.access !== 'Probe') exchange.admit();
     await handler(exchange, parameters);
   } catch (error) {

@@ -45,7 +45,10 @@ export function screenClients(server: Server, policy: TlsPolicy, verifyCallerAdd
     socket.on('error', () => socket.destroy());
     void callerProblem(socket, policy, verifyCallerAddress).then((problem) => {
       if (socket.destroyed) return;
-      if (problem === null) return listeners.forEach((listener) => void listener.call(server, socket));
+      if (problem === null) {
+        for (const listener of listeners) listener.call(server, socket);
+        return;
+      }
       socket.destroy();
       server.emit('tlsClientError', new Error(problem), socket);
     });

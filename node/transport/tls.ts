@@ -72,8 +72,7 @@ export class ReloadingTls {
 
   /** The current certificate, key and CAs in PEM, for connections that do not use `connect`. */
   get material(): Material {
-    this.#outgoing.#refresh();
-    return this.#outgoing.#material;
+    return this.#freshOutgoing().#material;
   }
 
   /** Options for an HTTPS request to another member. */
@@ -137,8 +136,14 @@ export class ReloadingTls {
 
   /** Connects to a peer, and presents this member's certificate. */
   connect(options: TcpNetConnectOpts, connected: () => void): Socket {
-    this.#outgoing.#refresh();
-    return connect({ ...options, ...this.#serverCheck(), secureContext: this.#outgoing.#context }, connected);
+    const secureContext = this.#freshOutgoing().#context;
+    return connect({ ...options, ...this.#serverCheck(), secureContext }, connected);
+  }
+
+  #freshOutgoing(): ReloadingTls {
+    const outgoing = this.#outgoing;
+    outgoing.#refresh();
+    return outgoing;
   }
 
   #serverCheck(): ConnectionOptions {
