@@ -104,6 +104,10 @@ export async function startClientPort({
       readiness,
       version: VERSION.etcdserver,
       peerScheme: config.peerTls === null ? 'http' : 'https',
+      reconfiguration:
+        config.formation.kind === 'Peers'
+          ? { ...config.membership, connectedMs: (id) => member.replica?.peers.connectedMs(id) ?? null }
+          : undefined,
       limits: etcdLimits(config),
       policies: config,
       assertAdmin: async (request) => void (await assertAdmin(adminAuth, member.auth(), request, logger)),

@@ -169,9 +169,9 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     if (config.membership.exitWhenRemoved) {
       untilRemoved(member, logger.log).then(() => ending.resolve(CLEAN_STOP), ending.reject);
     }
-    if (peerBootstrapper !== undefined) {
-      peerBootstrapper.run(member, network, forming.signal).catch(ending.reject);
-    } else if (
+    const formed = peerBootstrapper?.run(member, network, forming.signal).catch(ending.reject);
+    if (
+      formed === undefined &&
       member.phase.state === 'Parked' &&
       member.phase.reason === 'NoData' &&
       addresses.formation.kind !== 'Wait'
@@ -179,7 +179,9 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
       autoBootstrap(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
     }
     const { onReady } = hooks;
-    if (onReady !== undefined) whenReady(member, forming.signal, () => onReady(logger.log));
+    if (onReady !== undefined) {
+      void Promise.resolve(formed).then(() => whenReady(member, forming.signal, () => onReady(logger.log)));
+    }
     return await ending.promise;
   } finally {
     forming.abort();

@@ -5,7 +5,7 @@ import { ConfigError } from '../config/parse-config.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { RequestError } from '../server/request-error.ts';
-import { isUnclaimed } from '../store/execute/membership.ts';
+import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
 import { inquire } from '../transport/inquiry.ts';
 import { Listener } from '../transport/listener.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
@@ -49,13 +49,17 @@ export class PeerBootstrapper implements InquiryHandler {
   }
 
   /**
-   * Resolves when the member has a cluster, which is immediately if it has data.
+   * Resolves when the member has a cluster and the role that it was added with.
    *
    * @throws ConfigError if it cannot bootstrap or join. The message says what to do.
    */
   async run(member: LocalMember, network: TcpNetworkOptions, signal: AbortSignal): Promise<void> {
     this.#member = member;
-    if (!hasNoData(member)) return;
+    if (hasNoData(member)) await this.#enterCluster(member, network, signal);
+    await promoteWhenCaughtUp(member, signal);
+  }
+
+  async #enterCluster(member: LocalMember, network: TcpNetworkOptions, signal: AbortSignal): Promise<void> {
     const { name, incarnation } = await member.status();
     const self = { name, incarnation: incarnation!, settings: this.#settings };
     try {
@@ -66,8 +70,8 @@ export class PeerBootstrapper implements InquiryHandler {
       }
       await this.#form(member, self, network, signal);
     } catch (error) {
-      // A bootstrap or join through the client API may have come first.
       if (!(error instanceof RequestError)) throw error;
+      // A bootstrap or join through the client API may have come first.
       if (hasNoData(member)) throw new ConfigError([`--initial-cluster: ${error.message}`]);
     } finally {
       await this.releasePort();
@@ -118,6 +122,21 @@ export class PeerBootstrapper implements InquiryHandler {
 
 function hasNoData({ phase }: LocalMember): boolean {
   return phase.state === 'Parked' && phase.reason === 'NoData';
+}
+
+/** The intent to vote is replicated, so a member that restarts before its promotion continues here. */
+async function promoteWhenCaughtUp(member: LocalMember, signal: AbortSignal): Promise<void> {
+  for (let { replica } = member; replica !== null; { replica } = member) {
+    const { id, state } = replica;
+    if (member.phase.state === 'Member' && replica.hasCaughtUp && state.membership !== null) {
+      if (!awaitsPromotion(state.membership, id)) return;
+      await member.changeMembership({ kind: 'Promote', id }, null, JOIN_STEP).catch((error: unknown) => {
+        // The leader rejects the promotion until this member is in sync.
+        if (!(error instanceof RequestError)) throw error;
+      });
+    }
+    await sleep(POLL_MS, undefined, { signal });
+  }
 }
 
 async function askToJoin(

@@ -53,6 +53,7 @@ const members = z.array(
     id: z.int().positive(),
     name: z.string(),
     peerAddress: z.string(),
+    peerUrls: z.exactOptional(z.array(z.string()).min(1)),
     incarnation: incarnation.or(z.literal('')),
   }),
 );

@@ -106,6 +106,7 @@ function stepToNewCluster(self: Self, views: readonly PeerView[]): PeerStep {
       id: index + 1,
       name: member.name,
       peerAddress: peerAddressesOf(member)[0]!,
+      ...(member.peerUrls.length > 1 ? { peerUrls: member.peerUrls } : {}),
       incarnation: incarnations.get(member.name) ?? '',
     }));
   const record = { clusterId: clusterIdOf(self.settings, founders), founders, snapshotPath: null };

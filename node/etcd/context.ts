@@ -50,6 +50,14 @@ export type AdminRequest = {
   readonly socket: unknown;
 };
 
+/** etcd's rules for membership changes. */
+export type ReconfigurationRules = {
+  readonly strictReconfigCheck: boolean;
+  readonly maxLearners: number | null;
+  /** How long this member has been connected to a peer, or null if it is not. */
+  readonly connectedMs: (id: number) => number | null;
+};
+
 export type EtcdOptions = {
   readonly member: Member;
   /** Readiness as reported by `/readyz`, which includes whether the process is shutting down. */
@@ -60,6 +68,8 @@ export type EtcdOptions = {
   readonly version: string;
   /** The URL scheme for peer addresses, which etcd's API reports as URLs. */
   readonly peerScheme: 'http' | 'https';
+  /** Set if the members use etcd's command line. Otherwise an added member joins with `quorate node --join`. */
+  readonly reconfiguration?: ReconfigurationRules | undefined;
   /** Rejects callers without administrator credentials, if any are configured. Shared with the HTTP API. */
   readonly assertAdmin: (request: AdminRequest) => Promise<void>;
   /** Whether an `authorization` header carries the admin token. */
@@ -80,6 +90,7 @@ export class EtcdContext {
   readonly version: string;
   readonly peerScheme: 'http' | 'https';
   readonly tokens: Tokens;
+  readonly reconfiguration: ReconfigurationRules | undefined;
   readonly #readiness: EtcdOptions['readiness'];
   readonly #assertAdmin: EtcdOptions['assertAdmin'];
   readonly #hasAdminToken: EtcdOptions['hasAdminToken'];
@@ -95,6 +106,7 @@ export class EtcdContext {
     assertAdmin,
     hasAdminToken,
     tokens,
+    reconfiguration,
   }: EtcdOptions) {
     this.#readiness = readiness;
     this.#assertAdmin = assertAdmin;
@@ -105,6 +117,7 @@ export class EtcdContext {
     this.version = version;
     this.peerScheme = peerScheme;
     this.tokens = tokens;
+    this.reconfiguration = reconfiguration;
   }
 
   /** The member, restricted to the caller's permissions. */

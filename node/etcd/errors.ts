@@ -34,6 +34,7 @@ const words = {
   badDowngradeVersion: [Code.InvalidArgument, 'wrong downgrade target version format'],
   unhealthyReconfiguration: [Code.FailedPrecondition, 're-configuration failed due to not enough started members'],
   learnerNotReady: [Code.FailedPrecondition, 'can only promote a learner member which is in sync with leader'],
+  tooManyLearners: [Code.FailedPrecondition, 'too many learner members in cluster'],
   notLearner: [Code.FailedPrecondition, 'can only promote a learner member'],
   notLeader: [Code.FailedPrecondition, 'not leader'],
   badTransferee: [Code.FailedPrecondition, 'bad leader transferee'],

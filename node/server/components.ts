@@ -200,7 +200,10 @@ function agreementParts(
     events: {
       frame: (from, frame) => loop.received(from, frame),
       receiving: (from) => loop.receiving(from),
-      connected: (peer) => loop.connected(peer),
+      connected: (peer) => {
+        peers.connected(peer);
+        loop.connected(peer);
+      },
       snapshotOffered: (from, offer) => snapshots.offered(from, offer),
       refused,
     },

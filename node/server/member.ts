@@ -7,7 +7,7 @@ import type { ApiReadiness } from '../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf, mayHaveLargeResult } from '../store/commands.ts';
-import { isVoter } from '../store/execute/membership.ts';
+import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
 import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
 import { type HistoryPage, historyBytes, type KeyHistory } from '../store/reads/key-history.ts';
 import { resultBytes } from '../store/reads/result-bytes.ts';
@@ -170,7 +170,7 @@ export class LocalMember implements Member {
       memberId: replica.id,
       term: replica.leader.term,
       leader: replica.leader.id,
-      isLearner: membership !== null && !isVoter(membership, replica.id),
+      isLearner: membership !== null && !isVoter(membership, replica.id) && !awaitsPromotion(membership, replica.id),
       revision,
       compactedRevision,
     };
@@ -393,6 +393,7 @@ export class LocalMember implements Member {
     // Check the format on this member, because a leader of an older version would propose even a change that it does
     // not support.
     const command = { kind: 'ChangeMembership', change, expectedConfigIndex: expectedConfigIndex ?? 0 } as const;
+    if (hasDetails(change)) await this.raiseFormat(firstFormatOf(command), options);
     assertKnownToAll(command, this.#serving().state.clusterFormat);
     const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs };
     return this.#callLeader('changeMembership', body, options);

@@ -7,7 +7,8 @@ import type { StateOrigin } from '../storage/data-directory.ts';
 import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
-import { FORMAT } from '../store/formats.ts';
+import { hasDetails } from '../store/execute/membership.ts';
+import { FORMAT, MEMBER_DETAILS_FORMAT } from '../store/formats.ts';
 import { bootstrapRows, recoveryOperations, restoredRows, standbyRows } from '../store/initial-state.ts';
 import { isDeleteInProgress, readMeta } from '../store/rows/meta.ts';
 import { Store } from '../store/store.ts';
@@ -26,9 +27,10 @@ export async function initializeState(engine: Engine, origin: StateOrigin): Prom
   const { record } = origin;
   const membership = initialMembership(record);
   const { clusterId } = record;
+  const format = membership.members.some(hasDetails) ? MEMBER_DETAILS_FORMAT : FORMAT;
   if (record.snapshotPath !== null) await engine.write(await restoredRows(engine, { clusterId, membership }));
   else if (record.isStandby) await engine.write(standbyRows({ clusterId, membership }));
-  else await engine.write(bootstrapRows({ clusterId, membership, format: FORMAT }));
+  else await engine.write(bootstrapRows({ clusterId, membership, format }));
 }
 
 export async function describeState(reader: EngineReader): Promise<LogPosition & { readonly membership: Membership }> {

@@ -18,6 +18,8 @@ export type InitialMember = {
   readonly id: number;
   readonly name: string;
   readonly peerAddress: string;
+  /** Set if the member has several peer URLs. */
+  readonly peerUrls?: readonly string[];
   /** Empty for a member that had not started. It claims its ID later, through the log. */
   readonly incarnation: Incarnation;
 };

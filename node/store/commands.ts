@@ -3,7 +3,8 @@
  * so the compiler requires every property to be defined for a new command.
  */
 import type { AuthChange } from './auth/state.ts';
-import { LARGE_TXN_FORMAT, REPLICATION_FORMAT } from './formats.ts';
+import { hasDetails } from './execute/membership.ts';
+import { LARGE_TXN_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from './txn-size.ts';
 import type { Command, CommandOf, Keys, MembershipChange, Put, Replay, Txn } from './types.ts';
 
@@ -143,7 +144,7 @@ export const COMMANDS = {
     hasLargeResult: false,
   },
   ChangeMembership: {
-    since: ({ change }) => CHANGES_SINCE[change.kind],
+    since: ({ change }) => (hasDetails(change) ? MEMBER_DETAILS_FORMAT : CHANGES_SINCE[change.kind]),
     proposer: 'Member',
     failsIfCorrupt: false,
     failsIfFollowing: false,

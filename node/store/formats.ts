@@ -49,3 +49,9 @@ export const LARGE_TXN_FORMAT = 6;
  * member that verifies JWTs but cannot sign them.
  */
 export const ENABLED_AT_FORMAT = 6;
+
+/**
+ * The first format whose membership has `MemberDetails`. A cluster that runs with etcd's command line adopts it when a
+ * member is added or updated, or if an initial member has several peer URLs.
+ */
+export const MEMBER_DETAILS_FORMAT = 6;

@@ -111,8 +111,11 @@ export type MembershipChange =
    * Adds an unnamed member. The next member that is added with this peer address claims it. Until then, it cannot be
    * promoted.
    */
-  | { readonly kind: 'AddUnclaimed'; readonly peerAddress: string }
-  | { readonly kind: 'UpdateAddress'; readonly id: number; readonly peerAddress: string }
+  | ({ readonly kind: 'AddUnclaimed'; readonly peerAddress: string } & MemberDetails)
+  | ({ readonly kind: 'UpdateAddress'; readonly id: number; readonly peerAddress: string } & Pick<
+      MemberDetails,
+      'peerUrls'
+    >)
   | { readonly kind: 'Promote'; readonly id: number }
   | { readonly kind: 'Remove'; readonly id: number }
   /** Makes exactly these members the voters in one joint change. Other voters are removed from the cluster. */
@@ -380,11 +383,19 @@ export type Result =
  * One member of the cluster. IDs count up from 1 and are never reused. The name, address and incarnation are unique.
  * The name and incarnation are empty until the member is claimed.
  */
-export type MemberRecord = {
+export type MemberRecord = MemberDetails & {
   readonly id: number;
   readonly name: string;
   readonly peerAddress: string;
   readonly incarnation: string;
+};
+
+/** What etcd's API knows about a member beyond its address. Either field requires `MEMBER_DETAILS_FORMAT`. */
+export type MemberDetails = {
+  /** The peer URLs as the user gave them. Members dial only `peerAddress`. */
+  readonly peerUrls?: readonly string[];
+  /** The member starts as a learner, and requests its own promotion once it has caught up. */
+  readonly addedAsVoter?: true;
 };
 
 /** The replicated membership, which is the only authority on which members belong to the cluster. */

@@ -50,7 +50,14 @@ const refused = z.object({
   message: z.string(),
 });
 const goodbye = z.object({ reason: z.string(), refusal: refused.nullable() });
-const member = z.object({ id, name: z.string(), peerAddress: z.string(), incarnation: z.string() });
+const member = z.object({
+  id,
+  name: z.string(),
+  peerAddress: z.string(),
+  incarnation: z.string(),
+  peerUrls: z.exactOptional(z.array(z.string()).min(1)),
+  addedAsVoter: z.exactOptional(z.literal(true)),
+});
 const offer = z.object({
   id: z.string(),
   term: natural,

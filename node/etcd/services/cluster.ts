@@ -1,18 +1,19 @@
 /**
  * `etcdserverpb.Cluster`. In etcd's API, a member is added before it starts. Its incarnation (the random ID of its data
  * directory) is not known yet, so the new member ID is unclaimed. The process that later joins from that peer address
- * claims the ID through a log entry. It starts as a learner even if a voter was requested, and `quorate node --join`
- * promotes it once it has caught up.
+ * claims the ID through a log entry. It starts as a learner even if a voter was requested, so that the cluster
+ * never waits for a member that has not started. It is promoted once it has caught up.
  */
 import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
-import type { MembershipChange } from '../../store/types.ts';
+import type { MemberRecord, MembershipChange } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { etcdError } from '../errors.ts';
 import type { Call } from '../grpc/call.ts';
 import { type Methods, unary } from '../grpc/method.ts';
 import { type HeaderMessage, headerMessage } from '../proto/header.ts';
 import { reflected } from '../proto/reflected.ts';
+import { mayAdd, mayRemove } from './strict-reconfig.ts';
 
 type MemberMessage = {
   readonly ID: number;
@@ -23,6 +24,9 @@ type MemberMessage = {
 };
 type Members = { readonly header: HeaderMessage; readonly members: readonly MemberMessage[] };
 type ById = { readonly ID: bigint };
+
+/** The membership must fit into the small frames of the peer handshake. */
+const MAX_PEER_URLS = 8;
 
 const addRequest = reflected<{ peerURLs: string[]; isLearner: boolean }>('etcdserverpb.MemberAddRequest');
 const addResponse = reflected<Members & { readonly member: MemberMessage }>('etcdserverpb.MemberAddResponse');
@@ -37,12 +41,17 @@ const promoteResponse = reflected<Members>('etcdserverpb.MemberPromoteResponse')
 
 export function clusterMethods(etcd: EtcdContext): Methods {
   return {
-    '/etcdserverpb.Cluster/MemberAdd': unary(addRequest.decode, addResponse.encode, async ({ peerURLs }, call) => {
-      const id = await change(etcd, { kind: 'AddUnclaimed', peerAddress: peerAddressOf(peerURLs) }, call);
+    '/etcdserverpb.Cluster/MemberAdd': unary(addRequest.decode, addResponse.encode, async (request, call) => {
+      const address = addressOf(etcd, request.peerURLs);
+      await assertHealthy(etcd, null, call);
+      if (request.isLearner) await assertBelowMaxLearners(etcd, call);
+      const role = etcd.reconfiguration === undefined || request.isLearner ? {} : ({ addedAsVoter: true } as const);
+      const id = await change(etcd, { kind: 'AddUnclaimed', ...address, ...role }, call);
       const answer = await listed(etcd, call);
       return { ...answer, member: answer.members.find(({ ID }) => ID === id)! };
     }),
     '/etcdserverpb.Cluster/MemberRemove': unary(removeRequest.decode, removeResponse.encode, async ({ ID }, call) => {
+      await assertHealthy(etcd, idOf(ID), call);
       await change(etcd, { kind: 'Remove', id: idOf(ID) }, call);
       return listed(etcd, call);
     }),
@@ -50,7 +59,7 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       updateRequest.decode,
       updateResponse.encode,
       async ({ ID, peerURLs }, call) => {
-        await change(etcd, { kind: 'UpdateAddress', id: idOf(ID), peerAddress: peerAddressOf(peerURLs) }, call);
+        await change(etcd, { kind: 'UpdateAddress', id: idOf(ID), ...addressOf(etcd, peerURLs) }, call);
         return listed(etcd, call);
       },
     ),
@@ -67,6 +76,10 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       promoteRequest.decode,
       promoteResponse.encode,
       async ({ ID }, call) => {
+        if (etcd.reconfiguration !== undefined) {
+          const members = await membersForRoot(etcd, call);
+          if (members.some((member) => member.ID === idOf(ID) && !member.isLearner)) throw etcdError('notLearner');
+        }
         await change(etcd, { kind: 'Promote', id: idOf(ID) }, call);
         return listed(etcd, call);
       },
@@ -84,6 +97,34 @@ async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): 
   }
 }
 
+/** Applies `--strict-reconfig-check`. @param removed the member to remove, or null for an addition */
+async function assertHealthy(etcd: EtcdContext, removed: number | null, call: Call): Promise<void> {
+  if (etcd.reconfiguration?.strictReconfigCheck !== true) return;
+  etcd.memberOf(call).assertRoot();
+  // The local membership lets a member without a quorum respond at once.
+  const status = await etcd.member.status();
+  if (status.state === 'Parked' || status.membership === null) return;
+  const view = {
+    voters: status.membership.voters,
+    self: status.memberId,
+    connectedMs: etcd.reconfiguration.connectedMs,
+  };
+  if (!(removed === null ? mayAdd(view) : mayRemove(view, removed))) throw etcdError('unhealthy');
+}
+
+async function assertBelowMaxLearners(etcd: EtcdContext, call: Call): Promise<void> {
+  const maxLearners = etcd.reconfiguration?.maxLearners ?? null;
+  if (maxLearners === null) return;
+  const learners = (await membersForRoot(etcd, call)).filter(({ isLearner }) => isLearner);
+  if (learners.length >= maxLearners) throw etcdError('tooManyLearners');
+}
+
+async function membersForRoot(etcd: EtcdContext, call: Call): Promise<readonly MemberMessage[]> {
+  const { members } = await listed(etcd, call);
+  etcd.memberOf(call).assertRoot();
+  return members;
+}
+
 async function listed(etcd: EtcdContext, call: Call): Promise<Members> {
   const { membership } = await etcd.memberOf(call).cluster({ timeoutMs: call.timeoutMs });
   return { header: headerMessage(etcd.header()), members: membersOf(etcd, membership) };
@@ -98,23 +139,29 @@ async function listedHere(etcd: EtcdContext, call: Call): Promise<Members> {
 }
 
 function membersOf({ peerScheme }: EtcdContext, { members }: ShownMembership): MemberMessage[] {
-  return members.map(({ id, name, peerAddress, clientUrl, otherClientUrls = [], isVoter }: ShownMember) => ({
-    ID: id,
-    name,
-    peerURLs: [`${peerScheme}://${peerAddress}`],
-    clientURLs: clientUrl === null ? [] : [clientUrl, ...otherClientUrls],
-    isLearner: !isVoter,
-  }));
+  return members.map(
+    ({ id, name, peerAddress, clientUrl, otherClientUrls = [], isVoter, peerUrls, addedAsVoter }: ShownMember) => ({
+      ID: id,
+      name,
+      peerURLs: peerUrls ?? [`${peerScheme}://${peerAddress}`],
+      clientURLs: clientUrl === null ? [] : [clientUrl, ...otherClientUrls],
+      isLearner: !isVoter && addedAsVoter !== true,
+    }),
+  );
 }
 
-/**
- * Converts a list of peer URLs to the single address that a Quorate member has. Anything beyond scheme, host and port
- * is rejected with etcd's errors.
- */
-function peerAddressOf(urls: readonly string[]): string {
-  const [url] = urls;
-  if (url === undefined || urls.length > 1) throw etcdError('badPeerUrls');
-  const address = /^https?:\/\/([^/?#@\s]+:\d{1,5})\/?$/.exec(url)?.[1];
+/** Members dial the first peer URL. Only a cluster that uses etcd's command line accepts and stores several. */
+function addressOf(etcd: EtcdContext, urls: readonly string[]): Pick<MemberRecord, 'peerAddress' | 'peerUrls'> {
+  const peerUrls = urls.map((url) => url.replace(/\/$/, '')).sort();
+  const [peerAddress] = peerUrls.map(peerAddressOf);
+  const maxUrls = etcd.reconfiguration === undefined ? 1 : MAX_PEER_URLS;
+  if (peerAddress === undefined || urls.length > maxUrls) throw etcdError('badPeerUrls');
+  return etcd.reconfiguration === undefined ? { peerAddress } : { peerAddress, peerUrls };
+}
+
+/** Anything beyond scheme, host and port is rejected with etcd's error. */
+function peerAddressOf(url: string): string {
+  const address = /^https?:\/\/([^/?#@\s]+:\d{1,5})$/.exec(url)?.[1];
   if (address === undefined) throw etcdError('badPeerUrls');
   return address;
 }

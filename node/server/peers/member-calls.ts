@@ -39,10 +39,16 @@ export type CallResult<N extends CallName> = MemberCalls[N]['answer'];
 
 const integer = z.int();
 const lease = z.string().regex(/^-?\d+$/);
+const peerUrls = z.exactOptional(z.array(z.string()).min(1));
 const change = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('AddLearner'), name: z.string(), peerAddress: z.string(), incarnation: z.string() }),
-  z.object({ kind: z.literal('AddUnclaimed'), peerAddress: z.string() }),
-  z.object({ kind: z.literal('UpdateAddress'), id: integer, peerAddress: z.string() }),
+  z.object({
+    kind: z.literal('AddUnclaimed'),
+    peerAddress: z.string(),
+    peerUrls,
+    addedAsVoter: z.exactOptional(z.literal(true)),
+  }),
+  z.object({ kind: z.literal('UpdateAddress'), id: integer, peerAddress: z.string(), peerUrls }),
   z.object({ kind: z.literal('Promote'), id: integer }),
   z.object({ kind: z.literal('Remove'), id: integer }),
   z.object({ kind: z.literal('ReplaceVoters'), voters: z.array(integer) }),

@@ -20,6 +20,7 @@ export class Peers {
   readonly #clock: Clock;
   readonly #timings: ReplicationTimings;
   readonly #lastContact = new Map<MemberId, number>();
+  readonly #connectedAt = new Map<MemberId, number>();
 
   /**
    * @param farewellMs how long a removed member can still get responses, because it may have requested its own removal
@@ -80,6 +81,17 @@ export class Peers {
     if (leaving.length === this.#leaving.length) return;
     this.#leaving = leaving;
     this.#connect();
+  }
+
+  connected(id: MemberId): void {
+    this.#connectedAt.set(id, this.#clock.nowMs());
+  }
+
+  /** How long the stream to this peer has been connected, or null if it is not. */
+  connectedMs(id: MemberId): number | null {
+    const atMs = this.#connectedAt.get(id);
+    const isConnected = this.states().some((peer) => peer.id === id && peer.isConnected);
+    return isConnected && atMs !== undefined ? this.#clock.nowMs() - atMs : null;
   }
 
   heardFrom(id: MemberId): void {

@@ -1,6 +1,7 @@
 /** Encodes commands as a kind byte followed by the fields in declaration order. Kind numbers are never reused. */
 import { decodeAuth, decodeAuthChange, encodeAuthChange } from '../auth/state-codec.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
+import { hasDetails } from '../execute/membership.ts';
 import { deletionOf } from '../rows/row-values.ts';
 import type {
   Command,
@@ -22,6 +23,7 @@ import type {
 } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
+import { readDetails, writeDetails } from './membership-codec.ts';
 import { readLimit, writeLimit } from './quota-codec.ts';
 
 const Kind = {
@@ -51,13 +53,15 @@ const Kind = {
 const COMPARISONS: readonly Comparison[] = ['Equal', 'NotEqual', 'Greater', 'Less'];
 const COMPARE_TARGETS: readonly Compare['target'][] = ['Value', 'Create', 'Mod', 'Version', 'Lease'];
 const SORT_TARGETS: readonly SortTarget[] = ['Key', 'Version', 'Create', 'Mod', 'Value'];
-const CHANGES: readonly MembershipChange['kind'][] = [
+/** `WithDetails` is a prefix: the member's details follow, and then the change. */
+const CHANGES: readonly (MembershipChange['kind'] | 'WithDetails')[] = [
   'AddLearner',
   'Promote',
   'Remove',
   'ReplaceVoters',
   'AddUnclaimed',
   'UpdateAddress',
+  'WithDetails',
 ];
 
 export function writeCommand(writer: ByteWriter, command: Command): void {
@@ -415,6 +419,10 @@ function readReplayedEvent(reader: ByteReader, modRevision: number): KeyEvent {
 }
 
 function writeChange(writer: ByteWriter, change: MembershipChange): void {
+  if (hasDetails(change)) {
+    writer.u8(CHANGES.indexOf('WithDetails'));
+    writeDetails(writer, change);
+  }
   writer.u8(CHANGES.indexOf(change.kind));
   switch (change.kind) {
     case 'AddLearner':
@@ -453,6 +461,8 @@ function readChange(reader: ByteReader): MembershipChange {
       return { kind, peerAddress: reader.text() };
     case 'UpdateAddress':
       return { kind, id: reader.varint(), peerAddress: reader.text() };
+    case 'WithDetails':
+      return { ...readDetails(reader), ...readChange(reader) };
   }
 }
 

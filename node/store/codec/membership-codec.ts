@@ -1,8 +1,12 @@
 /** Encodes the membership for the store's metadata and for stored idempotent results. */
 
-import type { MemberRecord, Membership } from '../types.ts';
+import { hasDetails } from '../execute/membership.ts';
+import type { MemberDetails, MemberRecord, Membership } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
+
+const IS_JOINT = 1;
+const HAS_DETAILS = 2;
 
 export function writeMembership(writer: ByteWriter, membership: Membership): void {
   writer.varint(membership.configIndex);
@@ -15,8 +19,10 @@ export function writeMembership(writer: ByteWriter, membership: Membership): voi
     writer.text(member.incarnation);
   }
   writeIds(writer, membership.voters);
-  writer.u8(membership.leaving === null ? 0 : 1);
+  const withDetails = membership.members.some(hasDetails);
+  writer.u8((membership.leaving === null ? 0 : IS_JOINT) | (withDetails ? HAS_DETAILS : 0));
   if (membership.leaving !== null) writeIds(writer, membership.leaving);
+  if (withDetails) for (const member of membership.members) writeDetails(writer, member);
 }
 
 export function readMembership(reader: ByteReader): Membership {
@@ -32,8 +38,22 @@ export function readMembership(reader: ByteReader): Membership {
     });
   }
   const voters = readIds(reader);
-  const leaving = reader.u8() === 0 ? null : readIds(reader);
-  return { configIndex, lastMemberId, members, voters, leaving };
+  const flags = reader.u8();
+  const leaving = flags & IS_JOINT ? readIds(reader) : null;
+  const detailed = flags & HAS_DETAILS ? members.map((member) => ({ ...member, ...readDetails(reader) })) : members;
+  return { configIndex, lastMemberId, members: detailed, voters, leaving };
+}
+
+export function writeDetails(writer: ByteWriter, { peerUrls = [], addedAsVoter }: MemberDetails): void {
+  writer.varint(peerUrls.length);
+  for (const url of peerUrls) writer.text(url);
+  writer.u8(addedAsVoter ? 1 : 0);
+}
+
+export function readDetails(reader: ByteReader): MemberDetails {
+  const peerUrls: string[] = [];
+  for (let left = reader.varint(); left > 0; left -= 1) peerUrls.push(reader.text());
+  return { ...(peerUrls.length === 0 ? {} : { peerUrls }), ...(reader.u8() === 0 ? {} : { addedAsVoter: true }) };
 }
 
 function writeIds(writer: ByteWriter, ids: readonly number[]): void {

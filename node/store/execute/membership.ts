@@ -3,7 +3,7 @@
  * 4.1). A larger change goes through a joint configuration (section 4.3), in which `leaving` is the old voter set.
  */
 import { failed, invariant } from '../errors.ts';
-import type { Failed, MemberRecord, Membership, MembershipChange } from '../types.ts';
+import type { Failed, MemberDetails, MemberRecord, Membership, MembershipChange } from '../types.ts';
 
 /** Voters and learners in the form that the Raft core requires: sorted, with no learner in either voter set. */
 export type VoterSets = {
@@ -15,6 +15,15 @@ export type VoterSets = {
 /** Whether a member votes. In a joint configuration, the members of both voter sets do. */
 export function isVoter({ voters, leaving }: Membership, id: number): boolean {
   return voters.includes(id) || (leaving?.includes(id) ?? false);
+}
+
+/** Whether a member was added as a voter, but does not vote yet. */
+export function awaitsPromotion(membership: Membership, id: number): boolean {
+  return !isVoter(membership, id) && membership.members.some((member) => member.id === id && member.addedAsVoter);
+}
+
+export function hasDetails<T extends MemberRecord | MembershipChange>(value: T): value is T & MemberDetails {
+  return 'peerUrls' in value || 'addedAsVoter' in value;
 }
 
 export function configurationOf(membership: Membership): VoterSets {
@@ -48,7 +57,7 @@ export function applyMembershipChange(
     case 'AddLearner':
       return addLearner(membership, change, index);
     case 'AddUnclaimed':
-      return addUnclaimed(membership, change.peerAddress, index);
+      return addUnclaimed(membership, change, index);
     case 'UpdateAddress':
       return updateAddress(membership, change, index);
     case 'Promote':
@@ -84,33 +93,41 @@ function addLearner(
     if (held !== null) return taken(held, member);
   }
   const id = claimed?.id ?? membership.lastMemberId + 1;
-  const members = [...others, { id, name, peerAddress, incarnation }].sort((a, b) => a.id - b.id);
+  const members = [...others, { ...claimed, id, name, peerAddress, incarnation }].sort((a, b) => a.id - b.id);
   const lastMemberId = Math.max(membership.lastMemberId, id);
   return { membership: { ...membership, configIndex: index, lastMemberId, members }, id };
 }
 
 function addUnclaimed(
   membership: Membership,
-  peerAddress: string,
+  { kind: _, ...added }: Extract<MembershipChange, { kind: 'AddUnclaimed' }>,
   index: number,
 ): { membership: Membership; id: number } | Failed {
-  const holder = membership.members.find((member) => member.peerAddress === peerAddress);
+  const { peerAddress } = added;
+  const holder = membership.members.find((member) => sharesAddress(member, added));
   if (holder !== undefined) return taken(`peer address ${peerAddress}`, holder);
   const id = membership.lastMemberId + 1;
-  const members = [...membership.members, { id, name: '', peerAddress, incarnation: '' }];
+  const members = [...membership.members, { ...added, id, name: '', incarnation: '' }];
   return { membership: { ...membership, configIndex: index, lastMemberId: id, members }, id };
 }
 
 function updateAddress(
   membership: Membership,
-  { id, peerAddress }: Extract<MembershipChange, { kind: 'UpdateAddress' }>,
+  { kind: _, id, ...address }: Extract<MembershipChange, { kind: 'UpdateAddress' }>,
   index: number,
 ): { membership: Membership; id: number } | Failed {
   if (!isMember(membership, id)) return notFound(id);
-  const holder = membership.members.find((member) => member.peerAddress === peerAddress && member.id !== id);
-  if (holder !== undefined) return taken(`peer address ${peerAddress}`, holder);
-  const members = membership.members.map((member) => (member.id === id ? { ...member, peerAddress } : member));
+  const holder = membership.members.find((member) => member.id !== id && sharesAddress(member, address));
+  if (holder !== undefined) return taken(`peer address ${address.peerAddress}`, holder);
+  const moved = ({ peerUrls: _old, ...member }: MemberRecord): MemberRecord => ({ ...member, ...address });
+  const members = membership.members.map((member) => (member.id === id ? moved(member) : member));
   return { membership: { ...membership, configIndex: index, members }, id };
+}
+
+type Addressed = Pick<MemberRecord, 'peerAddress' | 'peerUrls'>;
+
+function sharesAddress(a: Addressed, b: Addressed): boolean {
+  return a.peerAddress === b.peerAddress || (a.peerUrls?.some((url) => b.peerUrls?.includes(url)) ?? false);
 }
 
 function taken(what: string, { id, name }: MemberRecord): Failed {

@@ -195,6 +195,12 @@ export const membershipChanges: fc.Arbitrary<MembershipChange> = changes;
 const laterChanges: fc.Arbitrary<MembershipChange> = fc.oneof(
   record({ kind: fc.constant('AddUnclaimed' as const), peerAddress: fc.string() }),
   record({ kind: fc.constant('UpdateAddress' as const), id: fc.nat(), peerAddress: fc.string() }),
+  record({
+    kind: fc.constant('AddUnclaimed' as const),
+    peerAddress: fc.string(),
+    peerUrls: fc.array(fc.string(), { minLength: 1 }),
+    addedAsVoter: fc.constant(true as const),
+  }),
 );
 
 const authChanges: fc.Arbitrary<AuthChange> = fc.oneof(

@@ -1,0 +1,182 @@
+/** Bootstraps clusters and changes their members with etcd's command line and the real etcdctl. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { type Program, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { until } from '../harness/until.ts';
+import { etcdctl } from './etcdctl.ts';
+
+const NAMES = ['a', 'b', 'c'] as const;
+type Name = (typeof NAMES)[number];
+
+/** The ports and directories of three members. Processes end with the test. */
+async function machines(t: TestContext) {
+  const resources = new AsyncDisposableStack();
+  t.after(() => resources.disposeAsync());
+  const { path } = resources.use(await temporaryDirectory());
+  const port = await freePorts(2 * NAMES.length);
+  const client = (name: Name): string => `http://127.0.0.1:${port + 2 * NAMES.indexOf(name)}`;
+  const peer = (name: Name): string => `http://127.0.0.1:${port + 2 * NAMES.indexOf(name) + 1}`;
+  const flags = (name: Name): string[] => [
+    ...[`--name=${name}`, `--data-dir=${join(path, name)}`],
+    ...[`--listen-client-urls=${client(name)}`, `--advertise-client-urls=${client(name)}`],
+    ...[`--listen-peer-urls=${peer(name)}`, `--initial-advertise-peer-urls=${peer(name)}`],
+  ];
+  return {
+    client,
+    peer,
+    list: (...names: Name[]): string => `--initial-cluster=${names.map((name) => `${name}=${peer(name)}`).join(',')}`,
+    launch: (name: Name, ...more: string[]): Program => resources.use(start(['etcd', ...flags(name), ...more])),
+    launchEtcd: (name: Name, ...more: string[]): void => {
+      const etcd = spawn('etcd', [...flags(name), ...more], { stdio: 'ignore' });
+      const closed = once(etcd, 'close');
+      resources.defer(async () => {
+        etcd.kill('SIGKILL');
+        await closed;
+      });
+    },
+    wipe: (name: Name): void => rmSync(join(path, name), { recursive: true }),
+  };
+}
+
+async function logged(member: Program, pattern: RegExp): Promise<void> {
+  await until(`the log line ${pattern}`, () => {
+    if (pattern.test(member.stderr)) return true;
+    assert.equal(member.child.exitCode, null, member.stderr);
+    return false;
+  });
+}
+
+function ready(member: Program): Promise<void> {
+  return logged(member, /ready to serve client requests/);
+}
+
+async function refused(member: Program, pattern: RegExp): Promise<void> {
+  const { code, stderr } = await member.ended;
+  assert.match(stderr, pattern);
+  assert.doesNotMatch(stderr, /^ +at /m);
+  assert.equal(code, 1);
+}
+
+async function kill(member: Program): Promise<void> {
+  member.child.kill('SIGKILL');
+  await member.ended;
+}
+
+/** Repeats a membership change until the members have been connected for long enough. */
+function whenHealthy(endpoint: string, ...args: string[]): Promise<string> {
+  return until('a healthy cluster', () =>
+    etcdctl(endpoint, ...args).catch((error: Error) => {
+      assert.match(error.message, /unhealthy cluster/);
+      return null;
+    }),
+  );
+}
+
+/** The flags that `etcdctl member add` prints as variables. */
+function printedFlags(output: string): string[] {
+  const variables = [...output.matchAll(/^ETCD_(\w+)="(.*)"$/gm)];
+  assert.equal(variables.length, 4, output);
+  return variables.map(([, name, value]) => `--${name!.toLowerCase().replaceAll('_', '-')}=${value}`);
+}
+
+async function voters(endpoint: string): Promise<string[]> {
+  const { members } = (await (await fetch(`${endpoint}/v1/status`)).json()) as {
+    members: { name: string; role: string }[];
+  };
+  return members.filter(({ role }) => role === 'Voter').map(({ name }) => name);
+}
+
+test('a majority bootstraps, a late member joins, and a wiped member must be replaced', async (t) => {
+  const { client, peer, list, launch, wipe } = await machines(t);
+  const all = list('a', 'b', 'c');
+  const c = launch('c', all);
+  await logged(c, /waiting for 'a' at .*, 'b' at /);
+  const b = launch('b', all);
+  await Promise.all([ready(b), ready(c)]);
+  await etcdctl(client('b'), 'put', 'key', 'value');
+
+  await refused(launch('a', all, '--initial-cluster-token=other'), /different .* --initial-cluster-token/);
+  const a = launch('a', all);
+  await ready(a);
+  await kill(b);
+  await until('a quorum of the late member and one other', () => etcdctl(client('a'), 'put', 'other', 'value'), {
+    retryOnError: true,
+  });
+
+  wipe('b');
+  await refused(launch('b', all), /member 2 \('b'\) .* has already been bootstrapped.*etcdctl member remove 2/);
+  await refused(launch('b', all, '--initial-cluster-state=existing'), /etcdctl member remove 2/);
+  await etcdctl(client('a'), 'member', 'remove', '2');
+  await refused(launch('b', all, '--initial-cluster-state=existing'), /has no member with the peer address/);
+  const added = await whenHealthy(client('a'), 'member', 'add', 'b', `--peer-urls=${peer('b')}`);
+  await ready(launch('b', ...printedFlags(added)));
+  assert.deepEqual(await voters(client('b')), ['a', 'c', 'b']);
+  assert.equal(await etcdctl(client('b'), 'get', 'key'), 'key\nvalue\n');
+});
+
+test('members join without credentials, a learner waits for its promotion, and a removed member exits', async (t) => {
+  const { client, peer, list, launch } = await machines(t);
+  await ready(launch('a', list('a'), '--strict-reconfig-check=false'));
+  for (const command of ['user add root:secret', 'user grant-role root root', 'auth enable']) {
+    await etcdctl(client('a'), ...command.split(' '));
+  }
+  const member = (...args: string[]): Promise<string> => etcdctl(client('a'), '--user=root:secret', 'member', ...args);
+  await assert.rejects(etcdctl(client('a'), 'member', 'add', 'b', `--peer-urls=${peer('b')}`), /user name is empty/);
+
+  const urls = `${peer('b')},${peer('b').replace('127.0.0.1', 'localhost')}`;
+  const flags = printedFlags(await member('add', 'b', '--learner', `--peer-urls=${urls}`));
+  await assert.rejects(member('add', 'c', '--learner', `--peer-urls=${peer('c')}`), /too many learner members/);
+  await assert.rejects(member('add', 'c', `--peer-urls=${urls.split(',')[1]}`), /Peer URLs already exists/);
+  await assert.rejects(member('promote', '2'), /in sync with leader/);
+  const b = launch('b', ...flags);
+  await ready(b);
+  assert.ok((await member('list')).includes(`2, started, b, ${urls}, ${client('b')}, true`));
+  await until('the promotion', () => member('promote', '2'), { retryOnError: true });
+
+  assert.match(await member('add', 'c', `--peer-urls=${peer('c')}`), /ETCD_INITIAL_CLUSTER="a=.*,b=.*,b=.*,c=/);
+  assert.ok((await member('list')).includes(`3, unstarted, , ${peer('c')}, , false`));
+  await assert.rejects(member('promote', '3'), /can only promote a learner member\n/);
+
+  await member('remove', '2');
+  const { code, stderr } = await b.ended;
+  assert.match(stderr, /permanently removed from the cluster/);
+  assert.equal(code, 0);
+});
+
+test('--force-new-cluster keeps the data, and does not split the cluster when the flag stays', async (t) => {
+  const { client, peer, list, launch, wipe } = await machines(t);
+  let [a, b] = [launch('a', list('a', 'b')), launch('b', list('a', 'b'))];
+  await ready(a);
+  await etcdctl(client('a'), 'put', 'key', 'value');
+  await Promise.all([kill(a), kill(b)]);
+
+  a = launch('a', list('a', 'b'), '--force-new-cluster');
+  await ready(a);
+  assert.deepEqual(await voters(client('a')), ['a']);
+  assert.equal(await etcdctl(client('a'), 'get', 'key'), 'key\nvalue\n');
+  await refused(launch('b', list('a', 'b')), /belongs to cluster .* empty its data directory/);
+
+  wipe('b');
+  b = launch('b', ...printedFlags(await etcdctl(client('a'), 'member', 'add', 'b', `--peer-urls=${peer('b')}`)));
+  await ready(b);
+  await kill(a);
+  a = launch('a', list('a', 'b'), '--force-new-cluster');
+  await ready(a);
+  assert.match(a.stderr, /force_new_cluster_ignored/);
+  assert.deepEqual(await voters(client('a')), ['a', 'b']);
+});
+
+test('a member reports that a cluster cannot mix etcd and Quorate, whichever side connects', async (t) => {
+  const { list, launch, launchEtcd } = await machines(t);
+  const a = launch('a', list('a'));
+  await ready(a);
+  launchEtcd('b', list('a', 'b', 'c'));
+  await logged(a, /cannot mix etcd and Quorate.*from-etcd\.md.*peer_is_etcd/);
+  await refused(launch('c', list('b', 'c')), /'b' at \S+ runs etcd\. A cluster cannot mix etcd and Quorate/);
+});
