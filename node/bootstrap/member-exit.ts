@@ -23,8 +23,14 @@ export function untilRemoved(member: LocalMember, log: Observer['log']): Promise
             message: `the member has been permanently removed from the cluster. To join again, ${REJOIN}`,
           });
           return resolve();
+        case 'ForeignCluster': {
+          // The peers may have lost their data and bootstrapped again, which leaves this member with the only copy.
+          const remedy =
+            'Check which cluster has the data that you need. To keep the data of this member, stop the others and ' +
+            `start it with --force-new-cluster. To discard it, ${REJOIN}`;
+          return reject(new ConfigError([`${phase.message}. ${remedy}`]));
+        }
         case 'NotAMember':
-        case 'ForeignCluster':
         case 'Damaged':
           return reject(new ConfigError([`${phase.message}. To replace this member, ${REJOIN}`]));
         case 'NewerFormat':
