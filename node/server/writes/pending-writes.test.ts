@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Proposal, Result } from '../../store/types.ts';
+import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
 
@@ -58,6 +58,21 @@ test('a proposal gets the result of the entry that carries its origin and sequen
   proposals.answer(proposalOf(ORIGIN, pending.sequence), done);
   assert.equal(outcome.result, done);
   assert.equal(proposals.count, 0);
+});
+
+test('a rejection that is not stored leaves the outcome of a resubmitted write unknown', () => {
+  const outcomeOf = (code: StoreErrorCode, isResubmitted: boolean): string | undefined => {
+    const { proposals, add } = setUp();
+    const { pending, outcome } = add({ isIdempotent: true });
+    proposals.markHandedOver(take(proposals), 3, 0);
+    if (isResubmitted) proposals.entriesSkipped();
+    proposals.answer(proposalOf(ORIGIN, pending.sequence), { kind: 'Failed', code, message: '' });
+    return outcome.error?.code ?? outcome.result?.kind;
+  };
+  for (const code of ['auth_outdated', 'corrupt', 'follower', 'no_space'] as const) {
+    assert.deepEqual([outcomeOf(code, false), outcomeOf(code, true)], ['Failed', 'outcome_unknown'], code);
+  }
+  assert.equal(outcomeOf('lease_not_found', true), 'Failed');
 });
 
 test('an entry from an earlier process does not resolve a proposal with the same sequence', () => {

@@ -8,7 +8,7 @@
  * A queued write can be dropped at no cost. It therefore stays queued until its caller's deadline, provided that other
  * writes make progress.
  */
-import type { Proposal, Result } from '../../store/types.ts';
+import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 
 export type Pending = {
@@ -36,6 +36,12 @@ export type Pending = {
   /** The term of the leader that the write was handed to, or 0 while it waits for a leader. */
   term: number;
 };
+
+/**
+ * Rejections that the store does not record under the idempotency key. The other copy of a resubmitted write can still
+ * take effect, for example after an alarm is disarmed.
+ */
+const UNSTORED_REJECTIONS: ReadonlySet<StoreErrorCode> = new Set(['auth_outdated', 'corrupt', 'follower', 'no_space']);
 
 export class PendingWrites {
   readonly origin: number;
@@ -173,6 +179,10 @@ export class PendingWrites {
     if (proposal.origin !== this.origin) return;
     const pending = this.#pending.get(proposal.sequence);
     if (pending === undefined) return;
+    if (result.kind === 'Failed' && UNSTORED_REJECTIONS.has(result.code) && this.#uncertain.has(pending.sequence)) {
+      this.reject(pending, outcomeUnknown(result.message));
+      return;
+    }
     this.#forget(pending);
     pending.resolve(result);
   }
