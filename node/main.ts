@@ -264,10 +264,10 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
   return member;
 }
 
-async function memberMetrics({ etcdMetrics: level, backendQuotaBytes: quotaBytes }: Config): Promise<Metrics> {
+async function memberMetrics({ etcdMetrics: level }: Config): Promise<Metrics> {
   if (level === 'off') return createMetrics();
   const { createEtcdMetrics } = await import('./metrics/etcd/etcd-metrics.ts');
-  return createMetrics(true, createEtcdMetrics({ level, quotaBytes, version: VERSION }));
+  return createMetrics(true, createEtcdMetrics({ level, version: VERSION }));
 }
 
 function createObserver(log: Log, metrics: Metrics): Observer {

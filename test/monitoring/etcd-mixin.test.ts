@@ -4,9 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { absentSeries } from '../../node/metrics/etcd/absent.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
+import { CLI, etcdCommand } from '../harness/member-commands.ts';
+import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
 import { until } from '../harness/until.ts';
 import { etcdMixin, type Mixin } from './etcd-mixin.ts';
-import { Prometheus } from './prometheus.ts';
+import { Prometheus, type Target } from './prometheus.ts';
 
 /** These alerts compare a latency with a threshold, so their state depends on the speed of the machine. */
 const latencyAlerts = [
@@ -16,29 +18,35 @@ const latencyAlerts = [
   'etcdHighCommitDurations',
 ];
 
+const QUOTA_BYTES = 1_000_000;
+
 let mixin: Mixin;
+/** Three members of `quorate node`, which have no quota. */
 let cluster: LocalCluster;
+/** One member of `quorate etcd`, with a quota. */
+let single: ProcessCluster;
 let prometheus: Prometheus;
 
 before(async () => {
   mixin = await etcdMixin();
+  single = new ProcessCluster(await makeClusterDirectory());
+  const flags = ['--log-level=error', `--quota-backend-bytes=${QUOTA_BYTES}`];
+  await single.bootstrap(1, (member, all) => [process.execPath, CLI, ...etcdCommand(member, all, flags)]);
   cluster = await LocalCluster.form(3, ['--etcd-metrics=extensive']);
   await cluster.settled();
-  const targets = cluster.members.map(({ url, name }) => ({
-    address: new URL(url).host,
-    labels: { job: 'etcd', pod: name },
-  }));
+  const targets = [...targetsOf(cluster, 'etcd'), ...targetsOf(single, 'single-etcd')];
   prometheus = await Prometheus.start(targets, { alerts: mixin.alerts });
   // Rates need two scrapes with traffic between them.
   await until('scraped puts on every member', async () => {
     for (const member of cluster.members) await put(member);
-    return (await prometheus.query('rate(grpc_server_handled_total{grpc_method="Put"}[1m]) > 0')).length >= 3 || null;
+    return (await prometheus.query('rate(grpc_server_handled_total{grpc_method="Put"}[1m]) > 0')).length >= 3;
   });
 });
 
 after(async () => {
   await prometheus?.stop();
   await cluster?.remove();
+  await single?.remove();
 });
 
 test('every metric that the mixin names is served, or documented as absent', async () => {
@@ -78,21 +86,29 @@ test('every query of the dashboard returns data', async () => {
   assert.ok(mixin.panelQueries.length >= 15);
   for (const query of mixin.panelQueries) {
     const expr = query.replaceAll('$cluster', 'etcd').replaceAll('$__rate_interval', '5m');
-    await until(`data for ${expr}`, async () => (await prometheus.query(expr)).length > 0 || null);
+    await until(`data for ${expr}`, async () => (await prometheus.query(expr)).length > 0);
   }
 });
 
-test('no alert is active on a healthy cluster', async () => {
+test('no alert is active on a healthy cluster, with or without a quota', async () => {
+  const samples = 'count_over_time(etcd_server_quota_backend_bytes[5m]) > 1';
+  await until('two scrapes of the quota', async () => (await prometheus.query(samples)).length > 0);
   for (const { alert, expr } of mixin.alerts.filter(({ alert }) => !latencyAlerts.includes(alert))) {
-    await until(`${alert} to be inactive`, async () => (await prometheus.query(expr)).length === 0 || null);
+    await until(`${alert} to be inactive`, async () => (await prometheus.query(expr)).length === 0);
   }
 });
 
 test('each latency alert has a value for every member', async () => {
   for (const { alert, expr } of mixin.alerts.filter(({ alert }) => latencyAlerts.includes(alert))) {
-    const members = `count by (pod) (${expr.replace(/> [\d.]+\s*$/, '> 0')})`;
-    await until(`values for ${alert}`, async () => (await prometheus.query(members)).length === 3 || null);
+    const members = `count by (pod) (${expr.replace(/> [\d.]+\s*$/, '> 0')} and on (job) up{job="etcd"})`;
+    await until(`values for ${alert}`, async () => (await prometheus.query(members)).length === 3);
   }
+});
+
+test('a database that approaches its quota fires the quota alerts', async () => {
+  assert.equal(await put(single.members[0]!, 'v'.repeat(0.97 * QUOTA_BYTES)), 200);
+  await firing('etcdDatabaseQuotaLowSpace', 'job="single-etcd"');
+  await firing('etcdExcessiveDatabaseGrowth', 'job="single-etcd"');
 });
 
 test('a member that is down fires etcdMembersDown, and its peers count failed messages', async () => {
@@ -100,16 +116,16 @@ test('a member that is down fires etcdMembersDown, and its peers count failed me
   const follower = cluster.members.find((member) => member !== leader)!;
   const { member_id } = await cluster.answerOf(follower);
   await cluster.kill(follower);
-  await firing('etcdMembersDown');
+  await firing('etcdMembersDown', 'job="etcd"');
   const failures = `rate(etcd_network_peer_sent_failures_total{To="${member_id!.toString(16)}"}[10s]) > 0.01`;
-  await until('failed messages', async () => (await prometheus.query(failures)).length > 0 || null);
+  await until('failed messages', async () => (await prometheus.query(failures)).length > 0);
 });
 
 test('quorum loss fires etcdNoLeader, and writes count as failed', async () => {
   const [survivor, other] = cluster.members.filter(({ process }) => !process.killed) as [Member, Member];
   await cluster.kill(other);
-  await firing('etcdNoLeader', `pod="${survivor.name}"`);
-  await firing('etcdInsufficientMembers');
+  await firing('etcdNoLeader', `job="etcd", pod="${survivor.name}"`);
+  await firing('etcdInsufficientMembers', 'job="etcd"');
   const failed = async () => Number(/^etcd_server_proposals_failed_total (\d+)$/m.exec(await scrape(survivor))?.[1]);
   const failedBefore = await failed();
   assert.equal(await put(survivor), 503);
@@ -117,9 +133,13 @@ test('quorum loss fires etcdNoLeader, and writes count as failed', async () => {
   await firing('etcdHighNumberOfFailedGRPCRequests', 'grpc_method="Put"');
 });
 
+function targetsOf({ members }: ProcessCluster, job: string): Target[] {
+  return members.map(({ url, name }) => ({ address: new URL(url).host, labels: { job, pod: name } }));
+}
+
 /** @returns the HTTP status */
-async function put({ url }: Member): Promise<number> {
-  const body = JSON.stringify({ key: btoa('key'), value: btoa('value') });
+async function put({ url }: Member, value = 'value'): Promise<number> {
+  const body = JSON.stringify({ key: btoa('key'), value: btoa(value) });
   const response = await fetch(`${url}/v3/kv/put`, { method: 'POST', body });
   await response.text();
   return response.status;
@@ -129,7 +149,7 @@ async function scrape({ url }: Member): Promise<string> {
   return (await fetch(`${url}/metrics`)).text();
 }
 
-async function firing(alert: string, matcher = ''): Promise<void> {
+async function firing(alert: string, matcher: string): Promise<void> {
   const expr = `ALERTS{alertname="${alert}", alertstate="firing", ${matcher}}`;
-  await until(`${alert} to fire`, async () => (await prometheus.query(expr)).length > 0 || null);
+  await until(`${alert} to fire`, async () => (await prometheus.query(expr)).length > 0);
 }

@@ -12,6 +12,7 @@ export function etcdCollector(metrics: EtcdSeries): (sample: MemberSample) => vo
   return ({ status, peers, counts }) => {
     const running = status.state === 'Parked' ? null : status;
     collectStatus(metrics, running);
+    collectSize(metrics, running);
     metrics.proposalsPending.set(counts.proposalsPending);
     setTotals(metrics.proposalsFailed, [[{}, counts.proposalsFailed]]);
     metrics.keys.set(counts.keyCount);
@@ -36,9 +37,18 @@ function collectStatus(metrics: EtcdSeries, running: RunningStatus | null): void
   metrics.appliedIndex.set(running?.applied ?? 0);
   metrics.revision.set(running?.store?.revision ?? 0);
   metrics.compactedRevision.set(running?.store?.compactedRevision ?? 0);
-  const sizeBytes = running === null ? 0 : dbSizeOf(running);
-  metrics.sizeBytes.set(sizeBytes);
-  metrics.sizeInUseBytes.set(sizeBytes);
+}
+
+/**
+ * A missing value is absent rather than 0. A quota of 0 would fire etcd's quota alerts, and the jump in size when a new
+ * member installs its first snapshot would look like excessive growth.
+ */
+function collectSize({ sizeBytes, sizeInUseBytes, quotaBytes }: EtcdSeries, running: RunningStatus | null): void {
+  for (const gauge of [sizeBytes, sizeInUseBytes, quotaBytes]) gauge.remove();
+  if (running === null || running.store === null) return;
+  sizeBytes.set(dbSizeOf(running));
+  sizeInUseBytes.set(dbSizeOf(running));
+  if (running.quota !== null) quotaBytes.set(running.quota.limitBytes);
 }
 
 function collectPeers(metrics: EtcdSeries, ownId: number, peers: readonly PeerState[]): void {

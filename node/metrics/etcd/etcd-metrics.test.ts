@@ -41,7 +41,7 @@ const peer: MemberSample['peers'][number] = {
 };
 
 async function start(t: TestContext, options: Partial<EtcdMetricsOptions> = {}, limits: Partial<EtcdLimits> = {}) {
-  const metrics = createEtcdMetrics({ level: 'basic', quotaBytes: null, version: VERSION, ...options });
+  const metrics = createEtcdMetrics({ level: 'basic', version: VERSION, ...options });
   const etcd = await startTestEtcd(t, limits, {}, undefined, metrics.calls);
   /** Returns the value of every series. */
   const scrape = async (changes: Partial<RunningStatus> = {}): Promise<ReadonlyMap<string, number>> => {
@@ -80,11 +80,27 @@ test("the member's state has etcd's names, with member IDs in hexadecimal", asyn
   });
 });
 
-test('the quota is served only if there is one', async (t) => {
-  for (const quotaBytes of [null, 4096]) {
-    const { scrape } = await start(t, { quotaBytes });
-    assertValues(await scrape(), { etcd_server_quota_backend_bytes: quotaBytes ?? undefined });
-  }
+test('the database size is what counts toward the quota, or else the size on disk', async (t) => {
+  const { scrape } = await start(t);
+  const onDisk = { databaseBytes: 5000, logBytes: 1000 };
+  assertValues(await scrape({ ...onDisk, quota: null }), {
+    etcd_server_quota_backend_bytes: undefined,
+    etcd_mvcc_db_total_size_in_bytes: 6000,
+    etcd_mvcc_db_total_size_in_use_in_bytes: 6000,
+  });
+  assertValues(await scrape({ ...onDisk, quota: { limitBytes: 4096, usedBytes: 100 } }), {
+    etcd_server_quota_backend_bytes: 4096,
+    etcd_mvcc_db_total_size_in_bytes: 100,
+    etcd_mvcc_db_total_size_in_use_in_bytes: 100,
+  });
+});
+
+test('a member without a store reports no size, so that its first snapshot does not look like growth', async (t) => {
+  const { scrape } = await start(t);
+  assertValues(await scrape({ state: 'Joining', store: null, quota: { limitBytes: 4096, usedBytes: 0 } }), {
+    etcd_mvcc_db_total_size_in_bytes: undefined,
+    etcd_mvcc_db_total_size_in_use_in_bytes: undefined,
+  });
 });
 
 test("disk latencies have etcd's buckets, and reach the next observer", async (t) => {
@@ -150,7 +166,7 @@ test('started minus handled is the number of open streams, also after a rejected
   });
   assert.equal(await handled(), 1);
   watch.http2.close();
-  await until('the end of the watch', async () => (await handled()) === 2 || null);
+  await until('the end of the watch', async () => (await handled()) === 2);
 });
 
 test('the bytes of unary and streamed responses are counted', async (t) => {

@@ -10,18 +10,14 @@ import { declareEtcdMetrics, type EtcdSeries } from './metrics.ts';
 export type EtcdMetricsOptions = {
   /** `extensive` adds the duration of calls, like etcd's `--metrics`. */
   readonly level: 'basic' | 'extensive';
-  readonly quotaBytes: number | null;
   readonly version: ApiVersion;
 };
 
-export function createEtcdMetrics({ level, quotaBytes, version }: EtcdMetricsOptions): EtcdMetrics {
+export function createEtcdMetrics({ level, version }: EtcdMetricsOptions): EtcdMetrics {
   const registry = new Registry();
   const metrics = declareEtcdMetrics(registry);
   metrics.serverVersion.set({ server_version: version.etcdserver }, 1);
   metrics.clusterVersion.set({ cluster_version: version.etcdcluster.replace(/\.\d+$/, '') }, 1);
-  // etcd's alerts compare the database size with the quota, so a quota of 0 would fire them.
-  if (quotaBytes === null) metrics.quotaBytes.remove();
-  else metrics.quotaBytes.set(quotaBytes);
   const collect = etcdCollector(metrics);
   return {
     calls: new EtcdCallMeter(metrics, level === 'extensive'),

@@ -61,7 +61,10 @@ export function declareEtcdMetrics(registry: Registry) {
       'etcd_server_quota_backend_bytes',
       'Database size at which the NOSPACE alarm is raised. Absent if there is no quota.',
     ),
-    sizeBytes: gauge('etcd_mvcc_db_total_size_in_bytes', 'Database size that counts toward the quota.'),
+    sizeBytes: gauge(
+      'etcd_mvcc_db_total_size_in_bytes',
+      'Database size that counts toward the quota, or the size on disk if there is no quota. Equal to dbSize in Maintenance.Status.',
+    ),
     sizeInUseBytes: gauge(
       'etcd_mvcc_db_total_size_in_use_in_bytes',
       'Equal to the database size, because RocksDB reclaims unused space without defragmentation.',
