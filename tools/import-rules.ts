@@ -209,7 +209,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'node/config/',
       'node/metrics/metrics.ts',
-      'node/metrics/etcd/',
+      'node/metrics/etcd/metrics.ts',
       'monitoring/',
       'operator/api/',
       'operator/metrics.ts',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
-import { absentSeries } from '../../node/metrics/etcd/absent.ts';
+import { absentSeries } from '../../tools/absent-etcd-series.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { CLI, etcdCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
