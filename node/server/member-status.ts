@@ -49,7 +49,12 @@ export type RunningStatus = OwnStatus & {
   readonly databaseBytes: number;
   readonly logBytes: number;
   /** The backend quota and the size that counts toward it, or null if this member has none. */
-  readonly quota: { readonly limitBytes: number; readonly usedBytes: number } | null;
+  readonly quota: {
+    readonly limitBytes: number;
+    readonly usedBytes: number;
+    /** Whether `usedBytes` is still too low, because the member is counting its history. */
+    readonly isCounting: boolean;
+  } | null;
   /** Whether writes that grow the store are rejected because the disk is almost full. */
   readonly isSpaceLow: boolean;
   /** Null before the first snapshot has arrived. */

@@ -48,7 +48,9 @@ export function buildStatus({ options, identity, phase, ...sources }: StatusSour
   }
   const { databaseBytes, logBytes } = sources;
   const limitBytes = options.limits.backendQuotaBytes;
-  const quota = limitBytes === null ? null : { limitBytes, usedBytes: phase.replica.state.store?.retainedBytes ?? 0 };
+  const { store } = phase.replica.state;
+  const usage = { usedBytes: store?.retainedBytes ?? 0, isCounting: store?.isCountingSize ?? false };
+  const quota = limitBytes === null ? null : { limitBytes, ...usage };
   return { ...own, ...runningStatus(phase.replica, options), state: phase.state, databaseBytes, logBytes, quota };
 }
 

@@ -238,6 +238,11 @@ export class Store {
     return this.#size === null ? 0 : this.#size.bytes + RECORD_BYTES * this.#leases.size;
   }
 
+  /** Whether `retainedBytes` is still too low, because the scan of history has not finished. */
+  get isCountingSize(): boolean {
+    return this.#size?.isCounting ?? false;
+  }
+
   /** The cluster's role in replication between clusters. Any change makes a new object. */
   get replication(): Replication {
     return this.#meta.replication;

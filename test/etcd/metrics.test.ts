@@ -78,11 +78,10 @@ function shapesOf(text: string): Map<string, Shape> {
 async function scrapeAfterPut(cluster: ProcessCluster): Promise<string> {
   const put = { key: btoa('key'), value: btoa('v'.repeat(10_000)) };
   await until('a put', () => post(cluster, 'kv/put', put), { retryOnError: true });
-  return until('a round trip to the peer, and the cluster version', async () => {
+  return until('a round trip to the peer, the cluster version and the size', async () => {
     const text = await scrape(cluster);
-    return (
-      /^etcd_network_peer_round_trip_time_seconds_count/m.test(text) && /^etcd_cluster_version/m.test(text) && text
-    );
+    const late = ['etcd_network_peer_round_trip_time', 'etcd_cluster_version', 'etcd_mvcc_db_total_size_in_bytes'];
+    return late.every((name) => text.includes(`\n${name}`)) && text;
   });
 }
 

@@ -40,12 +40,12 @@ function collectStatus(metrics: EtcdSeries, running: RunningStatus | null): void
 }
 
 /**
- * A missing value is absent rather than 0. A quota of 0 would fire etcd's quota alerts, and the jump in size when a new
- * member installs its first snapshot would look like excessive growth.
+ * An unknown value is absent. A quota of 0 would fire etcd's quota alerts, and the jump in size when a member installs
+ * its first snapshot or finishes counting would look like excessive growth.
  */
 function collectSize({ sizeBytes, sizeInUseBytes, quotaBytes }: EtcdSeries, running: RunningStatus | null): void {
   for (const gauge of [sizeBytes, sizeInUseBytes, quotaBytes]) gauge.remove();
-  if (running === null || running.store === null) return;
+  if (running === null || running.store === null || running.quota?.isCounting === true) return;
   sizeBytes.set(dbSizeOf(running));
   sizeInUseBytes.set(dbSizeOf(running));
   if (running.quota !== null) quotaBytes.set(running.quota.limitBytes);

@@ -88,19 +88,18 @@ test('the database size is what counts toward the quota, or else the size on dis
     etcd_mvcc_db_total_size_in_bytes: 6000,
     etcd_mvcc_db_total_size_in_use_in_bytes: 6000,
   });
-  assertValues(await scrape({ ...onDisk, quota: { limitBytes: 4096, usedBytes: 100 } }), {
+  assertValues(await scrape({ ...onDisk, quota: { limitBytes: 4096, usedBytes: 100, isCounting: false } }), {
     etcd_server_quota_backend_bytes: 4096,
     etcd_mvcc_db_total_size_in_bytes: 100,
     etcd_mvcc_db_total_size_in_use_in_bytes: 100,
   });
 });
 
-test('a member without a store reports no size, so that its first snapshot does not look like growth', async (t) => {
+test('a member reports no size until it knows the size, because the jump would look like growth', async (t) => {
   const { scrape } = await start(t);
-  assertValues(await scrape({ state: 'Joining', store: null, quota: { limitBytes: 4096, usedBytes: 0 } }), {
-    etcd_mvcc_db_total_size_in_bytes: undefined,
-    etcd_mvcc_db_total_size_in_use_in_bytes: undefined,
-  });
+  const absent = { etcd_mvcc_db_total_size_in_bytes: undefined, etcd_mvcc_db_total_size_in_use_in_bytes: undefined };
+  assertValues(await scrape({ state: 'Joining', store: null }), absent);
+  assertValues(await scrape({ quota: { limitBytes: 4096, usedBytes: 10, isCounting: true } }), absent);
 });
 
 test("disk latencies have etcd's buckets, and reach the next observer", async (t) => {

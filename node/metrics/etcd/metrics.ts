@@ -63,7 +63,7 @@ export function declareEtcdMetrics(registry: Registry) {
     ),
     sizeBytes: gauge(
       'etcd_mvcc_db_total_size_in_bytes',
-      'Database size that counts toward the quota, or the size on disk if there is no quota. Equal to dbSize in Maintenance.Status.',
+      'Database size that counts toward the quota, or the size on disk if there is no quota. Equal to dbSize in Maintenance.Status. Absent while a starting member counts it.',
     ),
     sizeInUseBytes: gauge(
       'etcd_mvcc_db_total_size_in_use_in_bytes',

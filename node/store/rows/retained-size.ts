@@ -37,6 +37,10 @@ export class RetainedSize {
     return this.#bytes;
   }
 
+  get isCounting(): boolean {
+    return this.#next !== null;
+  }
+
   /** Counts up to `maxRows` stored events, and returns true if more remain. Nothing may be erased until then. */
   async countStep(maxRows: number): Promise<boolean> {
     if (this.#next === null) return false;

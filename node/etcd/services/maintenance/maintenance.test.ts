@@ -65,7 +65,7 @@ test('the NOSPACE alarm of the quota fails growing writes in both APIs and /heal
   const key = Buffer.from('a');
   await call('KV/Put', 'PutRequest', { key });
   await member.propose({ kind: 'MarkOverQuota', members: [2], isOver: true }, { timeoutMs: 1 });
-  member.statusChange = { databaseBytes: 1 << 20, quota: { limitBytes: 9000, usedBytes: 8000 } };
+  member.statusChange = { databaseBytes: 1 << 20, quota: { limitBytes: 9000, usedBytes: 8000, isCounting: false } };
   const raised = [{ memberID: 2n, alarm: 1 }];
   assert.deepEqual((await call('Maintenance/Alarm', 'AlarmRequest', {}))['alarms'], raised);
   const { dbSize, dbSizeInUse, dbSizeQuota, errors } = await call('Maintenance/Status', 'StatusRequest', {});
