@@ -45,7 +45,7 @@ test('an offline migration preserves revisions, and so does the rollback to etcd
 
 test('the kubeadm guide configures an external etcd that matches the manifest', () => {
   const page = readFileSync(path.join(root, 'docs/migration/from-etcd.md'), 'utf8');
-  const { etcd } = parse(/```yaml\n( +etcd:\n.*?)```/s.exec(page)![1]!);
+  const { etcd } = parse(/```yaml\n(etcd:\n +external:.*?)```/s.exec(page)![1]!);
   const { metadata, spec } = parse(readFileSync(path.join(root, 'examples/machines/kubeadm.yaml'), 'utf8'));
   assert.deepEqual(Object.keys(etcd), ['external']);
   const pki = spec.volumes.find(({ name }: { name: string }) => name === 'pki').hostPath.path;
