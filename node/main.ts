@@ -13,8 +13,8 @@ import type { HttpServer } from './api/http-server.ts';
 import { authTokens } from './auth-tokens.ts';
 import { untilRemoved } from './bootstrap/member-exit.ts';
 import { startClientPort } from './client-port.ts';
-import type { Config } from './config/config.ts';
-import { etcdDataProblem } from './config/etcd-data.ts';
+import type { BootstrapMode, Config } from './config/config.ts';
+import { etcdDataProblem, memberDirectoryIn } from './config/etcd-data.ts';
 import { ignoredEtcdVariables } from './config/etcd-settings.ts';
 import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
 import { settingVariables } from './config/settings.ts';
@@ -36,6 +36,7 @@ import { systemClock } from './server/clock.ts';
 import { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
 import { type DirectoryLock, lockDataDirectory } from './storage/directory-lock.ts';
+import { systemDisk } from './storage/system-disk.ts';
 import { createTcpNetwork } from './transport/network.ts';
 import type { TcpNetworkOptions } from './transport/options.ts';
 import type { ReloadingTls } from './transport/tls.ts';
@@ -100,22 +101,27 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const onSignal = (signal: NodeJS.Signals): void => {
     logger.log('info', 'stopping', { signal });
     process.once(signal, () => process.exit(128));
+    forming.abort();
     ending.resolve(CLEAN_STOP);
   };
   process.once('SIGTERM', onSignal);
   process.once('SIGINT', onSignal);
 
-  const dataDirectory = resolve(config.dataDir);
+  const dataDirectory =
+    config.etcdImport === null ? resolve(config.dataDir) : memberDirectoryIn(resolve(config.dataDir));
   const mistake = unexpandedPathProblem(config.dataDir);
   if (mistake !== null)
     logger.log('warn', 'data_dir_as_typed', { data_dir: dataDirectory, why: `the setting ${mistake}` });
   const lock = await lockOwnDirectory(dataDirectory);
   let tls: MemberTls;
+  let formation: BootstrapMode;
   try {
     await assertCanListen(addresses);
     tls = await completeTls();
+    formation = (await importEtcd(config, addresses, dataDirectory, logger.log, forming.signal)) ?? addresses.formation;
   } catch (error) {
     await lock.release();
+    if (forming.signal.aborted && (error as Error).name === 'AbortError') return CLEAN_STOP;
     throw error;
   }
   const { peerTls, clientTls } = tls;
@@ -130,8 +136,8 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     process.exit(FATAL);
   };
   const peerBootstrapper =
-    addresses.formation.kind === 'Peers'
-      ? new (await import('./bootstrap/peer-bootstrap.ts')).PeerBootstrapper(addresses.formation, logger.log)
+    formation.kind === 'Peers'
+      ? new (await import('./bootstrap/peer-bootstrap.ts')).PeerBootstrapper(formation, logger.log)
       : undefined;
   const network = { ...networkOptions(config, addresses, peerTls, logger.log), inquiries: peerBootstrapper };
   let member: LocalMember;
@@ -230,6 +236,33 @@ async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
     throw new ConfigError([
       `cannot use the data directory ${directory} (${error.message}${whose}): choose another with --data-dir`,
     ]);
+  });
+}
+
+/**
+ * @returns the bootstrap that etcd's data requires, if any
+ * @throws ConfigError if the data directory holds etcd data that the member cannot use
+ */
+async function importEtcd(
+  config: Config,
+  addresses: Addresses,
+  directory: string,
+  log: Log,
+  signal: AbortSignal,
+): Promise<BootstrapMode | null> {
+  if (config.etcdImport === null) return null;
+  const { walDirectory } = config.etcdImport;
+  const { importEtcdData } = await import('./bootstrap/import-etcd.ts');
+  return importEtcdData({
+    dataDirectory: resolve(config.dataDir),
+    walDirectory: walDirectory === null ? null : resolve(walDirectory),
+    directory,
+    forceNewCluster: config.membership.forceNewCluster,
+    self: { name: addresses.name, peerAddress: addresses.advertisePeer },
+    electionTimeoutMs: config.electionTimeoutMs,
+    freeBytes: () => systemDisk.freeBytes(directory),
+    log,
+    signal,
   });
 }
 

@@ -6,19 +6,28 @@ import { openRocksDbEngine } from './storage/rocksdb-engine.ts';
 import { rocksDbFiles } from './storage/rocksdb-files.ts';
 import { systemDisk } from './storage/system-disk.ts';
 import type { DataDirectory } from './storage/types.ts';
+import type { Engine } from './store/engine.ts';
 
 /**
  * Opens the data directory, creating it if needed. The caller must hold its lock (storage/directory-lock.ts).
  *
  * @param maxLogArchiveBytes maximum size of the truncated log to retain for log archiving
+ * @param amendState changes the rows of a snapshot before they become a cluster's initial state
  */
-export function openDirectory(directory: string, maxLogArchiveBytes: number): Promise<DataDirectory> {
+export function openDirectory(
+  directory: string,
+  maxLogArchiveBytes: number,
+  amendState?: (engine: Engine) => Promise<void>,
+): Promise<DataDirectory> {
   return openDataDirectory({
     disk: systemDisk,
     directory,
     openEngine: openRocksDbEngine,
     engineFiles: rocksDbFiles,
-    initializeState,
+    initializeState: async (engine, origin) => {
+      await amendState?.(engine);
+      await initializeState(engine, origin);
+    },
     describeState,
     maxLogArchiveBytes,
     drawIncarnation: () => randomBytes(16).toString('hex'),

@@ -56,6 +56,16 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'client/types.ts',
     ],
   },
+  'node/etcd/data-directory/': {
+    allowed: [
+      'node/etcd/proto/',
+      'node/etcd/snapshot-file/',
+      'node/etcd/services/kv-commands.ts',
+      'node/etcd/grpc/status.ts',
+      'node/storage/',
+      'node/store/',
+    ],
+  },
   'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts'] },
   'node/etcd/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/storage/', 'node/store/'] },
   'node/config/': { allowed: ['node/store/txn-size.ts', 'node/file-error-reason.ts'] },

@@ -4,10 +4,13 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import type { Machine } from './translate.ts';
 
+/** The files of `quorate node`, `quorate etcd` and etcd. A failed start leaves `member` without data. */
+const DATA_FILES = ['identity', 'member/quorate/identity', 'member/snap/db'];
+
 export function thisMachine(): Machine {
   return {
     defaultHost: defaultHost(),
-    hasData: (directory) => ['identity', 'member'].some((name) => existsSync(join(directory, name))),
+    hasData: (directory) => DATA_FILES.some((name) => existsSync(join(directory, name))),
   };
 }
 

@@ -45,7 +45,7 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
       maxLearners: values['max-learners'],
       exitWhenRemoved: true,
     },
-    etcdImport: { walDirectory: values['wal-dir'] || null, forceNewCluster },
+    etcdImport: { walDirectory: values['wal-dir'] || null },
     autoCompaction: autoCompaction(flags),
     grpcGateway: values['enable-grpc-gateway'],
     // etcd treats any other value as basic.

@@ -1,4 +1,5 @@
 /** Bootstraps or joins a cluster through the peer ports, and answers other members that do so. */
+import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../config/parse-config.ts';
@@ -75,6 +76,7 @@ export class PeerBootstrapper implements InquiryHandler {
       if (hasNoData(member)) throw new ConfigError([`--initial-cluster: ${error.message}`]);
     } finally {
       await this.releasePort();
+      if (this.#settings.snapshotPath !== undefined) await rm(this.#settings.snapshotPath, { force: true });
     }
   }
 

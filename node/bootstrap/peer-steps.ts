@@ -61,7 +61,7 @@ export function nextPeerStep(self: Self, views: readonly PeerView[], hasSeenClus
 function stepIntoCluster(self: Self, views: readonly PeerView[]): PeerStep {
   const running = views.flatMap(({ peer, answer }) => (answer.kind === 'InCluster' ? [{ peer, ...answer }] : []));
   const records = running.flatMap(({ clusterId, founders }) =>
-    founders === null ? [] : [{ clusterId, founders, snapshotPath: null }],
+    founders === null ? [] : [{ clusterId, founders, snapshotPath: self.settings.snapshotPath ?? null }],
   );
   const record = records.find(({ founders }) => founders.some(({ incarnation }) => incarnation === self.incarnation));
   if (record !== undefined) return { kind: 'Bootstrap', record };
@@ -75,7 +75,7 @@ function stepIntoCluster(self: Self, views: readonly PeerView[]): PeerStep {
 }
 
 function stepToNewCluster(self: Self, views: readonly PeerView[]): PeerStep {
-  const { members } = self.settings;
+  const { members, snapshotPath = null } = self.settings;
   const quorum = quorumOf(members.length);
   const disagreeing = views.filter((view) => disagreement(self, view) !== null);
   // One misconfigured member must not stop the others, so a member gives up only when it cannot be in a majority.
@@ -109,7 +109,7 @@ function stepToNewCluster(self: Self, views: readonly PeerView[]): PeerStep {
       ...(member.peerUrls.length > 1 ? { peerUrls: member.peerUrls } : {}),
       incarnation: incarnations.get(member.name) ?? '',
     }));
-  const record = { clusterId: clusterIdOf(self.settings, founders), founders, snapshotPath: null };
+  const record = { clusterId: clusterIdOf(self.settings, founders), founders, snapshotPath };
   return missing.length === 0 ? { kind: 'Bootstrap', record } : { kind: 'BootstrapSoon', record, message };
 }
 
@@ -146,8 +146,8 @@ export function joinStep(
     return { kind: 'Wait', message: `waiting for a member that bootstrapped cluster ${clusterId}` };
   }
   return refuse(
-    `cluster ${clusterId} was bootstrapped with a different --initial-cluster or --initial-cluster-token: use the ` +
-      'values of its other members',
+    `cluster ${clusterId} was bootstrapped with a different --initial-cluster or --initial-cluster-token, or was ` +
+      'restored from another snapshot: use the values of its other members',
   );
 }
 
@@ -167,7 +167,10 @@ function disagreement(self: Self, { peer, answer }: PeerView): string | null {
   const own = emptyStatus(self, null);
   if (answer.name !== peer.name) return `its --name is '${answer.name}'`;
   if (answer.initialCluster !== own.initialCluster) return `its --initial-cluster is ${answer.initialCluster}`;
-  return answer.tokenHash === own.tokenHash ? null : 'it has a different --initial-cluster-token';
+  if (answer.tokenHash === own.tokenHash) return null;
+  return self.settings.snapshotPath === undefined
+    ? 'it has a different --initial-cluster-token'
+    : 'it was not restored from the same snapshot, or has a different --initial-cluster-token';
 }
 
 function explain(self: Self, views: readonly PeerView[]): string {

@@ -30,3 +30,11 @@ export const SHA256_BYTES = 32;
 
 /** An entry of a bucket. */
 export type Entry = { readonly key: Buffer; readonly value: Buffer };
+
+/** The FNV-1a checksum that a meta page must carry. */
+export function metaChecksum(page: Buffer): bigint {
+  let hash = 0xcbf2_9ce4_8422_2325n;
+  for (const byte of page.subarray(META_START, META_CHECKSUM))
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n);
+  return hash;
+}

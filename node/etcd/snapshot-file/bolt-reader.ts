@@ -1,5 +1,5 @@
 /**
- * Reads a read-only bbolt file by bucket and page. The caller has verified the file's hash. The checks here keep a
+ * Reads a read-only bbolt file by bucket and page. The checks here keep a damaged or
  * crafted file from causing out-of-bounds reads or cycles.
  */
 import type { DiskFile } from '../../storage/disk.ts';
@@ -11,7 +11,9 @@ import {
   LEAF,
   MAGIC,
   META,
+  META_CHECKSUM,
   META_END,
+  metaChecksum,
   PAGE_HEAD_BYTES,
   VERSION,
 } from './bolt-pages.ts';
@@ -33,10 +35,18 @@ const MAX_DEPTH = 32;
 
 /** Reads the latest meta page. Returns null if the file is not a bbolt file. */
 export async function readMeta(file: DiskFile): Promise<BoltMeta | null> {
-  const first = decodeMeta(await file.read(0, META_END));
+  const firstPage = await file.read(0, META_END);
+  const first = decodeMeta(firstPage);
   if (first === null) return null;
-  const second = decodeMeta(await file.read(first.pageBytes, META_END));
-  return second !== null && second.transaction > first.transaction ? second : first;
+  const secondPage = await file.read(first.pageBytes, META_END);
+  const second = decodeMeta(secondPage);
+  if (second === null || !isIntact(secondPage)) return first;
+  return second.transaction > first.transaction || !isIntact(firstPage) ? second : first;
+}
+
+/** A power failure can tear a meta page. The other one then applies. */
+function isIntact(page: Buffer): boolean {
+  return page.readBigUInt64LE(META_CHECKSUM) === metaChecksum(page);
 }
 
 function decodeMeta(page: Buffer): BoltMeta | null {

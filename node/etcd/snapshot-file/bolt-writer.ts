@@ -18,6 +18,7 @@ import {
   META_CHECKSUM,
   META_END,
   META_START,
+  metaChecksum,
   PAGE_HEAD_BYTES,
   VERSION,
 } from './bolt-pages.ts';
@@ -217,12 +218,6 @@ function metaPage(number: 0 | 1, { rootPage, pageCount, transaction }: State): B
   page.writeBigUInt64LE(BigInt(FREE_LIST_PAGE), 48);
   page.writeBigUInt64LE(BigInt(pageCount), 56);
   page.writeBigUInt64LE(transaction, 64);
-  page.writeBigUInt64LE(fnv1a(page.subarray(META_START, META_CHECKSUM)), META_CHECKSUM);
+  page.writeBigUInt64LE(metaChecksum(page), META_CHECKSUM);
   return page;
-}
-
-function fnv1a(bytes: Buffer): bigint {
-  let hash = 0xcbf2_9ce4_8422_2325n;
-  for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n);
-  return hash;
 }

@@ -100,7 +100,7 @@ function entriesByName<T extends { readonly name: string }, M extends object>(
     .sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-async function entriesOf(pages: AsyncIterable<readonly Entry[]>): Promise<Entry[]> {
+export async function entriesOf(pages: AsyncIterable<readonly Entry[]>): Promise<Entry[]> {
   const entries: Entry[] = [];
   for await (const page of pages) entries.push(...page);
   return entries;

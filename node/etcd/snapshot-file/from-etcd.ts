@@ -66,15 +66,22 @@ const END = Buffer.from([0xff]);
  * @throws SnapshotDamaged
  */
 export function convertEtcdSnapshot(from: string, to: string, options: ConversionOptions): Promise<ConversionSummary> {
-  return withEtcdSnapshot(from, (snapshot) =>
-    inScratchEngine(options.scratchDirectory, async (engine) => {
-      const { header, moved } = await loadState(snapshot, engine, options);
-      const chunks = chunksOf(header, rowsWithValues(engine, snapshot.buckets));
-      const file = createWriteStream(to, { flags: 'wx', mode: 0o600, flush: true });
-      await pipeline(chunks, file, { signal: options.signal });
-      return moved;
-    }),
-  );
+  return withEtcdSnapshot(from, (snapshot) => convertEtcdDatabase(snapshot, to, options));
+}
+
+/** Like `convertEtcdSnapshot`, for an open database. */
+export function convertEtcdDatabase(
+  snapshot: EtcdSnapshot,
+  to: string,
+  options: ConversionOptions,
+): Promise<ConversionSummary> {
+  return inScratchEngine(options.scratchDirectory, async (engine) => {
+    const { header, moved } = await loadState(snapshot, engine, options);
+    const chunks = chunksOf(header, rowsWithValues(engine, snapshot.buckets));
+    const file = createWriteStream(to, { flags: 'wx', mode: 0o600, flush: true });
+    await pipeline(chunks, file, { signal: options.signal });
+    return moved;
+  });
 }
 
 /** The directory is private, because it holds keys and password hashes and its parent is often world-readable. */

@@ -1,0 +1,102 @@
+/**
+ * Users, roles and permission checks during a replay. etcd authorizes a request when it applies it, so its WAL also
+ * holds the requests that it denied.
+ */
+import { isRoot, type Need, needsOf, permits } from '../../store/auth/authorization.ts';
+import { applyAuthChange } from '../../store/auth/change.ts';
+import type { AuthChange, AuthState, Permission } from '../../store/auth/state.ts';
+import { FORMAT } from '../../store/formats.ts';
+import { isEmpty } from '../../store/key-range.ts';
+import type { LeaseId, Txn, TxnOperation } from '../../store/types.ts';
+import { NotReplayable } from './import-refused.ts';
+import type { Caller, Write } from './raft-request.ts';
+
+export type LeaseKeys = (id: LeaseId) => Promise<readonly Buffer[]>;
+
+export class ReplayedAuth {
+  state: AuthState;
+  readonly #passwordless: Set<string>;
+
+  constructor(state: AuthState, passwordlessUsers: readonly string[]) {
+    this.state = state;
+    this.#passwordless = new Set(passwordlessUsers);
+  }
+
+  /** Applies a change unless etcd rejected it. The auth revision must match etcd's, because later entries carry it. */
+  change(requested: AuthChange, { user }: Caller): void {
+    const { state } = this;
+    if ((state.isEnabled && !isRoot(state, user)) || isNoOp(state, requested)) return;
+    const staysPasswordless = requested.kind === 'ChangePassword' && this.#passwordless.has(requested.name);
+    const change = staysPasswordless ? { ...requested, passwordHash: null } : requested;
+    const next = applyAuthChange(state, change, FORMAT);
+    if ('kind' in next) {
+      if (next.message.startsWith('too many')) throw new NotReplayable(`it creates ${next.message}`);
+      return;
+    }
+    if (change.kind === 'AddUser' && change.passwordHash === null) this.#passwordless.add(change.name);
+    if (change.kind === 'DeleteUser') this.#passwordless.delete(change.name);
+    if (change.kind === 'Enable') this.state = { ...next, revision: state.revision };
+    else if (change.kind !== 'GrantPermission') this.state = next;
+    else {
+      const roles = state.roles.map((role) =>
+        role.name === change.name ? { ...role, permissions: granted(role.permissions, change.permission) } : role,
+      );
+      this.state = { ...next, roles };
+    }
+  }
+
+  /**
+   * Whether etcd authorized the write.
+   *
+   * @param checksWholeTxn whether this etcd is known to check nested transactions, and the leases and previous values
+   * of a transaction's puts. Patch releases of 3.5 and 3.6 added these checks, and etcd does not record its patch version.
+   * @throws NotReplayable
+   */
+  async allows(write: Write, caller: Caller, leaseKeys: LeaseKeys, checksWholeTxn: boolean): Promise<boolean> {
+    if (!this.state.isEnabled || write.kind === 'Compact' || write.kind === 'LeaseGrant') return true;
+    if (write.kind === 'Txn' && !isRoot(this.state, caller.user) && needsOf(write).keys.some(isEmpty)) {
+      throw new NotReplayable('it is a transaction with an empty key range, for which permissions are undefined');
+    }
+    if (await this.#allows(write, caller, leaseKeys)) return true;
+    if (write.kind === 'Txn' && !checksWholeTxn && (await this.#allows(alwaysChecked(write), caller, leaseKeys))) {
+      throw new NotReplayable(`it is a transaction of user ${caller.user} that only some etcd releases permit`);
+    }
+    return false;
+  }
+
+  async #allows(write: Write, { user, authRevision }: Caller, leaseKeys: LeaseKeys): Promise<boolean> {
+    const isPermitted = (need: Need): boolean => authRevision >= this.state.revision && permits(this.state, user, need);
+    const { keys, leases } = needsOf(write);
+    if (!keys.every(isPermitted)) return false;
+    if (isRoot(this.state, user)) return true;
+    for (const id of leases) {
+      if (!(await leaseKeys(id)).every((key) => isPermitted({ key, rangeEnd: null, right: 'Write' }))) return false;
+    }
+    return true;
+  }
+}
+
+/** Whether etcd accepts the change without advancing the auth revision. */
+function isNoOp({ isEnabled, users }: AuthState, change: AuthChange): boolean {
+  if (change.kind === 'Enable' || change.kind === 'Disable') return isEnabled === (change.kind === 'Enable');
+  return (
+    change.kind === 'GrantRole' && users.some(({ name, roles }) => name === change.name && roles.includes(change.role))
+  );
+}
+
+/** etcd compares a grant only with the first permission that has the same start key, and otherwise keeps both. */
+function granted(permissions: readonly Permission[], permission: Permission): readonly Permission[] {
+  const at = permissions.findIndex(({ key }) => key === permission.key);
+  return permissions[at]?.rangeEnd === permission.rangeEnd
+    ? permissions.with(at, permission)
+    : [...permissions, permission];
+}
+
+/** The part of a transaction whose permissions every etcd release checks. */
+function alwaysChecked(txn: Txn): Txn {
+  const reduce = (operation: TxnOperation): TxnOperation[] => {
+    if (operation.kind === 'Txn') return [];
+    return [operation.kind === 'Put' ? { ...operation, lease: 0n, returnPrevious: false } : operation];
+  };
+  return { ...txn, success: txn.success.flatMap(reduce), failure: txn.failure.flatMap(reduce) };
+}

@@ -1,0 +1,75 @@
+/** Finds and opens the data that etcd left in a data directory. Nothing here writes to etcd's files. */
+import { statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Backend, readBackend } from './backend.ts';
+import { ImportRefused } from './import-refused.ts';
+import { isLockedByEtcd } from './running-etcd.ts';
+import { scanWal, type Wal } from './wal.ts';
+import { listSegments, type Segment } from './wal-records.ts';
+
+export type EtcdFiles = {
+  readonly snapDirectory: string;
+  readonly walDirectory: string;
+  /** Null if the file does not exist. */
+  readonly database: string | null;
+  readonly segments: readonly Segment[];
+};
+
+/**
+ * Returns null if there is neither a database nor a WAL.
+ *
+ * @throws ImportRefused if etcd is running on the files
+ */
+export async function findEtcdFiles(
+  dataDirectory: string,
+  customWalDirectory: string | null,
+): Promise<EtcdFiles | null> {
+  const snapDirectory = join(dataDirectory, 'member', 'snap');
+  const walDirectory = customWalDirectory ?? join(dataDirectory, 'member', 'wal');
+  const database = existing(join(snapDirectory, 'db'));
+  const segments = await listSegments(walDirectory);
+  const last = segments.at(-1);
+  if (last !== undefined && isLockedByEtcd(last.path)) {
+    throw new ImportRefused(`etcd is running and has locked ${last.path}. Stop etcd first`);
+  }
+  return database === null && last === undefined ? null : { snapDirectory, walDirectory, database, segments };
+}
+
+/**
+ * Chooses the backend that etcd would start from, and verifies the WAL that follows it.
+ *
+ * @throws ImportRefused, SnapshotDamaged, MalformedMessage
+ */
+export async function openEtcdData(files: EtcdFiles): Promise<{ readonly backend: Backend; readonly wal: Wal }> {
+  const { snapDirectory, walDirectory, database, segments } = files;
+  if (database === null) {
+    throw new ImportRefused(
+      `${walDirectory} holds a write-ahead log, but ${join(snapDirectory, 'db')} does not exist. Check --data-dir. ` +
+        `To start without data, remove ${walDirectory} too`,
+    );
+  }
+  if (segments.length === 0) {
+    throw new ImportRefused(
+      `${database} exists, but ${walDirectory} holds no write-ahead log, so the latest writes may be missing. ` +
+        'If etcd ran with --wal-dir, pass the same flag. To use the database alone, run "etcdutl snapshot restore ' +
+        `--skip-hash-check" on it. To start without data, remove ${dirname(snapDirectory)}`,
+    );
+  }
+  const backend = await readBackend(database);
+  const wal = await scanWal(segments, backend.consistentIndex);
+  if (wal.snapshotIndex <= backend.consistentIndex) return { backend, wal };
+  // etcd received a snapshot from its leader, and stopped before the snapshot replaced the database.
+  const received = join(snapDirectory, `${wal.snapshotIndex.toString(16).padStart(16, '0')}.snap.db`);
+  if (existing(received) === null) {
+    throw new ImportRefused(
+      `${database} ends at index ${backend.consistentIndex}, before the snapshot at index ${wal.snapshotIndex}, ` +
+        `and ${received} does not exist. Check --wal-dir, or restore a backup with "etcdutl snapshot restore"`,
+    );
+  }
+  return { backend: await readBackend(received), wal };
+}
+
+/** Unlike `existsSync`, this throws if a directory is unreadable, which must not be mistaken for an empty one. */
+function existing(path: string): string | null {
+  return statSync(path, { throwIfNoEntry: false }) === undefined ? null : path;
+}

@@ -1,0 +1,127 @@
+/**
+ * Interprets etcd's WAL as a Raft log. The WAL is append-only, so an entry replaces all earlier entries with the same
+ * or a higher index. A first pass finds these replacements, which lets a second pass stream the surviving entries.
+ */
+import { ImportRefused } from './import-refused.ts';
+import { ProtoFields } from './proto-fields.ts';
+import { RecordType, readRecords, type Segment, type WalRecord } from './wal-records.ts';
+
+export type WalEntry = { readonly index: number; readonly type: number; readonly data: Buffer };
+
+export const EntryType = { Normal: 0, ConfChange: 1 } as const;
+
+export type Wal = {
+  readonly segments: readonly Segment[];
+  readonly memberId: string;
+  readonly clusterId: string;
+  readonly term: number;
+  /** The recorded commit index. It can lag, because etcd does not sync the WAL for a new commit index alone. */
+  readonly commitIndex: number;
+  readonly lastIndex: number;
+  /** The index of the newest committed snapshot in these segments, or 0. */
+  readonly snapshotIndex: number;
+  /** The surviving entries that are not of type `Normal`. */
+  readonly confChanges: readonly WalEntry[];
+  /** The indexes of the entries that replaced earlier ones, in WAL order. */
+  readonly replacements: readonly number[];
+  /** The size of the entries after the index given to `scanWal`. */
+  readonly tailBytes: number;
+  readonly lastRecord: Pick<WalRecord, 'start' | 'end'>;
+};
+
+/**
+ * Verifies and summarizes the segments that can hold entries after `afterIndex`.
+ *
+ * @throws ImportRefused, MalformedMessage
+ */
+export async function scanWal(all: readonly Segment[], afterIndex: number): Promise<Wal> {
+  const first = all.findLastIndex(({ firstIndex }) => firstIndex <= afterIndex + 1);
+  const segments = all.slice(Math.max(0, first));
+  let metadata: ProtoFields | null = null;
+  let hardState = new ProtoFields(Buffer.alloc(0));
+  let lastRecord = { start: 0, end: 0 };
+  let lastIndex = 0;
+  let tailBytes = 0;
+  let confChanges: WalEntry[] = [];
+  const replacements: number[] = [];
+  const snapshots: number[] = [];
+  for await (const { type, data, start, end } of readRecords(segments)) {
+    lastRecord = { start, end };
+    if (type === RecordType.Entry) {
+      const entry = decodeEntry(data);
+      if (entry.index <= lastIndex) {
+        replacements.push(entry.index);
+        confChanges = confChanges.filter(({ index }) => index < entry.index);
+      }
+      if (entry.type !== EntryType.Normal) confChanges.push({ ...entry, data: Buffer.from(entry.data) });
+      if (entry.index > afterIndex) tailBytes += data.length;
+      lastIndex = entry.index;
+    } else if (type === RecordType.HardState) hardState = new ProtoFields(data);
+    else if (type === RecordType.Metadata) metadata = new ProtoFields(data);
+    else if (type === RecordType.Snapshot) snapshots.push(new ProtoFields(data).number(1));
+    else if (type !== RecordType.Checksum) throw unusable(segments, `has a record of the unknown type ${type}`);
+  }
+  if (metadata === null) throw unusable(segments, 'does not name its member');
+  const commitIndex = hardState.number(3);
+  return {
+    segments,
+    memberId: metadata.id(1),
+    clusterId: metadata.id(2),
+    term: hardState.number(1),
+    commitIndex,
+    lastIndex,
+    snapshotIndex: snapshots.reduce((newest, index) => (index <= commitIndex ? Math.max(newest, index) : newest), 0),
+    confChanges,
+    replacements,
+    tailBytes,
+    lastRecord,
+  };
+}
+
+/**
+ * Yields the surviving entries with indexes in (`after`, `through`].
+ *
+ * @throws ImportRefused if one is missing
+ */
+export async function* readEntries(
+  wal: Wal,
+  after: number,
+  through: number,
+): AsyncGenerator<WalEntry, void, undefined> {
+  if (through <= after) return;
+  let next = after + 1;
+  let previous = 0;
+  let ahead = wal.replacements;
+  let replacedFrom = lowest(ahead);
+  for await (const { type, data } of readRecords(wal.segments)) {
+    if (type !== RecordType.Entry) continue;
+    const entry = decodeEntry(data);
+    if (entry.index <= previous) {
+      ahead = ahead.slice(1);
+      replacedFrom = lowest(ahead);
+    }
+    previous = entry.index;
+    if (entry.index <= after || entry.index >= replacedFrom) continue;
+    if (entry.index !== next) break;
+    yield entry;
+    if (next === through) return;
+    next += 1;
+  }
+  throw unusable(wal.segments, `lacks entry ${next}, which is not in etcd's database either`);
+}
+
+function lowest(indexes: readonly number[]): number {
+  return indexes.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
+}
+
+function decodeEntry(record: Buffer): WalEntry {
+  const fields = new ProtoFields(record);
+  return { type: fields.number(1), index: fields.number(3), data: fields.bytes(4) };
+}
+
+function unusable(segments: readonly Segment[], what: string): ImportRefused {
+  return new ImportRefused(
+    `the write-ahead log that ends with ${segments.at(-1)!.path} ${what}. Check --wal-dir, or restore a backup ` +
+      'with "etcdutl snapshot restore"',
+  );
+}

@@ -1,0 +1,108 @@
+/** A data directory and its ports, on which etcd and `quorate etcd` run in turn with the same flags. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { CLI, type CommandLine, etcdCommand, type MemberSpec } from '../../harness/member-commands.ts';
+import { type Member, makeClusterDirectory, ProcessCluster } from '../../harness/process-cluster.ts';
+import { until } from '../../harness/until.ts';
+
+export type Program = 'etcd' | 'quorate';
+
+/** Keeps etcd's writes out of its database until it stops gracefully. */
+export const ONLY_IN_WAL: readonly string[] = ['--backend-batch-interval=1h', '--backend-batch-limit=1000000'];
+
+export class Host {
+  readonly spec: MemberSpec;
+  readonly #cluster: ProcessCluster;
+  readonly #all: readonly MemberSpec[];
+  #running: Member | null = null;
+
+  /** Creates hosts whose flags describe one cluster. */
+  static async create(t: TestContext, count = 1): Promise<[Host, ...Host[]]> {
+    const cluster = new ProcessCluster(await makeClusterDirectory(), { logsToFiles: true });
+    t.after(() => cluster.remove());
+    const all: MemberSpec[] = [];
+    while (all.length < count) all.push(await cluster.allocate());
+    return all.map((spec) => new Host(cluster, spec, all)) as [Host, ...Host[]];
+  }
+
+  private constructor(cluster: ProcessCluster, spec: MemberSpec, all: readonly MemberSpec[]) {
+    this.#cluster = cluster;
+    this.spec = spec;
+    this.#all = all;
+  }
+
+  get url(): string {
+    return this.spec.url;
+  }
+
+  /** A path in the data directory. */
+  path(name: string): string {
+    return join(this.spec.directory, name);
+  }
+
+  /** A path outside the data directory. */
+  scratch(name: string): string {
+    return `${this.spec.directory}-${name}`;
+  }
+
+  /** The flags that `etcdutl snapshot restore` shares with etcd. */
+  get restoreFlags(): string[] {
+    return etcdCommand(this.spec, this.#all).filter((flag) =>
+      /^--(?:name|data-dir|initial-cluster|initial-advertise-peer-urls)=/.test(flag),
+    );
+  }
+
+  /** Starts the program without waiting for it. */
+  spawn(program: Program, flags: readonly string[] = []): Member {
+    const etcd = etcdCommand(this.spec, this.#all, flags);
+    const commandLine: CommandLine = program === 'etcd' ? etcd : [process.execPath, CLI, ...etcd];
+    this.#running = this.#cluster.start(this.spec, commandLine);
+    return this.#running;
+  }
+
+  async start(program: Program, flags: readonly string[] = []): Promise<void> {
+    const { process: child } = this.spawn(program, flags);
+    const isReady = async (): Promise<boolean> => (await fetch(`${this.url}/readyz`)).ok;
+    await until(`${program} to serve`, async () => child.exitCode !== null || (await isReady()), {
+      retryOnError: true,
+    });
+    if (child.exitCode !== null) throw new Error(`${program} exited: ${(await this.log()).slice(-3000)}`);
+  }
+
+  /** Starts Quorate, expects it to fail, and returns its output. */
+  async refusal(flags: readonly string[] = []): Promise<string> {
+    const before = (await this.log().catch(() => '')).length;
+    const [code] = await once(this.spawn('quorate', flags).process, 'exit');
+    if (code !== 1) throw new Error(`Quorate exited with code ${code}: ${(await this.log()).slice(before)}`);
+    return (await this.log()).slice(before);
+  }
+
+  stop(): Promise<void> {
+    return this.#cluster.stop(this.#running!);
+  }
+
+  kill(): Promise<void> {
+    return this.#cluster.kill(this.#running!);
+  }
+
+  log(): Promise<string> {
+    return readFile(join(this.#cluster.directory, `${this.spec.name}.log`), 'utf8');
+  }
+}
+
+/** The SHA-256 of every file in the directories, by path. */
+export async function hashFiles(...directories: string[]): Promise<Record<string, string>> {
+  const hashes: Record<string, string> = {};
+  for (const directory of directories) {
+    for (const name of await readdir(directory)) {
+      const path = join(directory, name);
+      hashes[path] = createHash('sha256')
+        .update(await readFile(path))
+        .digest('hex');
+    }
+  }
+  return hashes;
+}
