@@ -342,6 +342,10 @@ export type ApiReplication = {
   active_at?: string;
   /** The last error of the `quorate follow` process. It is cleared when replication makes progress again. */
   problem?: string;
+  /** Identifies the source's server process whose history `quorate follow` last verified. */
+  source_process?: string;
+  /** Present from `quorate follow --allow-recopy` until the standby is in sync again. */
+  may_recopy?: true;
   /** The revision and the time at which the standby was last in sync with its source. */
   synced?: { revision: number; time: string };
   /** Why the state is `Diverged`. */
@@ -357,12 +361,14 @@ export type ApiReplicationChange =
   | { kind: 'Attach'; source: string; epoch: number }
   | { kind: 'Heartbeat'; epoch: number }
   | { kind: 'Resume'; epoch: number }
+  | { kind: 'TrustProcess'; epoch: number; process: string }
   | { kind: 'Synced'; epoch: number; revision: number; age_ms: number }
   | { kind: 'Diverge'; epoch: number; reason: string }
   | { kind: 'SetUsers'; epoch: number; previous: number; auth: ApiUsers }
   | { kind: 'StageDeletes'; epoch: number; revision: number; keys: string[] }
   | { kind: 'Promote'; epoch: number; revision: number }
   | { kind: 'Report'; problem: string }
+  | { kind: 'AllowRecopy' }
   | { kind: 'FailOver'; source: string | null; incomplete: boolean }
   | { kind: 'Fence'; cluster: string; successor: string; attempt: number }
   | { kind: 'Unfence'; successor: string; attempt: number };

@@ -1,15 +1,18 @@
 /** Brings the standby up to date by replaying the uncompacted history in a snapshot of the source. */
 import { deletionOf } from '../node/store/rows/row-values.ts';
 import type { LeaseId } from '../node/store/types.ts';
+import { NewestWrite } from './continuity.ts';
+import { ConsentRequired } from './error.ts';
 import { RevisionWriter } from './revision-writer.ts';
 import type { Session } from './session.ts';
 import { vanishedKeys } from './vanished-keys.ts';
 
 /**
  * Copies the source to the standby. Leases without keys are copied by the next sync.
- * @throws HistoriesDiffer, SourceCompacted
+ * @param mayOverwrite whether the source is known to continue the standby's history, or the user has consented
+ * @throws HistoriesDiffer, SourceCompacted, ConsentRequired
  */
-export function copy(session: Session): Promise<void> {
+export function copy(session: Session, mayOverwrite: boolean): Promise<void> {
   const { connection, context, revision } = session;
   return connection.withSnapshot(async (snapshot) => {
     const { compactedRevision } = snapshot;
@@ -20,12 +23,18 @@ export function copy(session: Session): Promise<void> {
     for await (const leases of snapshot.leases()) for (const { id, ttlSeconds } of leases) ttls.set(id, ttlSeconds);
     const writer = new RevisionWriter(session, async () => ttls, compactedRevision);
     if (!isFirst && revision < compactedRevision) {
+      const newest = new NewestWrite();
       // The source has compacted these deletes, so their real revisions are unknown. Apply them all in the standby's
       // next revision.
-      for await (const keys of vanishedKeys(context.standby, connection, revision, compactedRevision)) {
+      for await (const keys of vanishedKeys(context.standby, connection, revision, compactedRevision, (pair) =>
+        newest.add(pair),
+      )) {
         await writer.add(keys.map((key) => deletionOf(key, revision + 1)));
       }
+      // The deletes have no effect yet, because their revision is still open.
+      if (!mayOverwrite && !(await newest.isOnSource(session, compactedRevision))) throw new ConsentRequired(revision);
     }
+    await session.trustProcess();
     for await (const events of snapshot.events()) await writer.add(events);
     await writer.flush();
   }, session.signal);

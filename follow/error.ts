@@ -13,6 +13,13 @@ export class FollowError extends Error {
 /** The connection to the source failed, or the source cannot serve the request right now. */
 export class SourceUnavailable extends Error {}
 
+/** The source is itself a standby, and is still copying its own source. */
+export class SourceIncomplete extends SourceUnavailable {
+  constructor() {
+    super('the source is a standby that has no complete copy yet');
+  }
+}
+
 export class SourceCompacted extends Error {
   constructor(revision: number) {
     super(`the source has compacted revision ${revision}`);
@@ -21,6 +28,20 @@ export class SourceCompacted extends Error {
 
 /** The standby has data that is not part of the source's history. The message describes the difference. */
 export class HistoriesDiffer extends Error {}
+
+/** The source has compacted the standby's revision, and nothing proves that it has not been restored in the meantime. */
+export class ConsentRequired extends FollowError {
+  readonly revision: number;
+
+  constructor(revision: number) {
+    super(
+      `the source has compacted revision ${revision}, and the standby cannot verify that the source was not restored from a backup. ` +
+        'If it was, the standby may hold the only copy of later writes: save them, or fail over. ' +
+        "To overwrite the standby's keys with the source's, run quorate follow --allow-recopy against the standby",
+    );
+    this.revision = revision;
+  }
+}
 
 /** Whether the cluster definitely did not apply the request. After any other error, it may have. */
 export function isRefusal(error: unknown): boolean {

@@ -10,7 +10,9 @@ import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { RequestError } from '../node/server/request-error.ts';
 import { until } from '../test/harness/until.ts';
+import { allowRecopy } from './allow-recopy.ts';
 import { systemClock } from './clock.ts';
+import { SourceIncomplete } from './error.ts';
 import { type FollowOptions, follow } from './follow.ts';
 import { grpcSource } from './grpc-source.ts';
 import { TUNING } from './session.ts';
@@ -146,9 +148,25 @@ test('a delete that is larger than a request arrives, both by the watch and by a
   await theirs.put('last', '1');
   await theirs.compact(there.store.revision);
   while (await there.store.compactStep(1000));
+  // This source reports no start time, and has deleted the standby's newest key.
+  await assert.rejects(run({ tuning }), /--allow-recopy/);
+  await allowRecopy(ours, async () => {});
   await run({ tuning });
   assert.equal(here.store.stats().keyCount, 1);
   assert.ok(replays.mock.calls.every(({ arguments: [body] }) => body.length < tuning.requestBytes));
+});
+
+test('a follower waits beyond the connection timeout for a source that is still copying', async (t) => {
+  const { run } = await setUp(t);
+  const stop = new AbortController();
+  let attempts = 0;
+  const connect = () => {
+    if (++attempts === 3) stop.abort();
+    return Promise.reject(new SourceIncomplete());
+  };
+  const source = { connect } as unknown as FollowOptions['source'];
+  const clock = { ...systemClock, sleep: async () => {} };
+  assert.equal(await run({ source, clock, connectTimeoutMs: 0, signal: stop.signal }), null);
 });
 
 test("the user is warned that the source's quotas are not replicated", async (t) => {

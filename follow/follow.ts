@@ -6,8 +6,10 @@
 import type { ApiFollowed } from '../client/types.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';
+import { processOf } from './continuity.ts';
 import { copy } from './copy.ts';
 import {
+  ConsentRequired,
   explainLockout,
   FollowError,
   HistoriesDiffer,
@@ -15,6 +17,7 @@ import {
   isSessionOver,
   isTransient,
   SourceCompacted,
+  SourceIncomplete,
 } from './error.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
 import { Replicator } from './replicator.ts';
@@ -42,11 +45,11 @@ export type FollowOptions = {
 export type FollowResult = Switched & { readonly isSourceQuorate: boolean };
 
 const RETRY_MS = 1000;
+const CONSENT_POLL_MS = 5_000;
 /** Another `quorate follow` process counts as gone after this long without a heartbeat. */
 const IDLE_MS = 20_000;
 const IDLE_POLL_MS = 2_000;
 const MAX_REPORTED_CHARACTERS = 500;
-const FIRST_KEY = { from: Buffer.from([0]), to: Buffer.from([0, 0]), limit: 1, keysOnly: true };
 
 /**
  * Resolves after a switchover, or with null when the signal is aborted.
@@ -66,6 +69,8 @@ class Follower {
   /** Whether the cluster is known to be a standby. Errors are recorded only in a standby. */
   #isStandby = false;
   #lastProblem = '';
+  /** Why the last session could not copy. It is kept so that retries do not download a snapshot each. */
+  #unproven: ConsentRequired | null = null;
 
   constructor(options: FollowOptions) {
     this.#options = options;
@@ -73,7 +78,7 @@ class Follower {
   }
 
   async run(): Promise<FollowResult | null> {
-    const { clock, signal, connectTimeoutMs, onMessage } = this.#options;
+    const { clock, signal, connectTimeoutMs, mode, onMessage } = this.#options;
     const deadlineMs = clock.nowMs() + connectTimeoutMs;
     while (!signal.aborted) {
       try {
@@ -84,11 +89,14 @@ class Follower {
         const { message } = error as Error;
         const isNew = message !== this.#lastProblem;
         if (isNew && !isSessionOver(error)) await this.#report(message);
-        if (!isTransient(error) && !isSessionOver(error)) throw explainLockout(error);
+        const awaitsConsent = error instanceof ConsentRequired && mode === 'Follow';
+        if (awaitsConsent) this.#unproven = error;
+        else if (!isTransient(error) && !isSessionOver(error)) throw explainLockout(error);
+        this.#hasConnected ||= error instanceof SourceIncomplete;
         if (!this.#hasConnected && clock.nowMs() >= deadlineMs) throw new FollowError(message);
         if (isNew) onMessage(`${message}; retrying`);
         this.#lastProblem = message;
-        await clock.sleep(RETRY_MS, signal);
+        await clock.sleep(awaitsConsent ? CONSENT_POLL_MS : RETRY_MS, signal);
       }
     }
     return null;
@@ -101,12 +109,15 @@ class Follower {
     try {
       const { clusterId } = await connection.position();
       this.#assertCanFollow(before, clusterId);
+      const sourceProcess = await processOf(connection, clusterId);
+      if (this.#unproven?.revision === before.revision && !mayOverwrite(before, sourceProcess)) throw this.#unproven;
+      this.#unproven = null;
       // An etcd that is too old fails here, before the cluster becomes a standby.
       await connection.authStatus();
       const isSourceQuorate = await connection.isQuorate();
       await this.#inspectSource(connection, isSourceQuorate, before);
       this.#epoch = replicationOf(before).epoch + 1;
-      const session = await Session.attach(this.#context, connection, clusterId, before);
+      const session = await Session.attach(this.#context, connection, clusterId, before, sourceProcess);
       this.#isStandby = true;
       return { ...(await this.#runSession(session, isSourceQuorate)), isSourceQuorate };
     } finally {
@@ -203,24 +214,21 @@ class Follower {
    * Brings the standby to a revision from which a watch can continue.
    * @returns whether the standby's keys are known to match the source's. If not, they are compared once the standby has
    * caught up.
-   * @throws HistoriesDiffer
+   * @throws HistoriesDiffer, ConsentRequired
    */
   async #establish(session: Session): Promise<boolean> {
     const { connection, revision } = session;
     const { state, reason } = replicationOf(session.initial);
     if (revision === 1 && (state === 'Copying' || state === 'Unverified')) {
-      await copy(session);
+      await copy(session, true);
       return true;
     }
     const current = (await connection.position()).revision;
     if (current < revision)
       throw new HistoriesDiffer(`the source is at revision ${current}, behind the standby's ${revision}`);
     try {
-      if (state === 'Copying') {
-        await connection.range({ ...FIRST_KEY, revision });
-        return false;
-      }
       await verifyHistory(session);
+      await session.trustProcess();
       await session.change({ kind: 'Resume' });
       return true;
     } catch (error) {
@@ -228,8 +236,12 @@ class Follower {
     }
     if (state === 'Diverged') throw new HistoriesDiffer(reason);
     this.#options.onMessage(`the source has compacted revision ${revision}: copying what has changed since`);
-    if (state === 'Fenced') await session.change({ kind: 'Resume' });
-    await copy(session);
+    if (state === 'Fenced') {
+      // `#inspectSource` has verified that the successor has all writes of this former primary.
+      await session.trustProcess();
+      await session.change({ kind: 'Resume' });
+    }
+    await copy(session, state === 'Fenced' || mayOverwrite(session.initial, session.sourceProcess));
     return false;
   }
 
@@ -245,6 +257,12 @@ class Follower {
     const problem = message.slice(0, MAX_REPORTED_CHARACTERS);
     await changeIfSupported(this.#options.standby, { kind: 'Report', problem }).catch(() => undefined);
   }
+}
+
+/** Whether a copy may overwrite the standby's keys without further proof that the source has not been restored. */
+function mayOverwrite(standby: ApiFollowed, sourceProcess: string | null): boolean {
+  const { may_recopy: hasConsent = false, source_process: verifiedProcess } = replicationOf(standby);
+  return hasConsent || verifiedProcess === sourceProcess;
 }
 
 function divergence(reason: string): FollowError {

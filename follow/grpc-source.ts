@@ -5,10 +5,11 @@ import type { SecureClientSessionOptions } from 'node:http2';
 import { join } from 'node:path';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
-import { FollowError, SourceCompacted, SourceUnavailable } from './error.ts';
+import { FollowError, SourceCompacted, SourceIncomplete, SourceUnavailable } from './error.ts';
 import { GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
 import { withSnapshotFile } from './snapshot-file.ts';
 import type { AuthStatus, RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
+import { startTimeAt } from './start-time.ts';
 
 export type GrpcSourceOptions = Pick<Source, 'admin' | 'usesClientCertificate'> & {
   readonly endpoints: readonly string[];
@@ -75,7 +76,7 @@ export function grpcSource(options: GrpcSourceOptions): Source {
   const connectTo = async (endpoint: string): Promise<SourceConnection> => {
     const { tls } = await options.credentials();
     const grpc = await GrpcConnection.open(endpoint, tls).catch((error: unknown) => Promise.reject(translated(error)));
-    const connection = new MemberConnection(grpc, options);
+    const connection = new MemberConnection(endpoint, grpc, options);
     try {
       await connection.position();
       return connection;
@@ -102,12 +103,14 @@ export function grpcSource(options: GrpcSourceOptions): Source {
 }
 
 class MemberConnection implements SourceConnection {
+  readonly #endpoint: string;
   readonly #grpc: GrpcConnection;
   readonly #options: GrpcSourceOptions;
   /** Shared by concurrent calls, so that an expired token causes one login. */
   #login: Promise<Headers> | null = null;
 
-  constructor(grpc: GrpcConnection, options: GrpcSourceOptions) {
+  constructor(endpoint: string, grpc: GrpcConnection, options: GrpcSourceOptions) {
+    this.#endpoint = endpoint;
     this.#grpc = grpc;
     this.#options = options;
   }
@@ -124,6 +127,10 @@ class MemberConnection implements SourceConnection {
       .get('/version', TIMEOUT_MS)
       .catch((error: unknown) => Promise.reject(translated(error)));
     return body?.includes('"quorate"') ?? false;
+  }
+
+  async startTime(): Promise<string | null> {
+    return startTimeAt(this.#endpoint, (await this.#options.credentials()).tls);
   }
 
   async authStatus(): Promise<AuthStatus> {
@@ -277,6 +284,7 @@ function needsLogin(error: unknown): error is GrpcError {
 function translated(error: unknown): unknown {
   if (!(error instanceof GrpcError)) return error;
   const { code, message } = error;
+  if (/this standby has no complete copy/.test(message)) return new SourceIncomplete();
   if (TRANSIENT.has(code)) return new SourceUnavailable(message);
   if (code === Code.Unimplemented && /AuthStatus/.test(message)) {
     return new FollowError(

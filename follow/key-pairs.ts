@@ -60,7 +60,7 @@ function nextLimit(limit: number, items: readonly KeyValue[]): number {
   return Math.max(1, Math.min(MAX_PAGE_KEYS, 4 * limit, Math.floor((PAGE_BYTES / bytes) * items.length)));
 }
 
-function keyAfter(key: Uint8Array): Buffer {
+export function keyAfter(key: Uint8Array): Buffer {
   return Buffer.concat([key, ZERO]);
 }
 

@@ -2,6 +2,7 @@
  * Keeps the standby up to date during a session. It streams revisions, and polls for users and leases, which watches do
  * not report.
  */
+import { NO_AUTH } from '../node/store/auth/state.ts';
 import { compareLatest } from './compare.ts';
 import { EventQueue } from './event-queue.ts';
 import { LeaseTtls, syncLeases } from './leases.ts';
@@ -92,12 +93,15 @@ export class Replicator {
   }
 
   async hasSameUsers(): Promise<boolean> {
-    const { context, connection, epoch } = this.session;
+    const { context, connection, epoch, hasCopiedUsers } = this.session;
     const [standby, source] = await Promise.all([context.standby.followed(), connection.authStatus()]);
     // Enabling authentication in etcd does not change the auth revision, so compare the flag too. Members without data
     // format 6 do not report it.
     const hasSameMode = epoch === null || (standby.auth_enabled ?? false) === source.isEnabled;
-    return hasSameMode && standby.auth_revision === source.revision;
+    // A restored source can reach the same auth revision with other users, so the revision identifies the users only
+    // within one session. The initial revision is the exception, because it has no users.
+    const isComparable = hasCopiedUsers || source.revision === NO_AUTH.revision;
+    return isComparable && hasSameMode && standby.auth_revision === source.revision;
   }
 
   async #read(queue: EventQueue): Promise<void> {

@@ -49,8 +49,11 @@ export class Session {
   readonly epoch: number | null;
   /** The standby's state when the session began. */
   readonly initial: ApiFollowed;
+  /** Identifies the source's server process. See `processOf`. */
+  readonly sourceProcess: string | null;
   readonly #ended = new AbortController();
   #revision: number;
+  #hasCopiedUsers = false;
   #changed = Promise.withResolvers<void>();
 
   /** Starts a session and ends any earlier one. An empty cluster becomes a standby and starts refusing writes. */
@@ -59,13 +62,14 @@ export class Session {
     connection: SourceConnection,
     source: string,
     before: ApiFollowed,
+    sourceProcess: string | null = null,
   ): Promise<Session> {
     const { standby } = context;
     const epoch = replicationOf(before).epoch + 1;
     const attached = await changeIfSupported(standby, { kind: 'Attach', source, epoch });
-    if (attached !== null) return new Session(context, connection, source, epoch, attached);
+    if (attached !== null) return new Session(context, connection, source, epoch, attached, sourceProcess);
     const initial = before.source === null ? await standby.followCluster({ source, revision: 1 }) : before;
-    return new Session(context, connection, source, null, initial);
+    return new Session(context, connection, source, null, initial, sourceProcess);
   }
 
   private constructor(
@@ -74,18 +78,24 @@ export class Session {
     sourceId: string,
     epoch: number | null,
     initial: ApiFollowed,
+    sourceProcess: string | null,
   ) {
     this.context = context;
     this.connection = connection;
     this.sourceId = sourceId;
     this.epoch = epoch;
     this.initial = initial;
+    this.sourceProcess = sourceProcess;
     this.#revision = initial.revision;
   }
 
   /** The standby's revision. */
   get revision(): number {
     return this.#revision;
+  }
+
+  get hasCopiedUsers(): boolean {
+    return this.#hasCopiedUsers;
   }
 
   /** Aborted when the session ends. Its reason is the error. */
@@ -145,6 +155,11 @@ export class Session {
     else if (change.kind === 'Promote') await standby.followCluster({ source: null, revision: change.revision });
   }
 
+  /** Records that the history of the source's server process contains the standby's. */
+  async trustProcess(): Promise<void> {
+    if (this.sourceProcess !== null) await this.change({ kind: 'TrustProcess', process: this.sourceProcess });
+  }
+
   async setUsers(auth: ApiUsers): Promise<void> {
     const { standby, warnings, source } = this.context;
     warnings.users(auth, source.usesClientCertificate);
@@ -154,6 +169,7 @@ export class Session {
     const tokenKey = this.epoch === null ? withoutRootRequirement(auth.tokenKey) : auth.tokenKey;
     const previous = (await standby.followed()).auth_revision;
     await this.change({ kind: 'SetUsers', previous, auth: { ...auth, tokenKey } });
+    this.#hasCopiedUsers = true;
   }
 
   /**

@@ -23,6 +23,8 @@ export type SourceConnection = {
   /** The cluster ID and the current revision, read linearizably. */
   position(): Promise<{ readonly clusterId: string; readonly revision: number }>;
   isQuorate(): Promise<boolean>;
+  /** When the server process started, as opaque text. Null if the server does not report it. */
+  startTime(): Promise<string | null>;
   authStatus(): Promise<AuthStatus>;
   /** Ends when the signal is aborted. @throws SourceCompacted */
   watch(fromRevision: number, signal: AbortSignal): AsyncIterable<SourceBatch>;

@@ -1,12 +1,13 @@
 /** Finds keys whose deletion the source has compacted. Only their absence shows that they were deleted. */
 import type { Standby } from './cluster.ts';
 import { HistoriesDiffer } from './error.ts';
-import { keyPairs, quoted } from './key-pairs.ts';
+import { type KeyPair, keyPairs, quoted } from './key-pairs.ts';
 import type { SourceConnection } from './source.ts';
 
 /**
  * The standby's keys that the source deleted between the two revisions, including keys that it created again.
  *
+ * @param onPair called with every key of either cluster
  * @throws HistoriesDiffer if the source has a write from before `standbyRevision` that the standby lacks
  */
 export async function* vanishedKeys(
@@ -14,10 +15,13 @@ export async function* vanishedKeys(
   source: Pick<SourceConnection, 'range'>,
   standbyRevision: number,
   sourceRevision: number,
+  onPair: (pair: KeyPair) => void = () => {},
 ): AsyncGenerator<readonly Buffer[], void, undefined> {
   for await (const pairs of keyPairs(standby, source, { standbyRevision, sourceRevision, withSourceValues: false })) {
     const vanished: Buffer[] = [];
-    for (const { key, standby: own, source: theirs } of pairs) {
+    for (const pair of pairs) {
+      const { key, standby: own, source: theirs } = pair;
+      onPair(pair);
       if (theirs !== null && theirs.modRevision <= standbyRevision && theirs.modRevision !== own?.modRevision) {
         throw new HistoriesDiffer(
           `the source wrote key ${quoted(key)} at revision ${theirs.modRevision}, and the standby did not`,

@@ -25,7 +25,8 @@ export async function verifyHistory(session: Session): Promise<void> {
   // Comparing only recent writes is enough for a standby that was verified before. Any other standby may hold a mix of
   // histories, so all of its keys are compared.
   const recent = replicationOf(session.initial).state === 'Following' ? await recentPuts(session) : [];
-  if (recent.length === 0) return compareAt(session, revision);
+  // Older puts prove nothing about the later revisions, which a restored source may have filled with other deletes.
+  if (!recent.some(({ modRevision }) => modRevision === revision)) return compareAt(session, revision);
   const check = async (item: KeyValue): Promise<void> => {
     const own = await session.context.standby.get(item.key, { revision });
     if (own?.modRevision === item.modRevision && own.version === item.version && item.value.equals(own.valueBytes))

@@ -22,7 +22,14 @@ import { UserError } from '../user-error.ts';
 import { parseEndpoints } from '../values.ts';
 
 type FollowOptions = ConnectionOptions &
-  SourceAccessOptions & { switch?: true; frozen?: true; withoutSource?: true; acceptIncomplete?: true; yes?: true };
+  SourceAccessOptions & {
+    switch?: true;
+    frozen?: true;
+    withoutSource?: true;
+    acceptIncomplete?: true;
+    allowRecopy?: true;
+    yes?: true;
+  };
 
 type Run = {
   readonly standby: Client;
@@ -43,6 +50,10 @@ export function define(command: Command): void {
     .option('--frozen', 'with --switch: do not fence the source, because you have stopped all its writers')
     .option('--without-source', 'fail over: promote the standby when its source is lost')
     .option('--accept-incomplete', 'with --without-source: promote a standby that has no complete copy')
+    .option(
+      '--allow-recopy',
+      "let a waiting follower overwrite the standby's keys, although the source may have been restored",
+    )
     .option('--yes', 'do not ask for confirmation');
   addSourceOptions(command);
   addConnectionOptions(command, '60s').addHelpText(
@@ -64,6 +75,11 @@ async function run(endpoints: readonly string[] | undefined, options: FollowOpti
     throw new UserError('--accept-incomplete requires --without-source', 2);
   if (options.switch && options.withoutSource)
     throw new UserError('--switch and --without-source exclude each other', 2);
+  if (options.allowRecopy && (endpoints !== undefined || options.switch || options.withoutSource))
+    throw new UserError(
+      '--allow-recopy only records your consent: run it without a source, --switch or --without-source',
+      2,
+    );
   const context: Run = {
     standby: await connect(options),
     options,
@@ -71,6 +87,7 @@ async function run(endpoints: readonly string[] | undefined, options: FollowOpti
     onMessage: (text) => (options.json ? printJson({ message: text }) : printLines([text])),
     signal: interruption(),
   };
+  if (options.allowRecopy) return allowRecopy(context);
   if (options.withoutSource) {
     return endpoints === undefined
       ? failOver(context, null)
@@ -113,11 +130,19 @@ async function follow(
 
 async function failOver({ standby, options, onMessage, signal }: Run, source: Source | null): Promise<void> {
   const { failOver: promote } = await import('../../follow/failover.ts');
-  const confirm = async (question: string): Promise<void> => {
-    if (!options.yes && !(await isConsentTyped(question))) throw new UserError('nothing was changed');
-  };
+  const confirm = (question: string) => confirmed(question, options);
   const acceptsIncomplete = options.acceptIncomplete === true;
   await promote({ standby, source, acceptsIncomplete, confirm, clock: systemClock, onMessage, signal });
+}
+
+async function allowRecopy({ standby, options, onMessage }: Run): Promise<void> {
+  const { allowRecopy: allow } = await import('../../follow/allow-recopy.ts');
+  await allow(standby, (question) => confirmed(question, options));
+  onMessage("quorate follow may now overwrite the standby's keys. This consent expires when the standby is in sync");
+}
+
+async function confirmed(question: string, { yes }: FollowOptions): Promise<void> {
+  if (!yes && !(await isConsentTyped(question))) throw new UserError('nothing was changed');
 }
 
 async function withSource(

@@ -27,11 +27,14 @@ export function followedToJson(
 /** Returns the `replication` field of a response. It is omitted if data format 5 can represent the state. */
 export function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
   const { role, follower } = replication;
-  const { epoch, activeMs, problem } = follower;
-  if ((role.state === 'Primary' || role.state === 'Unverified') && epoch === 0 && problem === null) return {};
+  const { epoch, activeMs, problem, sourceProcess, mayRecopy } = follower;
+  if ((role.state === 'Primary' || role.state === 'Unverified') && epoch === 0 && problem === null && !mayRecopy)
+    return {};
   const json: ApiReplication = { state: role.state, complete: !isIncomplete(replication), epoch };
   if (activeMs !== null) json.active_at = new Date(activeMs).toISOString();
   if (problem !== null) json.problem = problem;
+  if (sourceProcess !== undefined) json.source_process = sourceProcess;
+  if (mayRecopy) json.may_recopy = true;
   if ('synced' in role && role.synced !== null) {
     json.synced = { revision: role.synced.revision, time: new Date(role.synced.wallMs).toISOString() };
   }

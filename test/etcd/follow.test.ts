@@ -45,6 +45,13 @@ async function revisionOf(side: Side): Promise<bigint> {
   return (await side.raw('KV/Range', 'RangeRequest', { key: ZERO }))['header'].revision;
 }
 
+function untilInSync({ cluster, theirs }: World): Promise<true> {
+  return until('the standby to be in sync', async () => {
+    const { replication } = await cluster.client().followed();
+    return replication?.synced?.revision === Number(await revisionOf(theirs));
+  });
+}
+
 async function assertSameAt({ theirs, ours }: World, revisions: Iterable<bigint>): Promise<void> {
   for (const revision of revisions) {
     const read = async (side: Side) => (await side.raw('KV/Range', 'RangeRequest', { ...ALL, revision }))['kvs'];
@@ -114,9 +121,7 @@ test('replication resumes even after etcd has compacted, and etcd is unchanged u
     await using following = start(args);
     await following.printed(/following from revision \d+/);
     await put('stays');
-    await until('the write to arrive', async () =>
-      (await revisionOf(ours)) === (await revisionOf(theirs)) ? true : null,
-    );
+    await untilInSync(world);
     const refused = await ours.ask({ path: 'KV/Put', type: 'PutRequest', message: { key: ZERO, value: ZERO } });
     assert.match(
       'error' in refused ? refused.error : 'taken',
@@ -134,9 +139,7 @@ test('replication resumes even after etcd has compacted, and etcd is unchanged u
   {
     await using following = start(args);
     await following.printed(/copying what has changed since(?:.|\n)*following from revision \d+/);
-    await until('the last write to arrive', async () =>
-      (await revisionOf(ours)) === (await revisionOf(theirs)) ? true : null,
-    );
+    await untilInSync(world);
   }
   await assertSameAt(world, [compacted, compacted + 1n]);
 
@@ -156,6 +159,35 @@ test('replication resumes even after etcd has compacted, and etcd is unchanged u
   }
 });
 
+test('a standby needs consent to overwrite its keys after a restore with a revision bump, but not after a compaction', async () => {
+  await using world = await setUp(1);
+  const { etcd, theirs, cluster, args } = world;
+  const standby = cluster.client();
+  const put = (key: string) => theirs.raw('KV/Put', 'PutRequest', { key: bytes(key), value: bytes(key) });
+  await put('base');
+  const snapshot = await etcd.saveSnapshot();
+  await put('lost');
+  {
+    await using _following = start(args);
+    await untilInSync(world);
+  }
+  // This overwrites the standby's newest write, so only the identity of etcd's process rules out a restore.
+  await put('lost');
+  await theirs.raw('KV/Compact', 'CompactionRequest', { revision: 4n, physical: true });
+  await using following = start(args);
+  await untilInSync(world);
+
+  await etcd.restore(snapshot, ['--bump-revision=1000', '--mark-compacted']);
+  await following.printed(/cannot verify that the source was not restored.*--allow-recopy/);
+  assert.equal((await standby.get('lost'))?.version, 2);
+
+  const allowed = await run(['follow', '--allow-recopy', '--yes', `--endpoints=${cluster.members[0]!.url}`]);
+  assert.equal(allowed.code, 0, allowed.stderr);
+  const restored = await Side.connect(etcd.url);
+  await untilInSync({ ...world, theirs: restored }).finally(() => restored.close());
+  assert.deepEqual([await standby.get('lost'), await standby.count()], [null, 1]);
+});
+
 test('a delete of more than 32 MiB of keys arrives as one revision', async () => {
   await using world = await setUp(1);
   const { theirs, ours, args } = world;
@@ -169,7 +201,7 @@ test('a delete of more than 32 MiB of keys arrives as one revision', async () =>
   await following.printed(/following from revision \d+/);
   await theirs.raw('KV/DeleteRange', 'DeleteRangeRequest', { key: bytes('big/'), range_end: bytes('big0') });
   const revision = await revisionOf(theirs);
-  await until('the delete to arrive', async () => (await revisionOf(ours)) === revision);
+  await untilInSync(world);
   const countAt = async (at: bigint) =>
     (await ours.raw('KV/Range', 'RangeRequest', { ...ALL, revision: at, count_only: true }))['count'];
   assert.deepEqual([await countAt(revision - 1n), await countAt(revision)], [3500n, 0n]);

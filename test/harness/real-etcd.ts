@@ -1,4 +1,8 @@
 /** A single-member etcd, for tests that compare Quorate with etcd or migrate between the two. */
+import { execFile } from 'node:child_process';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { etcdCommand } from './member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from './process-cluster.ts';
 import { until } from './until.ts';
@@ -47,6 +51,29 @@ export class RealEtcd {
       const metrics = await (await fetch(`${this.url}/metrics`)).text();
       return /^etcd_debugging_mvcc_slow_watcher_total 0$/m.test(metrics) ? true : null;
     });
+  }
+
+  /** Saves a snapshot, and returns its path. */
+  async saveSnapshot(): Promise<string> {
+    const path = join(this.#cluster.directory, 'snapshot.db');
+    await promisify(execFile)('etcdctl', [`--endpoints=${this.url}`, 'snapshot', 'save', path]);
+    return path;
+  }
+
+  /**
+   * Restarts etcd from a snapshot, with the same address and cluster ID.
+   * @param flags for `etcdutl snapshot restore`
+   */
+  async restore(snapshotPath: string, flags: readonly string[]): Promise<void> {
+    const member = this.#cluster.members[0]!;
+    const identity = member.commandLine.filter((arg) =>
+      /^--(?:name|data-dir|initial-cluster|initial-advertise-peer-urls)=/.test(arg),
+    );
+    await this.stop();
+    await rm(member.directory, { recursive: true });
+    await promisify(execFile)('etcdutl', ['snapshot', 'restore', snapshotPath, ...identity, ...flags]);
+    this.#cluster.restart(member);
+    await until('etcd to serve', async () => (await fetch(`${this.url}/health`)).ok, { retryOnError: true });
   }
 
   /** Shuts etcd down gracefully and frees its ports. */

@@ -1,6 +1,7 @@
 /** Runs the production code of `quorate follow` as simulated processes. */
 
 import { QuorateError } from '../../client/errors.ts';
+import { allowRecopy } from '../../follow/allow-recopy.ts';
 import { FollowError } from '../../follow/error.ts';
 import { failOver } from '../../follow/failover.ts';
 import { type FollowOptions, follow } from '../../follow/follow.ts';
@@ -48,6 +49,12 @@ export class Commands {
       this.#invariants.unfenced.delete(standby);
       this.#invariants.checkWriters();
     });
+  }
+
+  allowRecopy(source: Site, standby: Site): Run {
+    return this.#start(`AllowRecopy on ${standby.name}`, source, standby, (common) =>
+      allowRecopy(common.standby, async () => {}),
+    );
   }
 
   kill(run: Run): void {

@@ -33,6 +33,7 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
   return {
     position: () => call(() => ({ clusterId: site.id, revision: store.revision })),
     isQuorate: async () => site.kind === 'Quorate',
+    startTime: () => call(() => (site.hasMetrics ? String(generation) : null)),
     authStatus: () => call(() => ({ revision: store.auth.revision, isEnabled: store.auth.isEnabled })),
     leases: () => call(() => [...store.leases()].map(({ id }) => id)),
     ttlSecondsOf: (id) => call(() => store.lease(id)?.ttlSeconds ?? null),

@@ -13,6 +13,8 @@ export class Invariants {
   #isPaired = false;
   /** True while the standby has only the state of data format 5, which cannot tell whether a copy is complete. */
   #wasUnverified = false;
+  /** The standbys whose keys the user has agreed to overwrite, until they are in sync again. */
+  readonly #consented = new Set<Site>();
 
   constructor(world: World, pair: readonly [Site, Site], unrelated: Site) {
     this.#world = world;
@@ -50,6 +52,10 @@ export class Invariants {
     const { state } = site;
     const change = command.kind === 'Replicate' ? command.change : null;
     if (command.kind === 'Replay' && command.session?.hasStagedDeletes) world.count('revisions with staged deletes');
+    if (change?.kind === 'AllowRecopy') this.#consented.add(site);
+    if (change?.kind === 'Synced') this.#consented.delete(site);
+    if (command.kind === 'Replay' && command.compactedRevision > previous.revision && !this.#consented.has(site))
+      this.#checkOverwritten(site, previous, command.compactedRevision);
     if (state !== before.role.state) {
       world.log(`${site.name}: ${before.role.state} -> ${state} at revision ${site.now.revision}`);
       world.count(`${before.role.state} -> ${state}`);
@@ -88,6 +94,16 @@ export class Invariants {
     }
   }
 
+  /** A copy from a compacted source may remove only those versions of keys that the source itself has replaced. */
+  #checkOverwritten(site: Site, previous: Moment, compactedRevision: number): void {
+    const kept = keysOf(site.now);
+    const copied = this.other(site).moments.filter((moment) => moment.compactedRevision === compactedRevision);
+    for (const key of keysOf(previous)) {
+      if (!kept.includes(key) && !copied.some((moment) => descendsFrom(moment, key)))
+        this.#world.fail(`${site.name} discarded the only copy of a write without consent: ${key}`);
+    }
+  }
+
   /** The standby claims to have everything that its source had at `sinceMs`. */
   #checkInSync(site: Site, revision: number, sinceMs: number): void {
     const { moments } = this.other(site);
@@ -98,7 +114,7 @@ export class Invariants {
     if (!since.some((moment) => moment.revision === revision && moment.keys === keys)) {
       this.#world.fail(`${site.name} reports that it is in sync at revision ${revision}, but lacks keys of its source`);
     }
-    if (!since.some((moment) => hasUsersOf(own, moment))) {
+    if (!since.some((moment) => own.users === moment.users)) {
       this.#world.fail(`${site.name} reports that it is in sync, but has other users than its source`);
     }
     for (const [id, ttlSeconds] of since[0]!.leases) {
@@ -111,7 +127,7 @@ export class Invariants {
   #checkNothingLost({ name, now: own }: Site, source: Moment, when: string): void {
     if (own.revision !== source.revision || own.keys !== source.keys)
       this.#world.fail(`${name} lost acknowledged writes ${when}`);
-    if (!hasUsersOf(own, source)) this.#world.fail(`${name} lost changes to users ${when}`);
+    if (own.users !== source.users) this.#world.fail(`${name} lost changes to users ${when}`);
     for (const [id, ttlSeconds] of source.leases) {
       if (own.leases.get(id) !== ttlSeconds) this.#world.fail(`${name} lost lease ${id} ${when}`);
     }
@@ -123,7 +139,12 @@ function hadState({ moments }: Site, { revision, keys }: Moment): boolean {
   return moments.findLast((moment) => moment.revision === revision && moment.keys === keys) !== undefined;
 }
 
-/** A known limitation: a restored source can reach the standby's auth revision with other users, and the follower cannot see that. */
-function hasUsersOf(own: Moment, source: Moment): boolean {
-  return own.users === source.users || (source.incarnation > 0 && own.authRevision === source.authRevision);
+function keysOf({ keys }: Moment): string[] {
+  return keys === '' ? [] : keys.split('\n');
+}
+
+/** Whether this version of a key is part of the history that led to the moment. */
+function descendsFrom(moment: Moment, key: string): boolean {
+  for (let at: Moment | null = moment; at !== null; at = at.parent) if (keysOf(at).includes(key)) return true;
+  return false;
 }

@@ -9,6 +9,8 @@ import { Invariants } from './invariants.ts';
 import { Site } from './site.ts';
 import { World } from './world.ts';
 
+const RECENT_REVISIONS = 6;
+
 class Scene {
   readonly world = new World('scenario');
   readonly a: Site;
@@ -20,7 +22,7 @@ class Scene {
     this.a = new Site(this.world, 'A', 'aaaaaaaa00000001', kind);
     this.unrelated = new Site(this.world, 'C', 'cccccccc00000003', kind);
     const invariants = new Invariants(this.world, [this.a, this.b], this.unrelated);
-    this.commands = new Commands(this.world, invariants, { requestBytes: 100, recentRevisions: 1000 });
+    this.commands = new Commands(this.world, invariants, { requestBytes: 100, recentRevisions: RECENT_REVISIONS });
   }
 
   async until(holds: () => boolean): Promise<void> {
@@ -85,6 +87,88 @@ test('a standby of a restored etcd becomes Diverged and keeps its own history', 
     assert.match(await scene.errorOf(commands.follow(a, b, 'Follow')), /has diverged from the source: key "new\/1"/);
     assert.equal(b.state, 'Diverged');
     assert.deepEqual(keysOf(b), ['base', 'lost/1', 'lost/2']);
+  }));
+
+for (const bump of [0, 1000]) {
+  test(`a standby keeps the writes that a restored and compacted etcd has lost, until the user consents (bump ${bump})`, () =>
+    scenario('Etcd', async (scene) => {
+      const { a, b, commands, world } = scene;
+      await scene.put(a, 'base');
+      const backup = await a.backUp();
+      await scene.put(a, 'lost');
+      await scene.sync(a, b);
+      await a.restart(backup, bump);
+      await scene.put(a, 'new', 'new', 'new');
+      await a.apply({ kind: 'Compact', revision: a.store.revision });
+      assert.match(await scene.errorOf(commands.follow(a, b, 'Switch')), /cannot verify.*--allow-recopy/);
+      commands.follow(a, b, 'Follow');
+      await world.sleep(30_000);
+      const waiting = b.store.replication.follower;
+      assert.match(waiting.problem!, /--allow-recopy/);
+      assert.equal(waiting.epoch, 3, 'the waiting follower starts no further sessions');
+      assert.deepEqual([b.state, keysOf(b)], ['Following', ['base', 'lost']]);
+
+      assert.equal(await scene.errorOf(commands.allowRecopy(a, b)), 'none');
+      await scene.until(() => followedToJson(b.store).replication?.synced?.revision === a.store.revision);
+      assert.deepEqual(keysOf(b), ['base', 'new']);
+      assert.equal(b.store.replication.follower.mayRecopy, undefined);
+    }));
+}
+
+test('a restored etcd that wrote the same key at the same revision again has diverged', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    const backup = await a.backUp();
+    await scene.put(a, 'lost', 'leader');
+    await scene.sync(a, b);
+    await a.restart(backup);
+    for (const key of ['new', 'leader', 'new']) await a.apply(put(key, 'after the restore'));
+    await a.apply({ kind: 'Compact', revision: a.store.revision });
+    assert.match(await scene.errorOf(commands.follow(a, b, 'Follow')), /has diverged.*key "leader" differs/);
+    assert.deepEqual(keysOf(b), ['base', 'leader', 'lost']);
+    assert.match(await scene.errorOf(commands.allowRecopy(a, b)), /replication state is Diverged/);
+  }));
+
+test('a restored etcd whose only new writes are deletes has diverged', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'old', ...Array.from({ length: RECENT_REVISIONS }, () => 'base'));
+    const backup = await a.backUp();
+    await scene.put(a, 'lost');
+    await scene.sync(a, b);
+    await a.restart(backup);
+    await a.apply(del('old'));
+    assert.match(await scene.errorOf(commands.follow(a, b, 'Follow')), /has diverged/);
+  }));
+
+for (const proof of ['has not restarted', "still has the standby's newest write"] as const) {
+  test(`a standby recovers from a compaction without consent if its source ${proof}`, () =>
+    scenario('Etcd', async (scene) => {
+      const { a, b } = scene;
+      await scene.put(a, 'older', 'newest');
+      await scene.sync(a, b);
+      await a.apply(del(proof === 'has not restarted' ? 'newest' : 'older'));
+      await scene.put(a, 'later');
+      await a.apply({ kind: 'Compact', revision: a.store.revision });
+      if (proof !== 'has not restarted') await a.restart();
+      await scene.sync(a, b);
+      assert.equal(b.now.keys, a.now.keys);
+    }));
+}
+
+test('a standby copies the users of a restored source that has reached the same auth revision', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    const addRole = (name: string) => a.apply({ kind: 'ChangeAuth', change: { kind: 'AddRole', name } });
+    await scene.put(a, 'base');
+    const backup = await a.backUp();
+    await addRole('lost');
+    await scene.sync(a, b);
+    await a.restart(backup);
+    await addRole('new');
+    assert.equal(await scene.errorOf(commands.follow(a, b, 'Switch')), 'none');
+    assert.equal(b.now.users, 'new');
   }));
 
 test('a failover refuses an interrupted first copy unless the user accepts it', () =>

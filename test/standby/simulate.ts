@@ -2,12 +2,11 @@
  * One seeded run of two clusters and `quorate follow`. The first phase injects faults and operator mistakes. The second phase follows the
  * runbook without faults, and must reach its goal. invariants.ts is checked throughout.
  */
-import type { Row } from '../../node/store/engine.ts';
 import { drainMicrotasks, synchronously } from '../simulation/scheduler.ts';
 import { Commands, type Run } from './commands.ts';
 import { Invariants } from './invariants.ts';
 import { MAX_DELAY_MS } from './process.ts';
-import { Site } from './site.ts';
+import { type Backup, Site } from './site.ts';
 import { Workload } from './workload.ts';
 import { World } from './world.ts';
 
@@ -35,7 +34,7 @@ class Scenario {
   readonly #invariants: Invariants;
   readonly #commands: Commands;
   readonly #workload: Workload;
-  #backup: readonly Row[] | null = null;
+  #backup: Backup | null = null;
 
   constructor(world: World) {
     const kind = world.random.pick(['Etcd', 'Quorate'] as const);
@@ -57,6 +56,7 @@ class Scenario {
     const [a, b] = [this.#a, this.#b];
     b.isUpgraded = random.chance(0.85);
     world.log(`A is ${a.kind}; B ${b.isUpgraded ? 'supports' : 'lacks'} data format 6`);
+    a.hasMetrics = random.chance(0.8);
     await a.bootstrap(false);
     await b.bootstrap(b.isUpgraded && random.chance(0.5));
     await this.#unrelated.bootstrap(false);
@@ -66,6 +66,7 @@ class Scenario {
     await a.maintain();
     world.faultChance = random.pick([0, 0.01, 0.04]);
     if (!b.isUpgraded) await this.#followBeforeUpgrade();
+    else if (a.kind === 'Etcd' && random.chance(0.25)) await this.#restoreAfterFirstCopy();
     await this.#injectFaults();
     await this.#heal();
     await this.#followRunbook();
@@ -80,6 +81,22 @@ class Scenario {
     this.#b.isUpgraded = true;
   }
 
+  /** Loses writes that the standby has just copied. Random faults rarely hit this moment, or repeat an auth revision. */
+  async #restoreAfterFirstCopy(): Promise<void> {
+    const world = this.#world;
+    const [a, b] = [this.#a, this.#b];
+    const backup = await a.backUp();
+    await this.#workload.addRole(a);
+    for (let writes = world.random.pick([0, 3]); writes > 0; writes -= 1) await this.#workload.write(a);
+    const run = this.#commands.follow(a, b, 'Follow');
+    const awaited = world.random.pick(['Copying', 'Following']);
+    const isReached = () => b.state === 'Following' || (b.state === awaited && b.store.revision === a.store.revision);
+    while (run.error === undefined && !isReached()) await world.sleep(5);
+    this.#commands.kill(run);
+    await this.#restore(backup);
+    await this.#workload.addRole(a);
+  }
+
   async #injectFaults(): Promise<void> {
     const world = this.#world;
     const { random } = world;
@@ -92,6 +109,7 @@ class Scenario {
       [random.pick([0, 3]), () => this.#workload.compact(random.pick([this.#a, this.#a, this.#b]))],
       [random.pick([0, 4]), () => this.#backUpOrRestore()],
       [random.pick([0, 1]), () => this.#useWrongAddress()],
+      [random.pick([0, 2]), () => this.#consentIfAsked()],
     ];
     const choices = actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act));
     const endMs = world.scheduler.nowMs + FAULT_PHASE_MS;
@@ -140,6 +158,12 @@ class Scenario {
     this.#commands.failOver(this.#invariants.other(standby), standby, this.#world.random.chance(0.2));
   }
 
+  #consentIfAsked(): void {
+    const standby = this.#standby;
+    if (standby.store.replication.follower.problem?.includes('--allow-recopy'))
+      this.#commands.allowRecopy(this.#invariants.other(standby), standby);
+  }
+
   #useWrongAddress(): void {
     const standby = this.#standby;
     // An empty cluster can follow any source.
@@ -178,9 +202,16 @@ class Scenario {
       this.#backup = await a.backUp();
       return;
     }
-    await a.restart(this.#backup);
+    await this.#restore(this.#backup);
+  }
+
+  async #restore(backup: Backup): Promise<void> {
+    const world = this.#world;
+    const a = this.#a;
+    const bump = world.random.pick([0, 0, 5, 1000]);
+    await a.restart(backup, bump);
     world.log(`A is restored to revision ${a.store.revision}`);
-    world.count('restores of the source');
+    world.count(bump === 0 ? 'restores of the source' : 'restores with a revision bump');
     for (let writes = world.random.below(15); writes > 0; writes -= 1) await this.#workload.write(a);
     if (world.random.chance(0.3)) await this.#workload.compact(a);
   }
@@ -203,7 +234,14 @@ class Scenario {
     const standby = this.#standby;
     const source = this.#invariants.other(standby);
     if (standby.state === 'Promoted') return;
-    const error = await this.#exitOf(this.#commands.follow(source, standby, 'Switch'));
+    let error = await this.#exitOf(this.#commands.follow(source, standby, 'Switch'));
+    if (error?.includes('--allow-recopy')) {
+      world.count('requests for consent to a new copy');
+      if (source.hasMetrics && source.generation === 0 && standby.state === 'Following')
+        world.fail(`${standby.name} asks for consent, although its source has never restarted`);
+      await this.#exitOf(this.#commands.allowRecopy(source, standby));
+      error = await this.#exitOf(this.#commands.follow(source, standby, 'Switch'));
+    }
     if (error === null) return this.#invariants.checkEqual(standby);
     const hadFailover = world.counts.has('failovers');
     if (standby.state === 'Diverged') world.count('refusals to follow a restored source');

@@ -21,6 +21,7 @@ test('replication between two clusters keeps its invariants under faults and mis
     'Unverified -> Following',
     'failovers',
     'refusals to erase writes',
+    'restores with a revision bump',
     'revisions with staged deletes',
   ];
   assert.deepEqual(

@@ -5,7 +5,7 @@
 import { decodeProposal, encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
 import { FORMAT } from '../../node/store/formats.ts';
-import { bootstrapRows, standbyRows } from '../../node/store/initial-state.ts';
+import { bootstrapRows, raisedRevision, standbyRows } from '../../node/store/initial-state.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { acceptsWrites, type Replication } from '../../node/store/replication/state.ts';
 import { Store, type StoreOptions } from '../../node/store/store.ts';
@@ -22,12 +22,16 @@ export type Moment = {
   readonly revision: number;
   /** All keys with their values, revisions and leases. */
   readonly keys: string;
-  readonly authRevision: number;
+  readonly compactedRevision: number;
   readonly users: string;
   readonly leases: ReadonlyMap<LeaseId, number>;
   /** The number of restores so far. */
   readonly incarnation: number;
+  /** The previous moment of this history. After a restore, it is the moment of the backup. */
+  readonly parent: Moment | null;
 };
+
+export type Backup = { readonly rows: readonly Row[]; readonly moment: Moment };
 
 export type Applied = { readonly command: Command; readonly before: Replication; readonly previous: Moment };
 
@@ -42,6 +46,8 @@ export class Site {
   isUp = true;
   /** False while the cluster runs a release without data format 6. */
   isUpgraded = true;
+  /** False for a server that does not report when it started. */
+  hasMetrics = true;
   /** Rises at each restart, which breaks all connections. */
   generation = 0;
   incarnation = 0;
@@ -112,15 +118,18 @@ export class Site {
     });
   }
 
-  backUp(): Promise<readonly Row[]> {
+  backUp(): Promise<Backup> {
     return this.exclusively(async () => {
       await this.store.writeBack();
-      return this.engine.rows;
+      return { rows: this.engine.rows, moment: this.now };
     });
   }
 
-  /** Restarts from the stored rows, or from a backup. */
-  restart(backup: readonly Row[] | null = null): Promise<void> {
+  /**
+   * Restarts from the stored rows, or from a backup.
+   * @param bump models `etcdutl snapshot restore --bump-revision=BUMP --mark-compacted`
+   */
+  restart(backup: Backup | null = null, bump = 0): Promise<void> {
     return this.exclusively(async () => {
       await this.store.writeBack();
       this.store.close();
@@ -128,18 +137,19 @@ export class Site {
       if (backup !== null) {
         this.incarnation += 1;
         this.engine = new MemoryEngine();
-        await this.engine.write(backup.map((row) => ({ kind: 'Put', ...row })));
+        await this.engine.write(backup.rows.map((row) => ({ kind: 'Put', ...row })));
+        await this.engine.write(await raisedRevision(this.engine, backup.moment.revision + bump));
       }
-      await this.#open();
+      await this.#open(backup?.moment);
     });
   }
 
-  async #open(): Promise<void> {
+  async #open(parent?: Moment): Promise<void> {
     this.store = await Store.open(this.engine, this.#options);
-    await this.#record();
+    await this.#record(parent);
   }
 
-  async #record(): Promise<void> {
+  async #record(parent = this.moments.at(-1) ?? null): Promise<void> {
     const { store, incarnation } = this;
     const { revision, auth } = store;
     const last = this.moments.at(-1);
@@ -148,10 +158,11 @@ export class Site {
       wallMs: this.#world.wallMs,
       revision,
       keys: isSameRevision ? last.keys : await this.#keys(),
-      authRevision: auth.revision,
+      compactedRevision: store.compactedRevision,
       users: auth.roles.map(({ name }) => name).join(),
       leases: new Map([...store.leases()].map(({ id, ttlSeconds }) => [id, ttlSeconds])),
       incarnation,
+      parent,
     });
   }
 

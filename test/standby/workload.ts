@@ -24,6 +24,10 @@ export class Workload {
     }
   }
 
+  async addRole(site: Site): Promise<void> {
+    await site.apply({ kind: 'ChangeAuth', change: { kind: 'AddRole', name: `r${++this.#sequence}` } });
+  }
+
   async compact(site: Site): Promise<void> {
     const revision = site.store.revision - this.#world.random.pick([0, 0, 1, 3]);
     if (revision > 0) await site.apply({ kind: 'Compact', revision });

@@ -210,3 +210,21 @@ test('a copy of the users keeps the certificate policy of a standby that has aut
     assert.ok(auth.tokenKey.endsWith(secret.toString('base64')));
   }
 });
+
+test('a copy of the users replaces the token key only if the users differ', async () => {
+  const usersOf = (role: string, tokenKey: string): AuthState => ({
+    ...NO_AUTH,
+    revision: 5,
+    tokenKey,
+    roles: [{ name: role, permissions: [] }],
+  });
+  const subject = await follower();
+  await subject.apply(follow(SOURCE, 1, { auth: usersOf('old', 'AA==') }));
+  await subject.apply({ kind: 'Replicate', wallMs: 0, change: { kind: 'Attach', source: SOURCE, epoch: 1 } });
+  const afterCopying = async (auth: AuthState): Promise<AuthState> => {
+    await subject.apply({ kind: 'Replicate', wallMs: 0, change: { kind: 'SetUsers', epoch: 1, previous: 5, auth } });
+    return subject.store.auth;
+  };
+  assert.deepEqual(await afterCopying(usersOf('old', 'BB==')), usersOf('old', 'AA=='));
+  assert.deepEqual(await afterCopying(usersOf('new', 'BB==')), usersOf('new', 'BB=='));
+});

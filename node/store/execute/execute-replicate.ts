@@ -22,8 +22,10 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
   });
   if ('kind' in after) return after;
   if (change.kind === 'SetUsers') {
-    if (auth.revision === change.previous) draft.auth = keepingCertificatePolicy(auth, change.auth);
-    else if (auth.revision !== change.auth.revision) {
+    if (auth.revision === change.previous) {
+      // Each copy has a new token key, so storing an unchanged copy would log out every client.
+      if (!hasSameUsers(auth, change.auth)) draft.auth = keepingCertificatePolicy(auth, change.auth);
+    } else if (auth.revision !== change.auth.revision) {
       return failed('revision_mismatch', `the auth revision is ${auth.revision}, not ${change.previous}`);
     }
   }
@@ -65,6 +67,20 @@ export function executeFollow(draft: Draft, { source, revision, mayLack, auth }:
   if (auth !== null) draft.auth = auth;
   if (source === null) resumeWrites(draft, mayLack);
   return { kind: 'Follow', revision: draft.revision };
+}
+
+function hasSameUsers(a: AuthState, b: AuthState): boolean {
+  const contentOf = ({ isEnabled, revision, users, roles }: AuthState): string =>
+    JSON.stringify([
+      isEnabled,
+      revision,
+      users.map((user) => [user.name, user.passwordHash, user.roles]),
+      roles.map(({ name, permissions }) => [
+        name,
+        permissions.map(({ right, key, rangeEnd }) => [right, key, rangeEnd]),
+      ]),
+    ]);
+  return contentOf(a) === contentOf(b);
 }
 
 /**

@@ -24,6 +24,7 @@ export function putReplication(replication: Replication): EngineOperation[] {
     (role.state === 'Primary' || role.state === 'Unverified') &&
     follower.epoch === 0 &&
     follower.problem === null &&
+    follower.mayRecopy === undefined &&
     replication.lastFence === undefined;
   return [
     isFormat5 && role.state === 'Unverified'

@@ -61,6 +61,10 @@ export type FollowerStatus = {
   readonly activeMs: number | null;
   /** The last error of `quorate follow`, until replication makes progress again. */
   readonly problem: string | null;
+  /** Identifies the source's server process whose history was last verified to contain this store's history. */
+  readonly sourceProcess?: string;
+  /** The user's consent to overwrite keys that a restored source may have lost. It expires at the next sync. */
+  readonly mayRecopy?: true;
 };
 
 export type Replication = {
@@ -78,6 +82,8 @@ export type SessionChange = { readonly epoch: number } & (
   | { readonly kind: 'Heartbeat' }
   /** `quorate follow` has verified that the store's history is a prefix of the source's. */
   | { readonly kind: 'Resume' }
+  /** Records `FollowerStatus.sourceProcess`. */
+  | { readonly kind: 'TrustProcess'; readonly process: string }
   | { readonly kind: 'Synced'; readonly revision: number }
   | { readonly kind: 'Diverge'; readonly reason: string }
   /** Replaces users and roles if they are still at auth revision `previous`. */
@@ -93,6 +99,8 @@ export type ReplicationChange =
   /** Starts a `quorate follow` session and ends the previous one. */
   | { readonly kind: 'Attach'; readonly source: string; readonly epoch: number }
   | { readonly kind: 'Report'; readonly problem: string }
+  /** Sets `FollowerStatus.mayRecopy`. */
+  | { readonly kind: 'AllowRecopy' }
   /** Promotes the standby without contacting its source. `source` is null for a cluster in state `AwaitingSource`. */
   | { readonly kind: 'FailOver'; readonly source: string | null; readonly incomplete: boolean }
   /** Fences the cluster that receives it, which is the standby's source and must have the ID `cluster`. */

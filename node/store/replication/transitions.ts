@@ -6,6 +6,7 @@ import { failed } from '../errors.ts';
 import type { Failed } from '../types.ts';
 import {
   acceptsWrites,
+  type FollowerStatus,
   isIncomplete,
   type Replication,
   type ReplicationChange,
@@ -33,6 +34,8 @@ export function transition(current: Replication, change: ReplicationChange, stor
     case 'Report':
       if (acceptsWrites(current)) return current;
       return { ...current, follower: { ...current.follower, problem: change.problem } };
+    case 'AllowRecopy':
+      return allowRecopy(current);
     case 'FailOver':
       return failOver(current, change, store);
     case 'Fence':
@@ -94,6 +97,8 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
   switch (change.kind) {
     case 'Heartbeat':
       return { ...current, role, follower };
+    case 'TrustProcess':
+      return { ...current, role, follower: { ...follower, sourceProcess: change.process } };
     case 'Diverge':
       return diverged(current, change.reason);
     case 'Resume':
@@ -112,16 +117,27 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
       if (!isReplicating) return wrongState(role);
       if (change.revision > store.revision) return wrongRevision(store, change.revision);
       const synced = { revision: change.revision, wallMs: store.wallMs };
-      return { ...current, role: { state: 'Following', source, synced }, follower: { ...follower, problem: null } };
+      return { ...current, role: { state: 'Following', source, synced }, follower: settled(follower) };
     }
     case 'Promote': {
       if (role.state !== 'Following') return wrongState(role);
       if (change.revision !== store.revision) return wrongRevision(store, change.revision);
       const { revision: lastRevision, authRevision } = store;
       const promotion = { source, lastRevision, authRevision, isForced: false, epoch: change.epoch };
-      return { ...current, role: { state: 'Promoted', promotion }, follower: { ...follower, problem: null } };
+      return { ...current, role: { state: 'Promoted', promotion }, follower: settled(follower) };
     }
   }
+}
+
+/** Clears the error and the consent to a new copy, which applied to a state that the standby has left. */
+function settled({ mayRecopy: _, ...follower }: FollowerStatus): FollowerStatus {
+  return { ...follower, problem: null };
+}
+
+function allowRecopy(current: Replication): Replication | Failed {
+  const { role, follower } = current;
+  if (role.state !== 'Following' && role.state !== 'Copying' && role.state !== 'Unverified') return wrongState(role);
+  return { ...current, follower: { ...follower, mayRecopy: true } };
 }
 
 function failOver(current: Replication, change: Change<'FailOver'>, store: StoreFacts): Replication | Failed {

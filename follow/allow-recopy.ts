@@ -1,0 +1,19 @@
+/** Records the user's consent to a new copy in the standby, where the running `quorate follow` finds it. */
+import { type ClusterAdmin, changeIfSupported, replicationOf } from './cluster.ts';
+import { FollowError } from './error.ts';
+
+/** @param confirm asks the user for consent, and throws to cancel */
+export async function allowRecopy(standby: ClusterAdmin, confirm: (question: string) => Promise<void>): Promise<void> {
+  const followed = await standby.followed();
+  const { state } = replicationOf(followed);
+  if (state !== 'Following' && state !== 'Copying' && state !== 'Unverified') {
+    throw new FollowError(
+      `--allow-recopy applies to a standby that is waiting for consent, but the cluster's replication state is ${state}: check --endpoints and quorate status`,
+    );
+  }
+  await confirm(
+    `The standby is at revision ${followed.revision}. If its source was restored from a backup, writes that exist only on the standby will be lost. Overwrite the standby's keys with the source's?`,
+  );
+  if ((await changeIfSupported(standby, { kind: 'AllowRecopy' })) === null)
+    throw new FollowError("--allow-recopy requires release 0.2.0 or later: upgrade all of the standby's members first");
+}
