@@ -37,6 +37,7 @@ import { UnknownCall } from './peers/calls.ts';
 import type { CallBody, CallName, CallResult } from './peers/member-calls.ts';
 import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
 import { type Phase, serving } from './phase.ts';
+import { readCompleteCopy } from './reads/complete-copy.ts';
 import { RangeReadLimiter } from './reads/range-read-limiter.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
@@ -264,7 +265,11 @@ export class LocalMember implements Member {
     const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    const read = (): Promise<RangeResult> => this.#read(replica, options, (store) => store.range(range));
+    // `quorate follow` reads an incomplete copy at an explicit revision, and so can a user who salvages its keys.
+    const read = (): Promise<RangeResult> =>
+      this.#read(replica, options, (store) =>
+        range.revision > 0 ? store.range(range) : readCompleteCopy(store, () => store.range(range)),
+      );
     if (range.rangeEnd !== null && !range.countOnly)
       return this.#rangeReads.run(read, resultBytes, deadlineMs, options.isWanted);
     const result = await read();
@@ -278,7 +283,8 @@ export class LocalMember implements Member {
     const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    const read = (): Promise<TxnResult | Failed> => this.#read(replica, options, (store) => store.read(txn));
+    const read = (): Promise<TxnResult | Failed> =>
+      this.#read(replica, options, (store) => readCompleteCopy(store, () => store.read(txn)));
     return this.#rangeReads.run(read, resultBytes, deadlineMs, options.isWanted);
   }
 
@@ -286,7 +292,8 @@ export class LocalMember implements Member {
     const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    const read = (): Promise<KeyHistory> => this.#read(replica, options, (store) => store.history(key, page));
+    const read = (): Promise<KeyHistory> =>
+      this.#read(replica, options, (store) => readCompleteCopy(store, () => store.history(key, page)));
     return this.#rangeReads.run(read, historyBytes, deadlineMs, options.isWanted);
   }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { foundingRecord } from '../../client/bootstrap.ts';
+import { operation } from '../../client/transaction.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';
@@ -59,11 +60,46 @@ test('a cluster that is bootstrapped as a standby refuses writes and is not read
   await standby.bootstrap({ ...(await foundingRecord([await cluster.answerOf(member)])), standby: true });
   await assert.rejects(standby.put('early', 'x'), { code: 'follower' });
   assert.equal((await fetch(`${member.url}/readyz`)).status, 503);
+  const incomplete = { code: 'follower', message: /no complete copy of its source/ };
+  await assert.rejects(standby.get('a'), incomplete);
+  await assert.rejects(standby.get('a', { consistency: 'serializable' }), incomplete);
+  await assert.rejects(standby.count(), incomplete);
+  await assert.rejects(standby.txn({ then: [operation.get('a')] }, { idempotencyKey: null }), incomplete);
+  await assert.rejects(standby.history('a').next(), incomplete);
+  assert.equal(await standby.get('a', { revision: 1 }), null);
   const waiting = await run(['status', `--endpoints=${member.url}`]);
   assert.equal(waiting.code, 1);
   assert.match(waiting.stdout, /no complete copy.*Replication: read-only standby that has not reached its source/s);
 
+  const second = await LocalCluster.form(1);
+  t.after(() => second.remove());
+  await using chained = start(['follow', member.url, `--endpoints=${second.members[0]!.url}`]);
+  await chained.printed(/the source is a standby that has no complete copy yet; retrying/);
+
   await using _following = start(['follow', sourceUrl, `--endpoints=${member.url}`]);
   await until('the standby to be ready', async () => (await standby.readiness()).ready);
   assert.equal((await standby.get('a'))?.value, '1');
+  assert.match((await standby.followed()).replication!.source_process!, /^[0-9a-f]{16}@\d+$/);
+  await chained.printed(/following from revision 2/);
+});
+
+test('a delete of 110,000 keys reaches the standby as one revision', async (t) => {
+  const KEYS = 110_000;
+  const KEYS_PER_TXN = 1000;
+  const [source, standby] = await Promise.all([
+    LocalCluster.form(1, [`--max-txn-operations=${KEYS_PER_TXN}`]),
+    LocalCluster.form(1),
+  ]);
+  t.after(() => Promise.all([source.remove(), standby.remove()]));
+  const [theirs, ours] = [source.client(), standby.client()];
+  for (let first = 0; first < KEYS; first += KEYS_PER_TXN) {
+    const keys = Array.from({ length: KEYS_PER_TXN }, (_, n) => `many/${first + n}`);
+    await theirs.txn({ then: keys.map((key) => operation.put(key, '')) });
+  }
+  await theirs.put('stays', 'x');
+  await using following = start(['follow', source.members[0]!.url, `--endpoints=${standby.members[0]!.url}`]);
+  await following.printed(/following from revision \d+/);
+  const { revision } = await theirs.deletePrefix('many/');
+  await until('the delete to arrive', async () => (await ours.followed()).replication?.synced?.revision === revision);
+  assert.deepEqual([await ours.count({ revision: revision - 1 }), await ours.count()], [KEYS + 1, 1]);
 });

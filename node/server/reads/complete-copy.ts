@@ -1,0 +1,22 @@
+/**
+ * Keeps clients from reading a standby's incomplete copy, in which a missing key would look deleted. Readiness cannot do
+ * that: `quorate follow` reaches the members through the same Services, and rollouts wait for ready members.
+ */
+import { acceptsWrites, isIncomplete } from '../../store/replication/state.ts';
+import type { Store } from '../../store/store.ts';
+import { RequestError } from '../request-error.ts';
+
+/** Runs `read`, and rejects with a RequestError if the copy is incomplete. */
+export function readCompleteCopy<T>(store: Pick<Store, 'replication'>, read: () => Promise<T>): Promise<T> {
+  if (acceptsWrites(store.replication)) return read();
+  if (isIncomplete(store.replication)) return Promise.reject(incomplete());
+  // A new copy can begin during the read.
+  return read().then((result) => (isIncomplete(store.replication) ? Promise.reject(incomplete()) : result));
+}
+
+function incomplete(): RequestError {
+  return new RequestError(
+    'follower',
+    'cannot read keys: this standby has no complete copy of its source. Wait until quorate status reports that it is in sync, or read from the source',
+  );
+}
