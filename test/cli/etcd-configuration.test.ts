@@ -30,7 +30,7 @@ test("etcd's data directory is rejected and left untouched", { timeout: 120_000 
     await using program = start(args);
     const { code, stderr } = await program.ended;
     assert.equal(code, 1);
-    assert.match(stderr, /^quorate: .* holds etcd's data .*quorate snapshot restore.*\n$/);
+    assert.match(stderr, /^quorate: .* holds etcd's data .*"quorate etcd --data-dir .*quorate snapshot restore.*\n$/);
   }
   assert.deepEqual((await readdir(directory.path, { recursive: true })).sort(), [
     'member',

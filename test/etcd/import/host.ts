@@ -65,7 +65,7 @@ export class Host {
 
   async start(program: Program, flags: readonly string[] = []): Promise<void> {
     const { process: child } = this.spawn(program, flags);
-    const isReady = async (): Promise<boolean> => (await fetch(`${this.url}/readyz`)).ok;
+    const isReady = async (): Promise<boolean> => (await fetch(`${this.url}/health`)).ok;
     await until(`${program} to serve`, async () => child.exitCode !== null || (await isReady()), {
       retryOnError: true,
     });
