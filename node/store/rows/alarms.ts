@@ -13,8 +13,12 @@ type Alarm = 'corrupt' | 'over-quota';
 
 const NOBODY: readonly number[] = [];
 
-export async function readAlarm(reader: EngineReader, alarm: Alarm): Promise<readonly number[]> {
-  const row = await reader.get(metaKey(alarm));
+export async function readAlarms(reader: EngineReader): Promise<Record<'corrupt' | 'overQuota', readonly number[]>> {
+  const [corrupt = null, overQuota = null] = await reader.getMany([metaKey('corrupt'), metaKey('over-quota')]);
+  return { corrupt: membersIn(corrupt), overQuota: membersIn(overQuota) };
+}
+
+function membersIn(row: Buffer | null): readonly number[] {
   if (row === null) return NOBODY;
   const fields = new ByteReader(row);
   const count = fields.varint();

@@ -13,7 +13,7 @@ import { readLimits } from '../quotas/prefix-quotas.ts';
 import { readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
-import { readAlarm } from './alarms.ts';
+import { readAlarms } from './alarms.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
@@ -68,8 +68,7 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
     applied: decodeApplied(applied),
     cluster: decodeCluster(cluster),
     auth: await readAuth(engine),
-    corrupt: await readAlarm(engine, 'corrupt'),
-    overQuota: await readAlarm(engine, 'over-quota'),
+    ...(await readAlarms(engine)),
     replication: await readReplication(engine),
     noted: await newestRecordedTime(engine),
     limits: await readLimits(engine),
