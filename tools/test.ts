@@ -55,7 +55,7 @@ function fail(message: string): never {
 }
 
 /** Local files use the CPU time that the end-to-end tests leave: they get more workers as those finish. */
-async function runSchedule({ local, sharedCluster, exclusiveCluster }: Schedule): Promise<void> {
+async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Schedule): Promise<void> {
   const runWorkers = async (queue: string[], count: number): Promise<void> => {
     await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
   };
@@ -74,6 +74,7 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster }: Schedule)
     sharingEnded.promise.then(() => runWorkers(local, 1)),
     endToEnd.then(() => runWorkers(local, 1)),
   ]);
+  await runWorkers(alone, 1);
 }
 
 /** Prints the summary and returns whether the run passed. */

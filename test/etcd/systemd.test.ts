@@ -4,41 +4,14 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { notifySystemd } from '../../cli/etcd/systemd.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { listen } from './notify-socket.ts';
 
 const BIN = join(import.meta.dirname, '../../bin');
-
-/** Prints each datagram after the PID of its sender, which is what systemd checks. */
-const RECEIVER = `
-import socket, struct, sys
-s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-s.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
-s.bind(sys.argv[1].replace('@', '\\0'))
-print('bound', flush=True)
-while True:
-    data, [(_, _, credentials)], _, _ = s.recvmsg(1024, 1024)
-    print(struct.unpack('3i', credentials)[0], data.decode(), flush=True)
-`;
-
-async function listen(socket: string): Promise<AsyncDisposable & { next(): Promise<unknown> }> {
-  const child = spawn('python3', ['-c', RECEIVER, socket], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = once(child, 'close');
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const next = async (): Promise<unknown> => (await lines.next()).value;
-  assert.equal(await next(), 'bound');
-  return {
-    next,
-    [Symbol.asyncDispose]: async () => {
-      child.kill();
-      await ended;
-    },
-  };
-}
 
 test('the main process notifies systemd once it accepts writes, and stops cleanly', { timeout: 120_000 }, async () => {
   await using directory = await temporaryDirectory();

@@ -19,8 +19,8 @@ const programsDirectory = path.join(cacheDirectory, 'programs');
 const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
 
 /** The directories that the install commands below write to. The runner puts them first on PATH. */
-export const programDirectories: readonly string[] = ['go', 'etcd', 'helm', 'kubectl', 'kube-apiserver'].map((name) =>
-  path.join(programsDirectory, name, 'bin'),
+export const programDirectories: readonly string[] = ['go', 'etcd', 'helm', 'kubectl', 'kube-apiserver', 'kubeadm'].map(
+  (name) => path.join(programsDirectory, name, 'bin'),
 );
 
 /** In installation order: later commands use earlier programs. */
@@ -32,6 +32,7 @@ export const prerequisites = {
     remedy: fromApt('chromium'),
   },
   curl: programs(['curl'], fromApt('curl')),
+  iproute2: programs(['ip'], fromApt('iproute2')),
   mmdebstrap: programs(['mmdebstrap', 'ip', 'newuidmap'], fromApt('mmdebstrap iproute2 uidmap')),
   openssl: programs(['openssl'], fromApt('openssl')),
   prometheus: programs(['prometheus', 'promtool'], fromApt('prometheus')),
@@ -62,6 +63,7 @@ export const prerequisites = {
   helm: programs(['helm'], fromCondaForge('helm', 'kubernetes-helm=3.19.0')),
   kubectl: programs(['kubectl'], fromCondaForge('kubectl', 'kubernetes-client=1.34.3')),
   'kube-apiserver': programs(['kube-apiserver'], fromCondaForge('kube-apiserver', 'kubernetes-server=1.34.3')),
+  kubeadm: programs(['kubeadm'], fromCondaForge('kubeadm', 'kubernetes-node=1.34.3')),
   'git-history': {
     description: 'a git clone with the commits of all releases',
     isMet: () => releases.every(({ commit }) => isCommitKnown(commit)),
@@ -80,6 +82,11 @@ export const prerequisites = {
   mount: {
     description: 'permission to mount a tmpfs',
     isMet: () => succeeds('unshare', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', os.tmpdir()),
+    remedy: { advice: 'run the suite as root; a container needs --privileged' },
+  },
+  namespaces: {
+    description: 'permission to create user, network and PID namespaces',
+    isMet: () => succeeds('unshare', '--map-root-user', '--net', '--pid', '--fork', '--mount-proc', 'true'),
     remedy: { advice: 'run the suite as root; a container needs --privileged' },
   },
   kubernetes: variables('a disposable Kubernetes cluster', 'QUORATE_E2E_CONTEXT', 'QUORATE_E2E_IMAGE'),

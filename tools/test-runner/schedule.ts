@@ -7,9 +7,13 @@ export type Schedule = {
   readonly sharedCluster: string[];
   /** End-to-end files that cordon or stop nodes, or replace the operator, and therefore run one at a time. */
   readonly exclusiveCluster: string[];
+  /** Files with time limits that we cannot change. They run last, one at a time, when the machine is idle. */
+  readonly alone: string[];
 };
 
 const END_TO_END = 'test/e2e/';
+/** etcd's suite allows ten seconds for most steps. */
+const ALONE = 'test/etcd/suite/';
 const EXCLUSIVE =
   /^test\/e2e\/(?:drain|drain-under-way|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
 
@@ -26,6 +30,7 @@ const SLOWEST_FIRST: readonly string[] = [
   'test/simulation/simulation.test.ts',
   'test/operator/simulation/simulation.test.ts',
   'test/etcd/kube-apiserver.test.ts',
+  'test/etcd/deployments/kubeadm.test.ts',
   'test/kubectl/commands.test.ts',
   'test/processes/kill.test.ts',
   'test/processes/crash-recovery.test.ts',
@@ -46,8 +51,9 @@ export function schedule(files: readonly string[]): Schedule {
   const ordered = [...new Set([...slowest, ...files.filter((file) => file.startsWith('test/')), ...files])];
   const endToEnd = ordered.filter((file) => file.startsWith(END_TO_END));
   return {
-    local: ordered.filter((file) => !file.startsWith(END_TO_END)),
+    local: ordered.filter((file) => !file.startsWith(END_TO_END) && !file.startsWith(ALONE)),
     sharedCluster: endToEnd.filter((file) => !EXCLUSIVE.test(file)),
     exclusiveCluster: endToEnd.filter((file) => EXCLUSIVE.test(file)),
+    alone: ordered.filter((file) => file.startsWith(ALONE)),
   };
 }
