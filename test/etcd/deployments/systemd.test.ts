@@ -49,9 +49,9 @@ async function systemd() {
   })();
 
   /** Like `systemctl start`, it returns when the unit is ready. */
-  const start = async (installed: Installed, node: number): Promise<Service> => {
+  const start = async (installed: Installed, node: number, changes = {}): Promise<Service> => {
     const unit = stack.use(
-      new Service(installed, ['etcd'], { ...environmentFile(node, directory), NOTIFY_SOCKET: socket }),
+      new Service(installed, ['etcd'], { ...environmentFile(node, directory), ...changes, NOTIFY_SOCKET: socket }),
     );
     // By default, systemd ignores notifications from any other process of the unit.
     await unit.until(`READY=1 from the main process of node${node}`, () =>
@@ -106,7 +106,7 @@ test('three units bootstrap a cluster, notify systemd, and survive a rolling res
   }
 });
 
-test('an etcd cluster migrates with the commands of the guide and the same environment files', async () => {
+test('an etcd cluster migrates with the commands of the guide', async () => {
   await using machines = await systemd();
   const { directory } = machines;
   const shell = (command: string, variables = {}) =>
@@ -123,7 +123,12 @@ test('an etcd cluster migrates with the commands of the guide and the same envir
     await shell(restore!, environmentFile(node, directory));
   }
 
-  await machines.startAll('Quorate');
+  // A cluster that has grown, as kubeadm's do, has outdated bootstrap settings. The restored membership overrides them.
+  await Promise.all([
+    machines.start('Quorate', 1, { ETCD_INITIAL_CLUSTER: 'node1=http://192.0.2.1:2380' }),
+    machines.start('Quorate', 2),
+    machines.start('Quorate', 3, { ETCD_INITIAL_CLUSTER_STATE: 'existing' }),
+  ]);
   for (const node of NODES) assert.deepEqual(await leaderKey(`192.0.2.${node}`), held);
   assert.equal(await acquireLeaderKey(2), false);
 });

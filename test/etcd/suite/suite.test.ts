@@ -9,13 +9,14 @@ import { expectedFailures } from './expected-failures.ts';
 
 /** These tests skip themselves with any server, because etcd has not implemented them. No other test may skip. */
 const SKIPPED_UPSTREAM = /^Test(?:Downgrade|MoveLeader|Snapshot)With\w+Auth$/;
+/** Replaces the runner's limit for one test, which would apply to the whole group. Go limits each test. */
+const SUITE_TIMEOUT_MS = 90 * 60_000;
 
 const suite = await EtcdSuite.build();
 const names = await suite.list(process.env['QUORATE_ETCD_TESTS'] ?? '.');
 assert.notEqual(names.length, 0, "QUORATE_ETCD_TESTS matches none of etcd's tests");
 
-// Each test has its own time limit. Together they may exceed the runner's limit for one test.
-describe("etcd's tests/common", { concurrency: availableParallelism(), timeout: Number.POSITIVE_INFINITY }, () => {
+describe("etcd's tests/common", { concurrency: availableParallelism(), timeout: SUITE_TIMEOUT_MS }, () => {
   let keepsLogs = false;
   after(() => (keepsLogs ? undefined : rm(suite.directory, { recursive: true })));
 
