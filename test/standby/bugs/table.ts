@@ -9,7 +9,7 @@ export const bugs: readonly Bug[] = [
     replace: 'await connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision });',
     finds: /never had these keys|lacks keys/,
     seeds: 500,
-    lastFoundBy: 9,
+    lastFoundBy: 24,
   },
   {
     name: 'reports a resumed copy as in sync without comparing it',
@@ -19,7 +19,7 @@ export const bugs: readonly Bug[] = [
       "await (state === 'Copying' ? connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision }) : verifyHistory(session));",
     finds: /never had these keys|lacks keys/,
     seeds: 2000,
-    lastFoundBy: 135,
+    lastFoundBy: 248,
   },
   {
     name: 'takes a restore with a revision bump for a compaction',
@@ -28,7 +28,7 @@ export const bugs: readonly Bug[] = [
     replace: ';',
     finds: /discarded the only copy/,
     seeds: 1000,
-    lastFoundBy: 1,
+    lastFoundBy: 20,
   },
   {
     name: 'trusts the auth revision of a restored source',
@@ -37,7 +37,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /other users|lost changes to users/,
     seeds: 2000,
-    lastFoundBy: 1,
+    lastFoundBy: 3,
   },
   {
     name: 'keeps reporting a complete copy while it copies compacted history',
@@ -46,7 +46,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 500,
-    lastFoundBy: 12,
+    lastFoundBy: 20,
   },
   {
     name: 'fails over with an incomplete copy',
@@ -55,7 +55,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /incomplete copy, without consent/,
     seeds: 1000,
-    lastFoundBy: 168,
+    lastFoundBy: 904,
   },
   {
     name: 'fences whichever cluster has the address',
@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /unrelated cluster was fenced/,
     seeds: 500,
-    lastFoundBy: 28,
+    lastFoundBy: 34,
   },
   {
     name: 'lets a former primary follow although it has unreplicated writes',
@@ -73,7 +73,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (false) {',
     finds: /erases acknowledged writes/,
     seeds: 500,
-    lastFoundBy: 35,
+    lastFoundBy: 29,
   },
   {
     name: 'lifts the fence although the promotion may have happened',
@@ -82,7 +82,7 @@ export const bugs: readonly Bug[] = [
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,
-    lastFoundBy: 110,
+    lastFoundBy: 310,
   },
   {
     name: 'lifts the fence of a later switchover',
@@ -91,7 +91,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 211,
+    lastFoundBy: 268,
   },
   {
     name: 'forgets the staged deletes of a large revision',
@@ -100,7 +100,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 100,
-    lastFoundBy: 1,
+    lastFoundBy: 10,
   },
   {
     name: 'starts the watch at a revision whose deletes etcd may have dropped',
@@ -109,7 +109,7 @@ export const bugs: readonly Bug[] = [
     replace: 'connection.watch(revision + 1, signal)',
     finds: /never had these keys|lacks keys|divergence that did not happen|failed without faults/,
     seeds: 4000,
-    lastFoundBy: 1105,
+    lastFoundBy: 1435,
   },
   {
     name: 'promotes the standby without the last leases',
@@ -118,6 +118,6 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /lost lease/,
     seeds: 500,
-    lastFoundBy: 10,
+    lastFoundBy: 53,
   },
 ];
