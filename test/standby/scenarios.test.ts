@@ -222,6 +222,19 @@ test('after a failover, the former source follows its successor only if that era
   }
 });
 
+test('after repeated failovers, equal revisions do not let a cluster erase its own writes', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'shared');
+    await scene.sync(a, b);
+    assert.equal(await scene.errorOf(commands.failOver(a, b, false)), 'none');
+    await scene.put(b, 'only-on-b');
+    assert.equal(await scene.errorOf(commands.failOver(b, a, false)), 'none');
+    await scene.put(a, 'only-on-a');
+    assert.equal(await scene.errorOf(commands.failOver(a, b, false)), 'none');
+    assert.match(await scene.errorOf(commands.follow(b, a, 'Follow')), /would erase writes/);
+  }));
+
 test('a switchover completes while a service keeps following, and resumes if it is killed after fencing', () =>
   scenario('Etcd', async (scene) => {
     const { a, b, commands } = scene;

@@ -152,7 +152,8 @@ function failOver(current: Replication, change: Change<'FailOver'>, store: Store
   const epoch = current.follower.epoch + 1;
   const follower = { epoch, activeMs: null, problem: null };
   if (source === null) return { ...current, role: { state: 'Primary' }, follower };
-  const lastRevision = role.state === 'Copying' || role.state === 'Diverged' ? null : store.revision;
+  // A fenced cluster's revisions are its own. Its successor may have used the same numbers for other writes.
+  const lastRevision = role.state === 'Following' || role.state === 'Unverified' ? store.revision : null;
   const promotion = { source, lastRevision, authRevision: store.authRevision, isForced: true, epoch };
   return { ...current, role: { state: 'Promoted', promotion }, follower };
 }
