@@ -16,9 +16,12 @@ export type TlsPolicy = {
   readonly revoked: RevocationList | null;
 };
 
-export function contextOptions({ protocol, revoked }: TlsPolicy): SecureContextOptions {
+export function contextOptions(policy: TlsPolicy | null): SecureContextOptions {
   // A resumed session has lost the intermediate certificates, which may have been revoked since.
-  return revoked === null ? protocol : { ...protocol, secureOptions: constants.SSL_OP_NO_TICKET };
+  const noResumption = policy?.revoked ? constants.SSL_OP_NO_TICKET : 0;
+  // A certificate is checked once per connection, and a renegotiation could replace it afterward.
+  const secureOptions = constants.SSL_OP_NO_RENEGOTIATION | noResumption;
+  return { minVersion: 'TLSv1.2', ...policy?.protocol, secureOptions };
 }
 
 /** Why the policy rejects a certificate, or an intermediate that was sent with it. Null if it accepts them. */

@@ -283,6 +283,29 @@ test('an HTTPS server requests and validates client certificates, and reloads re
   await assert.rejects(get(port, { ca: issuingCa.pem }));
 });
 
+test('a client cannot renegotiate, also after a reload', async (t) => {
+  const issuingCa = await makeCa('clients');
+  const files = makeTlsPaths(t);
+  await issue(issuingCa, files, ['127.0.0.1']);
+  const tls = new ReloadingTls(files, SILENT);
+  const server = createHttpsServer(tls.serverOptions('Request'));
+  tls.keepFresh(server);
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.after(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const renegotiate = (): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      const socket = connectTls({ host: '127.0.0.1', port, ca: issuingCa.pem, maxVersion: 'TLSv1.2' }, () =>
+        socket.renegotiate({}, resolve),
+      );
+      t.after(() => socket.destroy());
+      socket.on('error', reject).resume();
+    });
+  await assert.rejects(renegotiate(), /no renegotiation/);
+  await issue(issuingCa, files, ['127.0.0.1']);
+  await assert.rejects(renegotiate(), /no renegotiation/);
+});
+
 type SecureMember = { readonly member: TestMember; readonly files: TlsFiles };
 
 async function secureMember(

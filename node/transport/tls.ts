@@ -62,7 +62,7 @@ export class ReloadingTls {
    */
   constructor(files: TlsFiles, log: TransportLog, policy: TlsPolicy | null = null, outgoing?: ReloadingTls) {
     this.#policy = policy;
-    this.#options = { minVersion: 'TLSv1.2', ...(policy && contextOptions(policy)) };
+    this.#options = contextOptions(policy);
     this.#outgoing = outgoing ?? this;
     this.#files = files;
     this.#log = log;
