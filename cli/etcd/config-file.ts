@@ -43,6 +43,13 @@ const keys: ReadonlyMap<string, FlagName> = new Map([
   ...nestedKeys,
 ]);
 
+/** etcd also reads these undocumented keys, which are the names of its Go fields. They can restrict access. */
+const GO_FIELDS: ReadonlyMap<string, string> = new Map([
+  ['clienttlsinfo', 'client-transport-security and client-crl-file'],
+  ['peertlsinfo', 'peer-transport-security and peer-crl-file'],
+  ['hostwhitelist', 'host-whitelist'],
+]);
+
 /**
  * An unknown key is only a warning, because etcd ignores it and the file may have worked for years.
  *
@@ -59,6 +66,7 @@ export function readConfigFile(file: string, readFile: (file: string) => string)
       if (Array.isArray(value) && value.length === 0) continue;
       throw new UserError(`${where} is not supported: restrict clients with allowed-hostname, or with users and roles`);
     }
+    if (GO_FIELDS.has(key)) throw new UserError(`${where} is not supported: use ${GO_FIELDS.get(key)} instead`);
     const name = keys.get(key);
     if (name === undefined)
       warnings.push({ event: 'etcd_flag_ignored', fields: { flag: where, why: whyUnknown(key) } });

@@ -131,6 +131,13 @@ test('a key that etcd ignores causes a warning that names the right one', () => 
   assert.match(warnings[1]!['why']!, /Did you mean data-dir\?/);
 });
 
+test('restrictions under the Go names of etcd’s settings are refused, because etcd applies them', () => {
+  assertRefused({ file: 'ClientTLSInfo: {CRLFile: a.crl}' }, 1, /clienttlsinfo is not supported.*client-crl-file/);
+  assertRefused({ file: 'PeerTLSInfo: {CRLFile: a.crl}' }, 1, /peertlsinfo is not supported.*peer-crl-file/);
+  assertRefused({ file: 'HostWhitelist: {localhost: {}}' }, 1, /hostwhitelist is not supported.*host-whitelist/);
+  assert.equal(parse({ file: 'peer-crl-file: a.crl' }).values['peer-crl-file'], 'a.crl');
+});
+
 test('a bad configuration file is an error that names the file and the key', () => {
   assertRefused({ file: 'name: [' }, 1, /^cannot read the configuration file etcd\.yml: /);
   assertRefused({ file: 'ETCD_NAME=a' }, 1, /^etcd\.yml must be a YAML mapping/);
