@@ -1,17 +1,27 @@
 /** The facts about this machine that the translation of etcd's flags needs. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import type { Machine } from './translate.ts';
 
-/** The files of `quorate node`, `quorate etcd` and etcd. A failed start leaves `member` without data. */
-const DATA_FILES = ['identity', 'member/quorate/identity', 'member/snap/db'];
-
 export function thisMachine(): Machine {
-  return {
-    defaultHost: defaultHost(),
-    hasData: (directory) => DATA_FILES.some((name) => existsSync(join(directory, name))),
-  };
+  return { defaultHost: defaultHost(), hasData };
+}
+
+/** Recognizes the data of `quorate node`, `quorate etcd` and etcd. */
+function hasData(directory: string): boolean {
+  return (
+    hasState(directory) || hasState(join(directory, 'member/quorate')) || existsSync(join(directory, 'member/snap/db'))
+  );
+}
+
+/** The identity file is no evidence, because a member writes it before it has a cluster. */
+function hasState(directory: string): boolean {
+  try {
+    return readdirSync(directory).some((name) => name.startsWith('state-'));
+  } catch {
+    return false;
+  }
 }
 
 /** The IPv4 address of the interface with the default route. Like etcd, this looks for it only on Linux. */
