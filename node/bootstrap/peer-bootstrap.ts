@@ -72,7 +72,7 @@ export class PeerBootstrapper implements InquiryHandler {
       await this.#form(member, self, network, signal);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
-      // A bootstrap or join through the client API may have come first.
+      // A member that is stopping rejects the record, which is no error.
       if (hasNoData(member)) throw new ConfigError([`--initial-cluster: ${error.message}`]);
     } finally {
       await this.releasePort();

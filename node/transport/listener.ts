@@ -117,13 +117,16 @@ export class Listener {
       timer.cancel();
       this.#greeting.delete(socket);
     };
+    let hasInquired = false;
     let isEtcd = false;
     socket.once('data', (chunk: Buffer) => {
       isEtcd = isFromEtcdPeer(chunk);
     });
     const connection = new Connection(socket, this.#options.clock, this.#options.maxFrameBytes, {
       frame: (body) => {
-        if (body[0] === FrameType.Inquiry) return this.#inquired(connection, body, over);
+        if (hasInquired) throw new ProtocolError(`a frame of type ${body[0]} came after an inquiry`);
+        hasInquired = body[0] === FrameType.Inquiry;
+        if (hasInquired) return this.#inquired(connection, body, over);
         if (body[0] !== FrameType.Hello) throw new ProtocolError(`a frame of type ${body[0]} came before the hello`);
         const opening = readOpening(body);
         over();
