@@ -142,7 +142,7 @@ export async function startClientPort({
     tls: clientTls && {
       files: clientTls,
       clientCertificates: config.clientTls?.requireClientCert === true ? 'Require' : optional,
-      certificatesNameUsers: etcdAccess?.certificatesNameUsers ?? true,
+      commonName: etcdAccess === null ? undefined : etcdAccess.certificatesNameUsers ? 'Last' : 'None',
       onRefused: ({ address, reason }) =>
         log('warn', 'client_tls_refused', { address, reason: reason.replace('--client-tls-ca', caFlag) }),
     },

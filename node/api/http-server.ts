@@ -19,7 +19,7 @@ import {
   takeListener,
   type Undecided,
 } from '../http2/port-sharing.ts';
-import { ignoreCertificateName } from '../server/auth/certificate-name.ts';
+import { chooseCertificateName } from '../server/auth/certificate-name.ts';
 import { errorBody, errorTable } from './errors.ts';
 import type { HttpApi } from './http-api.ts';
 import { type Refusal, TlsRejectionLog } from './tls-rejection-log.ts';
@@ -35,8 +35,8 @@ export type ServerTls = {
     screen(server: HttpsServer, verifyCallerAddress: boolean): void;
   };
   readonly clientCertificates: ClientCertificates;
-  /** Whether a certificate's common name identifies a user. Default: true. */
-  readonly certificatesNameUsers?: boolean;
+  /** Which of a certificate's common names identifies a user. Default: the first. */
+  readonly commonName?: 'Last' | 'None' | undefined;
   /** Whether a certificate must name the caller's address. Default: false. */
   readonly verifyCallerAddress?: boolean;
   /** Whether the port also serves plaintext. This requires `http2`. Default: false. */
@@ -146,14 +146,14 @@ function createPlainServer(api: HttpApi, http2: Http2Acceptor | undefined, tls?:
 
 function createTlsServer(
   api: HttpApi,
-  { files, clientCertificates, certificatesNameUsers = true, verifyCallerAddress = false, onRefused }: ServerTls,
+  { files, clientCertificates, commonName, verifyCallerAddress = false, onRefused }: ServerTls,
   http2: Http2Acceptor | undefined,
 ): SharedServer & { readonly server: HttpsServer } {
   const alpn = http2 ? alpnOptions : {};
   const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, api.listener);
   const connections = listConnections(server, 'secureConnection');
   if (http2) shareByAlpn(server, http2);
-  if (!certificatesNameUsers) server.prependListener('secureConnection', ignoreCertificateName);
+  if (commonName) server.prependListener('secureConnection', (socket) => chooseCertificateName(socket, commonName));
   files.screen(server, verifyCallerAddress);
   if (onRefused) new TlsRejectionLog(onRefused).watch(server);
   files.keepFresh(server);

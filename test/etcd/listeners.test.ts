@@ -170,6 +170,9 @@ test('a certificate grants only the permissions of its user, and names a user on
     assert.deepEqual(await statuses('/readyz'), [200, 200, 200]);
     await etcdctl(grpc, ...root.etcdctlFlags, 'put', 'k', 'v');
     await assert.rejects(etcdctl(grpc, ...alice.etcdctlFlags, 'put', 'k', 'v'), /permission denied/);
+    // As in etcd, the last of several common names counts.
+    const nested = await certificate(t, 'root, CN=alice');
+    await assert.rejects(etcdctl(grpc, ...nested.etcdctlFlags, 'put', 'k', 'v'), /permission denied/);
   }
   await using member = startAlone(directory.path, port + 2, flags);
   await ready(member);

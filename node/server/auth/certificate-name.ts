@@ -22,7 +22,8 @@ export function certificateNameOf(connection: unknown): string | null {
   return name;
 }
 
-/** Treats a connection as anonymous, whatever its certificate says. */
-export function ignoreCertificateName(connection: object): void {
-  names.set(connection, null);
+/** Applies etcd's rules to a new connection: the last of several common names counts, or none at all. */
+export function chooseCertificateName(socket: TLSSocket, which: 'Last' | 'None'): void {
+  const given = which === 'Last' && socket.authorized ? socket.getPeerCertificate().subject?.CN : undefined;
+  names.set(socket, [given ?? []].flat().at(-1) ?? null);
 }
