@@ -59,3 +59,9 @@ test('test support code may import anything, and product code may not import it'
 test('a file outside all modules is reported', () => {
   assert.match(forbiddenImports('lib/x.ts', '')[0]!, /belongs to no module/);
 });
+
+test('only the bundled file may import code from client-node', () => {
+  const source = `export { KubeConfig } from '@kubernetes/client-node/dist/config.js';`;
+  assert.deepEqual(forbiddenImports('operator/kube/client-node.ts', source), []);
+  assert.match(forbiddenImports('kubectl/main.ts', source)[0]!, /use operator\/kube\/client-node\.ts$/);
+});

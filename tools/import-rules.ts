@@ -15,6 +15,9 @@ type ModuleRules = {
 
 const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util'];
 
+/** Development dependencies that reach the product only through the bundle that replaces this file. */
+const bundled = { file: 'operator/kube/client-node.ts', packages: /^(?:@kubernetes\/client-node\/|openid-client)/ };
+
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
   'node/raft/': { allowed: [], packages: [] },
@@ -250,6 +253,8 @@ export function forbiddenImports(file: string, source: string): string[] {
       problems.push(
         `${file}:${line}: ${ownModule} may not import ${target} (allowed: ${allowed.join(', ') || 'only itself'})`,
       );
+    } else if (bundled.packages.test(specifier) && file !== bundled.file) {
+      problems.push(`${file}:${line}: may not import ${specifier}, which is not installed; use ${bundled.file}`);
     } else if (packages !== undefined && !packages.includes(specifier)) {
       problems.push(
         `${file}:${line}: ${ownModule} may not import ${specifier} (allowed: ${packages.join(', ') || 'no package'})`,

@@ -9,7 +9,6 @@ import type { ApiServer } from '../../operator/kube/api-server.ts';
 import { systemClock } from '../../operator/kube/clock.ts';
 import { Connection } from '../../operator/kube/connection.ts';
 import { inClusterApiServer } from '../../operator/kube/in-cluster.ts';
-import { kubeconfigApiServer, kubeconfigFiles } from '../../operator/kube/kubeconfig.ts';
 import { Requests } from '../../operator/kube/requests.ts';
 import { Throttle } from '../../operator/kube/throttle.ts';
 import type { Clock } from '../../operator/kube/types.ts';
@@ -68,6 +67,7 @@ export async function openKubernetes(options: KubernetesOptions): Promise<Kubern
 }
 
 async function findApiServer({ kubeconfig, context }: KubernetesOptions): Promise<ApiServer> {
+  const { kubeconfigApiServer, kubeconfigFiles } = await import('../../operator/kube/kubeconfig.ts');
   const files = kubeconfig === undefined ? kubeconfigFiles(process.env) : [kubeconfig];
   try {
     // In a pod without a kubeconfig, kubectl uses the pod's service account.

@@ -2,6 +2,9 @@
  * A TCP connection to a pod's port through the API server. It works like `kubectl port-forward`, but opens no local
  * port that other users of the machine could use. Each connection is one WebSocket (subprotocol v4.channel.k8s.io). The
  * first byte of each message is its channel, 0 for data and 1 for errors, and each channel starts with the port number.
+ *
+ * client-node's PortForward is not used. It has no backpressure in either direction, so a snapshot could fill the
+ * memory. It also has no handshake timeout, and discards the API server's reason for a refusal.
  */
 import type { IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
@@ -46,8 +49,14 @@ async function connect(
 ): Promise<Duplex> {
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}/portforward`;
   const headers = await server.credentials(refresh);
+  const tls = await server.tls();
+  const tunnel = await server.tunnel?.().catch((error: Error) => {
+    throw new KubeError('Unreachable', `${description}: ${error.message}`, { cause: error });
+  });
   const socket = new WebSocket(`${server.url.replace(/^http/, 'ws')}${path}?ports=${port}`, PROTOCOL, {
-    ...(await server.tls()),
+    ...tls,
+    // For HTTPS, ws passes `socket` on to `tls.connect`.
+    ...(tunnel && (server.url.startsWith('https:') ? { socket: tunnel } : { createConnection: () => tunnel })),
     headers,
     handshakeTimeout,
     perMessageDeflate: false,

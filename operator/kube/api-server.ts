@@ -1,4 +1,5 @@
 /** The address of the API server, and the credentials for it. */
+import type { Socket } from 'node:net';
 import type { Clock } from './types.ts';
 
 export interface Tls {
@@ -14,6 +15,8 @@ export interface ApiServer {
   readonly url: string;
   /** Namespace of this operator, or of the kubeconfig's context. */
   readonly namespace: string;
+  /** Opens a TCP connection to the server through a proxy. Absent if connections are direct. */
+  readonly tunnel?: () => Promise<Socket>;
   /** Read for each new connection, because certificates are rotated. */
   tls(): Promise<Tls>;
   /**

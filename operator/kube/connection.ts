@@ -47,10 +47,14 @@ export class Connection {
     const { origin, pathname } = new URL(server.url);
     this.#prefix = pathname.replace(/\/$/, '');
     const connect: buildConnector.connector = (options, callback) => {
-      server.tls().then(
-        (tls) => buildConnector({ ...tls, timeout: connectTimeoutMs })(options, callback),
-        (error: Error) => callback(error, null),
-      );
+      const open = async (): Promise<void> => {
+        const connector = buildConnector({ ...(await server.tls()), timeout: connectTimeoutMs });
+        const httpSocket = await server.tunnel?.();
+        if (httpSocket === undefined) connector(options, callback);
+        else if (options.protocol === 'https:') connector({ ...options, httpSocket }, callback);
+        else callback(null, httpSocket);
+      };
+      open().catch((error: Error) => callback(error, null));
     };
     // Disable undici's timeouts. Request deadlines use the injected clock, which tests can advance.
     const options = { connect, headersTimeout: 0, bodyTimeout: 0, pipelining: 1 };

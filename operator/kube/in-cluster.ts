@@ -1,4 +1,7 @@
-/** The API server for an operator that runs in a pod, with the credentials of the pod's service account. */
+/**
+ * The API server for an operator that runs in a pod, with the credentials of the pod's service account. client-node's
+ * `loadFromCluster` is not used, because it keeps a rejected token for up to a minute.
+ */
 import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';

@@ -1,51 +1,39 @@
-/** Parses a kubeconfig file. Only the fields that Quorate uses are validated. */
+/**
+ * Reads one kubeconfig file. client-node validates and converts the entries. Its own loader is not used, because it
+ * drops `tokenFile` and most impersonation fields, and fails on an empty file.
+ */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parse } from 'yaml';
-import type { ExecPlugin } from './exec-credential.ts';
+import {
+  type Cluster,
+  type Context,
+  KubeConfig,
+  newClusters,
+  newContexts,
+  newUsers,
+  type User,
+} from './client-node.ts';
 import type { Impersonation } from './impersonation.ts';
 
-export interface KubeconfigCluster {
-  readonly name: string;
-  readonly server: string;
-  readonly caFile: string | undefined;
-  readonly caData: string | undefined;
-  readonly tlsServerName: string | undefined;
-  readonly skipTlsVerify: boolean;
-  readonly proxyUrl: string | undefined;
-}
-
-export interface KubeconfigUser {
-  readonly name: string;
-  readonly certFile?: string | undefined;
-  readonly certData?: string | undefined;
-  readonly keyFile?: string | undefined;
-  readonly keyData?: string | undefined;
-  readonly token?: string | undefined;
+export interface KubeconfigUser extends User {
   readonly tokenFile?: string | undefined;
-  readonly username?: string | undefined;
-  readonly hasAuthProvider: boolean;
-  readonly exec: ExecPlugin | null;
   readonly impersonation: Impersonation;
-  /** The directory of the kubeconfig that defines this user. */
-  readonly directory: string;
-}
-
-export interface KubeconfigContext {
-  readonly name: string;
-  readonly cluster: string;
-  readonly user: string | undefined;
-  readonly namespace: string | undefined;
+  /** The kubeconfig that defines this user. */
+  readonly file: string;
 }
 
 export interface KubeconfigFile {
-  readonly contexts: readonly KubeconfigContext[];
-  readonly clusters: readonly KubeconfigCluster[];
+  readonly contexts: readonly Context[];
+  readonly clusters: readonly Cluster[];
   readonly users: readonly KubeconfigUser[];
   readonly currentContext: string | null;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
+
+/** The fields that Quorate uses and that are not strings. */
+const structuredFields = new Set(['insecure-skip-tls-verify', 'exec', 'auth-provider', 'as-groups', 'as-user-extra']);
 
 /**
  * Resolves paths against the file's directory.
@@ -53,44 +41,24 @@ type Fields = Readonly<Record<string, unknown>>;
  * @throws Error that names the file, with the underlying error as its cause
  */
 export async function readKubeconfigFile(file: string): Promise<KubeconfigFile> {
-  const directory = path.dirname(file);
-  const pathIn = (fields: Fields, name: string): string | undefined => {
-    const given = textIn(fields, name);
-    return given === undefined ? undefined : path.resolve(directory, given);
-  };
+  const directory = path.resolve(path.dirname(file));
   try {
     const content = ((parse(await readFile(file, 'utf8')) as unknown) ?? {}) as Fields;
+    const users = entriesOf(content['users'], 'user');
+    const config = new KubeConfig();
+    config.contexts = newContexts(entriesOf(content['contexts'], 'context'));
+    config.clusters = newClusters(entriesOf(content['clusters'], 'cluster'));
+    config.users = newUsers(users);
+    config.makePathsAbsolute(directory);
     return {
-      contexts: entriesOf(content, 'contexts', 'context').map(({ name, fields }, index) => ({
-        name,
-        cluster: wanted(textIn(fields, 'cluster'), `contexts[${index}].context.cluster`),
-        user: textIn(fields, 'user'),
-        namespace: textIn(fields, 'namespace'),
-      })),
-      clusters: entriesOf(content, 'clusters', 'cluster').map(({ name, fields }, index) => ({
-        name,
-        server: wanted(textIn(fields, 'server'), `clusters[${index}].cluster.server`).replace(/\/$/, ''),
-        caFile: pathIn(fields, 'certificate-authority'),
-        caData: textIn(fields, 'certificate-authority-data'),
-        tlsServerName: textIn(fields, 'tls-server-name'),
-        skipTlsVerify: fields['insecure-skip-tls-verify'] === true,
-        proxyUrl: textIn(fields, 'proxy-url'),
-      })),
-      users: entriesOf(content, 'users', 'user').map(({ name, fields }) => ({
-        name,
-        certFile: pathIn(fields, 'client-certificate'),
-        certData: textIn(fields, 'client-certificate-data'),
-        keyFile: pathIn(fields, 'client-key'),
-        keyData: textIn(fields, 'client-key-data'),
-        token: textIn(fields, 'token'),
-        tokenFile: pathIn(fields, 'tokenFile'),
-        username: textIn(fields, 'username'),
-        hasAuthProvider: Boolean(fields['auth-provider']),
-        exec: (fields['exec'] as ExecPlugin | undefined) ?? null,
-        impersonation: fields as Impersonation,
-        directory,
-      })),
-      currentContext: textIn(content, 'current-context') ?? null,
+      contexts: config.contexts,
+      clusters: config.clusters,
+      users: config.users.map((user, index) => {
+        const fields = users[index]!['user'] as Impersonation & { readonly tokenFile?: string };
+        const tokenFile = fields.tokenFile && path.resolve(directory, fields.tokenFile);
+        return { ...user, tokenFile, impersonation: fields, file };
+      }),
+      currentContext: (wellTyped(content)['current-context'] as string | undefined) ?? null,
     };
   } catch (error) {
     throw new Error(`kubeconfig ${file}: ${(error as Error).message}`, { cause: error });
@@ -98,26 +66,19 @@ export async function readKubeconfigFile(file: string): Promise<KubeconfigFile> 
 }
 
 /** The entries of a list such as `clusters`. Each has a name, and its fields are under `inner`. */
-function entriesOf(
-  content: Fields,
-  list: string,
-  inner: string,
-): readonly { readonly name: string; readonly fields: Fields }[] {
-  const entries = content[list];
-  if (!Array.isArray(entries)) return [];
-  return entries.map((entry: Fields | null, index) => ({
-    name: wanted(textIn(entry ?? {}, 'name'), `${list}[${index}].name`),
-    fields: (entry?.[inner] ?? {}) as Fields,
-  }));
+function entriesOf(list: unknown, inner: string): readonly Fields[] {
+  if (!Array.isArray(list)) return [];
+  return list.map((entry: Fields | null) => ({ name: wellTyped(entry)['name'], [inner]: wellTyped(entry?.[inner]) }));
 }
 
-/** An empty string counts as absent, as in kubectl. */
-function textIn(fields: Fields, name: string): string | undefined {
-  const value = fields[name];
-  return typeof value === 'string' && value !== '' ? value : undefined;
-}
-
-function wanted(value: string | undefined, place: string): string {
-  if (value === undefined) throw new Error(`${place} is missing`);
-  return value;
+/**
+ * Drops empty and mistyped fields, so that client-node reports a missing field instead of throwing a TypeError. Also
+ * drops `token-file`, which kubectl ignores and client-node would read for every user.
+ */
+function wellTyped(fields: unknown): Fields {
+  return Object.fromEntries(
+    Object.entries(fields ?? {}).filter(([name, value]) =>
+      structuredFields.has(name) ? value !== null : typeof value === 'string' && value !== '' && name !== 'token-file',
+    ),
+  );
 }

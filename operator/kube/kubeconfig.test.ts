@@ -147,7 +147,9 @@ test('missing entries and unsupported features are reported', async () => {
   const refused = async (parts: Parts, message: RegExp) =>
     assert.rejects(kubeconfigApiServer({ files: [await fileWith(parts)] }), message);
   await refused({ current: 'none' }, /context "none" not found; set one with kubectl config/);
-  await refused({ cluster: { 'proxy-url': 'http://proxy' } }, /proxy-url is not supported/);
+  await refused({ cluster: { 'proxy-url': 'ftp://proxy' } }, /cluster c: proxy-url must be an http:/);
+  await refused({ cluster: { server: 6443 } }, /\.yaml: clusters\[0\]\.cluster\.server is missing$/);
+  await refused({ cluster: { server: 'localhost:6443' } }, /cluster c: server must be an https:/);
   await refused({ user: { username: 'me', password: 'secret' } }, /passwords are not supported/);
   await refused({ user: { 'auth-provider': { name: 'gcp' } } }, /auth-provider is not supported; use an exec plugin/);
   const absent = path.join(directory, 'absent');

@@ -1,18 +1,17 @@
 /**
  * The API server of a kubeconfig: for `kubectl quorate`, for tests, and for an operator that runs outside the Kubernetes
- * cluster.
+ * cluster. Import this module on demand: it loads client-node.
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { ApiServer } from './api-server.ts';
-import { type ExecCredential, execCredentials } from './exec-credential.ts';
+import type { ApiServer, Tls } from './api-server.ts';
+import type { Cluster } from './client-node.ts';
+import { type ExecCredential, type ExecPlugin, execCredentials } from './exec-credential.ts';
 import { impersonationHeaders } from './impersonation.ts';
-import {
-  type KubeconfigCluster,
-  type KubeconfigFile,
-  type KubeconfigUser,
-  readKubeconfigFile,
-} from './kubeconfig-file.ts';
+import { type KubeconfigFile, type KubeconfigUser, readKubeconfigFile } from './kubeconfig-file.ts';
+import { oidcToken } from './oidc.ts';
+import { proxyTunnel } from './proxy-tunnel.ts';
+import { requestOptions } from './request-options.ts';
 
 export interface KubeconfigChoice {
   /**
@@ -47,59 +46,67 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
     parts.flatMap((part) => part.clusters),
     chosen.cluster,
   );
+  if (!/^https?:$/.test(URL.parse(cluster.server)?.protocol ?? '')) {
+    throw new Error(`kubeconfig: cluster ${cluster.name}: server must be an https:// or http:// URL`);
+  }
   const users = parts.flatMap((part) => part.users);
   const user = chosen.user === undefined ? anonymous : find('user', users, chosen.user);
-  refuseUnsupported(cluster, user);
+  refuseUnsupported(user);
   const impersonation = impersonationHeaders(user.name, user.impersonation);
-  const { exec } = user;
-  const fromPlugin: (refresh: boolean) => Promise<ExecCredential> =
-    exec === null
-      ? async () => ({})
-      : execCredentials(exec, {
-          directory: user.directory,
-          cluster: {
-            server: cluster.server,
-            ...withoutAbsent({
-              'tls-server-name': cluster.tlsServerName,
-              'insecure-skip-tls-verify': cluster.skipTlsVerify || undefined,
-              'certificate-authority-data': (await fileOrData(cluster.caFile, cluster.caData))?.toString('base64'),
-            }),
-          },
-          env: process.env,
-          isTerminal: process.stdin.isTTY === true,
-        });
+  const fromPlugin = await pluginOf(cluster, user);
+  const fromProvider = user.authProvider && !user.exec ? oidcToken(user) : null;
   return {
     url: cluster.server,
     namespace: chosen.namespace ?? 'default',
+    ...(cluster.proxyUrl ? { tunnel: await proxyTunnel(cluster, cluster.proxyUrl) } : {}),
     tls: async () => {
-      const given = await fromPlugin(false);
-      return withoutAbsent({
-        ca: await fileOrData(cluster.caFile, cluster.caData),
-        cert: given.clientCertificateData ?? (await fileOrData(user.certFile, user.certData)),
-        key: given.clientKeyData ?? (await fileOrData(user.keyFile, user.keyData)),
-        servername: cluster.tlsServerName,
-        rejectUnauthorized: cluster.skipTlsVerify ? false : undefined,
-      });
+      const { clientCertificateData: cert, clientKeyData: key } = await fromPlugin(false);
+      return { ...(await tlsOf(cluster, user)), ...withoutAbsent({ cert, key }) };
     },
     credentials: async (refresh) => {
-      const token = await tokenOf(user, () => fromPlugin(refresh));
-      return {
-        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-        ...impersonation,
-      };
+      const token = (await storedToken(user)) ?? (await fromProvider?.()) ?? (await fromPlugin(refresh)).token;
+      return { ...(token === undefined ? {} : { authorization: `Bearer ${token}` }), ...impersonation };
     },
   };
 }
 
 /** The anonymous user for a context that names no user, for example because a proxy adds the credentials. */
-const anonymous: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, directory: '.' };
+const anonymous: KubeconfigUser = { name: '', impersonation: {}, file: '' };
 
 /** The token file takes precedence over the inline token. It is read every time, because the token may be rotated. */
-async function tokenOf(user: KubeconfigUser, fromPlugin: () => Promise<ExecCredential>): Promise<string | undefined> {
-  if (user.tokenFile !== undefined) return (await readFile(user.tokenFile, 'utf8')).trim();
-  return user.token ?? (await fromPlugin()).token;
+async function storedToken({ tokenFile, token }: KubeconfigUser): Promise<string | undefined> {
+  return tokenFile === undefined ? token : (await readFile(tokenFile, 'utf8')).trim();
 }
 
+async function tlsOf(cluster: Cluster, { certFile, certData, keyFile, keyData }: KubeconfigUser): Promise<Tls> {
+  const options = await requestOptions(cluster, withoutAbsent({ certFile, certData, keyFile, keyData }));
+  const { ca, cert, key, servername, rejectUnauthorized } = options as Tls;
+  return withoutAbsent({ ca, cert, key, servername, rejectUnauthorized });
+}
+
+async function pluginOf(
+  cluster: Cluster,
+  user: KubeconfigUser,
+): Promise<(refresh: boolean) => Promise<ExecCredential>> {
+  if (!user.exec) return async () => ({});
+  const { ca } = await tlsOf(cluster, anonymous);
+  return execCredentials(user.exec as ExecPlugin, {
+    directory: path.dirname(user.file),
+    cluster: {
+      server: cluster.server,
+      ...withoutAbsent({
+        'tls-server-name': cluster.tlsServerName,
+        'insecure-skip-tls-verify': cluster.skipTLSVerify || undefined,
+        'certificate-authority-data': ca?.toString('base64'),
+        'proxy-url': cluster.proxyUrl,
+      }),
+    },
+    env: process.env,
+    isTerminal: process.stdin.isTTY === true,
+  });
+}
+
+/** client-node's merging differs from kubectl's: it fails on a missing file and on a name that two files define. */
 async function readAll(files: readonly string[]): Promise<readonly KubeconfigFile[]> {
   const results = await Promise.allSettled(files.map(readKubeconfigFile));
   const failures = results.filter((result) => result.status === 'rejected').map(({ reason }) => reason as Error);
@@ -124,17 +131,12 @@ function find<T extends { readonly name: string }>(
   return found;
 }
 
-function refuseUnsupported(cluster: KubeconfigCluster, user: KubeconfigUser): void {
-  if (cluster.proxyUrl) throw new Error(`kubeconfig: cluster ${cluster.name}: proxy-url is not supported`);
-  if (user.username) throw new Error(`kubeconfig: user ${user.name}: passwords are not supported; use a certificate`);
-  if (user.hasAuthProvider && user.exec === null) {
-    throw new Error(`kubeconfig: user ${user.name}: auth-provider is not supported; use an exec plugin`);
+/** Kubernetes has removed passwords, and kubectl has removed every auth provider except `oidc`. */
+function refuseUnsupported({ name, username, authProvider, exec }: KubeconfigUser): void {
+  if (username) throw new Error(`kubeconfig: user ${name}: passwords are not supported; use a certificate`);
+  if (authProvider && !exec && (authProvider as { readonly name?: string }).name !== 'oidc') {
+    throw new Error(`kubeconfig: user ${name}: this auth-provider is not supported; use an exec plugin or oidc`);
   }
-}
-
-async function fileOrData(file: string | undefined, base64: string | undefined): Promise<Buffer | undefined> {
-  if (file) return readFile(file);
-  return base64 ? Buffer.from(base64, 'base64') : undefined;
 }
 
 function withoutAbsent<T extends object>(given: T): { [K in keyof T]: Exclude<T[K], undefined> } {

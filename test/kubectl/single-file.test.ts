@@ -7,8 +7,9 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { singleFile } from '../../tools/kubectl/build.ts';
-import { bundle, packagesIn } from '../../tools/kubectl/bundle.ts';
+import { bundle } from '../../tools/kubectl/bundle.ts';
 import { krewManifest } from '../../tools/kubectl/krew-manifest.ts';
+import { packagesIn } from '../../tools/package/bundled-packages.ts';
 import { startTrustedServer } from './trusted-server.ts';
 
 const version = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version as string;
@@ -20,6 +21,8 @@ test('the single-file binary builds reproducibly and runs with nothing on PATH, 
   assert.equal((await bundle()).code, made.code);
   assert.ok(!made.code.includes(directory) && !made.code.includes(path.resolve('.')), 'it tells where it was built');
   assert.match(made.licenses, /^undici [\d.]+: MIT$/m);
+  assert.match(made.licenses, /^@kubernetes\/client-node [\d.]+: Apache-2.0$/m);
+  assert.equal(made.licenses.match(/^undici /gm)?.length, 1);
   const programs = ['one', 'two'].map((name) => {
     mkdirSync(path.join(directory, name));
     return singleFile(made, process.execPath, path.join(directory, name));

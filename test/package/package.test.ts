@@ -1,12 +1,13 @@
 /** Tests the npm packages as users get them: installed in an empty directory and run with the user's own Node. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { packPackages, type Tarballs } from '../../tools/package/pack.ts';
 import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { startTrustedServer } from '../kubectl/trusted-server.ts';
 import { Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -56,6 +57,15 @@ describe('the npm packages', {
     assert.match(await quorate('operator', '--help'), /RaftCluster/);
     assert.match(await project.run(oldestNode, ['node_modules/.bin/kubectl-quorate', '--help']), /kubectl quorate/);
     assert.match(await project.run(project.path('node_modules/.bin/quorate-etcd'), ['--version']), /^etcd Version: /);
+  });
+
+  test('the plugin reads a kubeconfig with the bundled client-node, whose license is included', async () => {
+    await using server = await startTrustedServer();
+    const args = ['node_modules/.bin/kubectl-quorate', 'status', `--kubeconfig=${server.kubeconfig}`];
+    await assert.rejects(project.run(oldestNode, args, server.env), /no RaftCluster found in namespace default/);
+    assert.ok(!existsSync(project.path('node_modules/@kubernetes')));
+    const licenses = readFileSync(project.path('node_modules/quorate/dist/THIRD-PARTY-LICENSES'), 'utf8');
+    assert.match(licenses, /^@kubernetes\/client-node [\d.]+: Apache-2.0$/m);
   });
 
   for (const name of ['quorate/client', 'quorate-client']) {
@@ -140,12 +150,12 @@ describe('the npm packages', {
   test('npm builds the same package from a git URL', async () => {
     const repository = project.path('repository');
     copyCheckout(repository);
-    // Install only the compiler, which is enough for packing. The other dependencies take 30 s of CPU time.
+    // Install only what packing needs. The other dependencies take 30 s of CPU time.
     const manifest = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
-    const { typescript, '@types/node': types } = manifest.devDependencies;
+    const needed = ['typescript', '@types/node', 'esbuild', '@kubernetes/client-node', 'openid-client'];
     Object.assign(manifest, {
       dependencies: {},
-      devDependencies: { typescript, '@types/node': types },
+      devDependencies: Object.fromEntries(needed.map((name) => [name, manifest.devDependencies[name]])),
       optionalDependencies: {},
     });
     writeFileSync(path.join(repository, 'package.json'), JSON.stringify(manifest));

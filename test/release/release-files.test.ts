@@ -29,14 +29,18 @@ describe('a release', () => {
     const modules = path.join(directory, 'node_modules');
     mkdirSync(modules);
     const packages = {
-      'node_modules/@kubernetes/client-node': { version: '2.0.1', license: 'Apache-2.0', integrity: 'sha512-q80=' },
       'node_modules/a/node_modules/tslib': { version: '1.14.1', license: '0BSD' },
       'node_modules/b/node_modules/tslib': { version: '1.14.1', license: '0BSD' },
     };
     writeFileSync(path.join(modules, '.package-lock.json'), JSON.stringify({ packages }));
+    const bundled = {
+      'node_modules/@kubernetes/client-node': { version: '2.0.1', license: 'Apache-2.0', integrity: 'sha512-q80=' },
+    };
+    writeFileSync(path.join(directory, 'bundled-packages.json'), JSON.stringify({ packages: bundled }));
+    const content = { ...image, modules, program: directory };
     for (const made of [release, again]) {
       mkdirSync(made);
-      await writeReleaseFiles(made, path.join(directory, `work-${path.basename(made)}`), { ...image, modules }, facts);
+      await writeReleaseFiles(made, path.join(directory, `work-${path.basename(made)}`), content, facts);
     }
     writeChecksums(release);
   });

@@ -24,6 +24,8 @@ const assets = [
 export function compileProduct(directory: string): void {
   // Skip type checking: `npm run check` covers it, and it would make this step four times slower.
   runCompiler(['--project', import.meta.dirname, '--outDir', path.resolve(directory), '--noCheck']);
+  // In a child process, because esbuild's synchronous API does not support plugins.
+  runScript(path.join(import.meta.dirname, 'bundle-client-node.ts'), [directory]);
   for (const asset of assets) {
     const target = path.join(directory, asset.directory);
     mkdirSync(target, { recursive: true });
@@ -52,10 +54,14 @@ export function compileClient(directory: string): void {
 }
 
 function runCompiler(args: readonly string[]): void {
-  const compiler = path.join(root, 'node_modules/typescript/bin/tsc');
-  const { status, stdout, stderr, error } = spawnSync(process.execPath, [compiler, ...args], { encoding: 'utf8' });
+  runScript(path.join(root, 'node_modules/typescript/bin/tsc'), args);
+}
+
+function runScript(script: string, args: readonly string[]): void {
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
   if (error !== undefined) throw error;
-  if (status !== 0) throw new Error(`tsc ${args.join(' ')} exited with ${status}:\n${stdout}${stderr}`);
+  if (status !== 0)
+    throw new Error(`${path.basename(script)} ${args.join(' ')} exited with ${status}:\n${stdout}${stderr}`);
 }
 
 if (import.meta.main) {

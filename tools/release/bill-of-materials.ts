@@ -4,6 +4,7 @@ import path from 'node:path';
 import { Enums, Models, Serialize, Spec } from '@cyclonedx/cyclonedx-library';
 import type { ImageMetadata } from '../image/oci-layout.ts';
 import type { DebianPackage } from '../image/pinned-packages.ts';
+import { BUNDLED_PACKAGES } from '../package/bundled-packages.ts';
 
 const DISTRIBUTION = 'debian-12';
 
@@ -13,13 +14,15 @@ export type ImageContent = {
   readonly nodeVersion: string;
   /** The `node_modules` directory that the image is built from. */
   readonly modules: string;
+  /** The compiled program, which has further packages bundled into it. */
+  readonly program: string;
 };
 
 type Installed = { readonly version: string; readonly license?: string; readonly integrity?: string };
 
 export function billOfMaterials(
   { repository, version, createdAt }: ImageMetadata,
-  { digest, modules, nodeVersion }: ImageContent,
+  { digest, modules, program, nodeVersion }: ImageContent,
   debian: readonly DebianPackage[],
 ): string {
   const image = new Models.Component(Enums.ComponentType.Container, repository, {
@@ -27,15 +30,15 @@ export function billOfMaterials(
     bomRef: 'image',
     purl: `pkg:oci/${encodeURIComponent(path.posix.basename(repository))}@${encodeURIComponent(digest)}`,
   });
-  // npm's record of the installed packages.
-  const { packages } = JSON.parse(readFileSync(path.join(modules, '.package-lock.json'), 'utf8')) as {
-    readonly packages: Readonly<Record<string, Installed>>;
-  };
+  // npm's record of the installed packages, and the build's record of the bundled ones.
+  const packages = [path.join(modules, '.package-lock.json'), path.join(program, BUNDLED_PACKAGES)].flatMap((file) =>
+    Object.entries((JSON.parse(readFileSync(file, 'utf8')) as { packages: Record<string, Installed> }).packages),
+  );
   const bom = new Models.Bom({ metadata: new Models.Metadata({ timestamp: createdAt, component: image }) });
   const components = [
     nodeComponent(nodeVersion),
     ...debian.map(debianComponent),
-    ...Object.entries(packages).map(([directory, installed]) => npmComponent(directory, installed)),
+    ...packages.map(([directory, installed]) => npmComponent(directory, installed)),
   ];
   // The same package version may be installed in two places; list it once.
   for (const component of new Map(components.map((one) => [one.purl, one])).values()) bom.components.add(component);

@@ -1,0 +1,134 @@
+/** API requests and port forwarding through a kubeconfig's `proxy-url`. Only the proxy can resolve the server's name. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createServer as createHttpServer } from 'node:http';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import path from 'node:path';
+import { type Duplex, pipeline } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { createServer as createTlsServer } from 'node:tls';
+import { openPodStream } from '../../kubectl/access/pod-stream.ts';
+import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
+import type { ApiServer } from '../../operator/kube/api-server.ts';
+import { Connection } from '../../operator/kube/connection.ts';
+import { kubeconfigApiServer } from '../../operator/kube/kubeconfig.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { FakeApiServer } from './fake-api-server.ts';
+
+const HOST = 'kubernetes.invalid';
+const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
+const ca = await issueCa('cluster', validity);
+const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, [HOST], validity);
+
+/** The local port for each `HOST:PORT` that a proxy serves. */
+type Routes = Readonly<Record<string, number>>;
+
+async function listen(t: TestContext, server: Server): Promise<number> {
+  server.on('connection', (socket) => t.after(() => void socket.destroy()));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+function relay(socket: Duplex, port: number): void {
+  pipeline(socket, connect(port, '127.0.0.1'), socket, () => {});
+}
+
+function httpProxy(routes: Routes): Server {
+  return createHttpServer().on('connect', ({ url, headers }, socket) => {
+    if (headers['proxy-authorization'] !== `Basic ${btoa('me:secret')}`)
+      return void socket.end('HTTP/1.1 407 \r\n\r\n');
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    relay(socket, routes[url!]!);
+  });
+}
+
+/** RFC 1928, with the password authentication of RFC 1929. */
+function socksProxy(routes: Routes): Server {
+  const serve = async (socket: Socket): Promise<void> => {
+    const reply = async (...bytes: number[]): Promise<Buffer> => {
+      socket.write(Buffer.from(bytes));
+      return (await once(socket, 'data'))[0];
+    };
+    await once(socket, 'data');
+    if (String(await reply(5, 2)) !== '\x01\x02me\x06secret') return void socket.end(Buffer.of(1, 1));
+    const request = await reply(1, 0);
+    socket.write(Buffer.of(5, 0, 0, 1, 0, 0, 0, 0, 0, 0));
+    relay(socket, routes[`${request.subarray(5, -2)}:${request.readUInt16BE(request.length - 2)}`]!);
+  };
+  return createServer((socket) => void serve(socket));
+}
+
+/** Serves the API over HTTP, and over HTTPS with client certificates. */
+async function startApiServer(t: TestContext): Promise<Routes> {
+  const pod = createServer((socket) => socket.end('from the pod'));
+  const api = await FakeApiServer.start({
+    objects: { pods: [] },
+    logs: {},
+    ports: { 'db-0:2379': await listen(t, pod) },
+  });
+  const port = Number(new URL(api.url).port);
+  const tls = createTlsServer({ cert, key, ca: ca.certificatePem, requestCert: true }, (socket) => relay(socket, port));
+  const routes = { [`${HOST}:80`]: port, [`${HOST}:443`]: await listen(t, tls) };
+  t.after(() => api.close());
+  return routes;
+}
+
+async function serverOf(server: string, proxy: string): Promise<ApiServer> {
+  await using directory = await temporaryDirectory();
+  const file = path.join(directory.path, 'config');
+  const cluster = { server, 'proxy-url': proxy, 'certificate-authority-data': btoa(ca.certificatePem) };
+  const content = {
+    'current-context': 'dev',
+    contexts: [{ name: 'dev', context: { cluster: 'c', user: 'u' } }],
+    clusters: [{ name: 'c', cluster }],
+    users: [{ name: 'u', user: { 'client-certificate-data': btoa(cert), 'client-key-data': btoa(key) } }],
+  };
+  await writeFile(file, JSON.stringify(content));
+  return await kubeconfigApiServer({ files: [file] });
+}
+
+async function listPods(server: ApiServer): Promise<unknown> {
+  const connection = new Connection(server, 'quorate-test');
+  try {
+    const { signal } = new AbortController();
+    const { body } = await connection.send({ method: 'GET', path: '/api/v1/pods', signal, description: 'list pods' });
+    return JSON.parse(await text(body)).items;
+  } finally {
+    await connection.close();
+  }
+}
+
+async function readFromPod(server: ApiServer): Promise<string> {
+  let received = '';
+  const stream = await openPodStream(server, { namespace: 'apps', name: 'db-0' }, 2379, 60_000);
+  for await (const chunk of stream) received += chunk;
+  return received;
+}
+
+for (const [scheme, proxyOf] of Object.entries({ http: httpProxy, socks5: socksProxy })) {
+  test(`requests and port forwarding go through a proxy at ${scheme}://`, async (t) => {
+    const proxy = `${scheme}://me:secret@127.0.0.1:${await listen(t, proxyOf(await startApiServer(t)))}`;
+    for (const url of [`https://${HOST}`, `http://${HOST}`]) {
+      const server = await serverOf(url, proxy);
+      assert.deepEqual(await listPods(server), []);
+      assert.equal(await readFromPod(server), 'from the pod');
+    }
+  });
+
+  test(`the server's certificate is verified through a proxy at ${scheme}://`, async (t) => {
+    const routes = { 'other.invalid:443': (await startApiServer(t))[`${HOST}:443`]! };
+    const proxy = `${scheme}://me:secret@127.0.0.1:${await listen(t, proxyOf(routes))}`;
+    const server = await serverOf('https://other.invalid', proxy);
+    for (const call of [listPods, readFromPod]) await assert.rejects(call(server), /does not match certificate's/);
+  });
+
+  test(`a refusal by a proxy at ${scheme}:// names the proxy without its password`, async (t) => {
+    const address = `127.0.0.1:${await listen(t, proxyOf({}))}`;
+    const server = await serverOf(`https://${HOST}`, `${scheme}://me:wrong@${address}`);
+    const message = new RegExp(`: proxy ${scheme}://${address}: (Bad response: 407|Socks5 Authentication failed)$`);
+    for (const call of [listPods, readFromPod]) await assert.rejects(call(server), { message });
+  });
+}

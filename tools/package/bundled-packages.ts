@@ -1,0 +1,25 @@
+/** Identifies the npm packages in an esbuild bundle, and collects their licenses. */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+const root = path.join(import.meta.dirname, '../..');
+
+/** The file in the compiled program that lists its bundled packages, in the format of package-lock.json. */
+export const BUNDLED_PACKAGES = 'bundled-packages.json';
+
+/** The directories of the packages that contain these files, sorted and relative to the repository root. */
+export function packagesIn(files: readonly string[]): readonly string[] {
+  const directories = files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
+  return [...new Set(directories)].sort();
+}
+
+export function licensesOf(directories: readonly string[]): string {
+  return directories
+    .map((directory) => {
+      const { name, version, license } = JSON.parse(readFileSync(path.join(root, directory, 'package.json'), 'utf8'));
+      const file = readdirSync(path.join(root, directory)).find((one) => /^licen[cs]e/i.test(one));
+      const text = file === undefined ? '' : `\n${readFileSync(path.join(root, directory, file), 'utf8').trim()}\n`;
+      return `${name} ${version}: ${license}\n${text}`;
+    })
+    .join(`\n${'-'.repeat(80)}\n\n`);
+}
