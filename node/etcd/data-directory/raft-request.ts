@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import type { AuthChange } from '../../store/auth/state.ts';
 import { tokenKeyFrom } from '../../store/auth/token-key.ts';
 import { MAX_LEASE_TTL_SECONDS } from '../../store/execute/validate.ts';
-import { isEmpty } from '../../store/key-range.ts';
 import { MAX_TXN_OPERATIONS } from '../../store/txn-size.ts';
 import type { CommandOf } from '../../store/types.ts';
 import {
@@ -116,7 +115,7 @@ function decodeAuthChange(field: number, fields: ProtoFields): AuthChange | null
     case 1203: {
       const permission = new ProtoFields(fields.bytes(2));
       const [right, key, end] = [permissionTypes[permission.number(1)], permission.bytes(2), permission.bytes(3)];
-      if (key.length === 0 || isEmpty({ key, rangeEnd: end.length === 0 ? null : end })) return null;
+      if (!fields.delimited.has(2)) return null;
       if (right === undefined) throw new NotReplayable('it grants a permission of an unknown type');
       return { kind: 'GrantPermission', name, permission: { right, ...permittedKeys({ key, range_end: end }) } };
     }

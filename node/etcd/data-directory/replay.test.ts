@@ -59,6 +59,12 @@ test('a nested put without permission has no effect in etcd 3.7', async () => {
   assert.equal((await replayed([request(1300, { 1: '3.7.0' }), ...entries])).revision, 1);
 });
 
+test('a grant for an empty key range has no effect in etcd 3.6, and is refused for 3.5', async () => {
+  const entries = [request(1200, { 1: 'role' }), request(1203, { 1: 'role', 2: message({ 2: 'b', 3: 'a' }) })];
+  assert.deepEqual((await replayed(entries)).auth.roles, [{ name: 'role', permissions: [] }]);
+  await assert.rejects(replayed(entries, '3.5.0'), /entry 2 .*empty key range/);
+});
+
 test('an entry whose effect cannot be reproduced is refused with its index and the remedy', async () => {
   const putAndDelete = Buffer.concat([
     message({ 2: message({ 2: message(PUT) }) }),

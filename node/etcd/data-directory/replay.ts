@@ -93,7 +93,7 @@ class Replayer {
       const decoded = decodeRaftRequest(data);
       if (decoded === null) return;
       const { request, caller } = decoded;
-      if (request.kind === 'ChangeAuth') this.auth.change(request.change, caller);
+      if (request.kind === 'ChangeAuth') this.auth.change(request.change, caller, this.#clusterVersion);
       else if (request.kind === 'ClusterVersion') this.#clusterVersion = request.version;
       else if (request.kind === 'Alarm') {
         const { alarm, isActive } = request;
@@ -147,7 +147,7 @@ class Replayer {
       await this.flush();
       return this.#store.lease(id) === null ? [] : this.#store.leaseKeys(id);
     };
-    if (!(await this.auth.allows(write, caller, leaseKeys, this.#clusterVersion.startsWith('3.7.')))) return false;
+    if (!(await this.auth.allows(write, caller, leaseKeys, this.#clusterVersion))) return false;
     if (isRaised(AlarmType.NoSpace) && write.kind === 'Txn' && hasPut(write)) {
       throw new NotReplayable('it has a nested put, which only some etcd releases reject during a NOSPACE alarm');
     }

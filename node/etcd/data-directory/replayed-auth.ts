@@ -8,6 +8,7 @@ import type { AuthChange, AuthState, Permission } from '../../store/auth/state.t
 import { FORMAT } from '../../store/formats.ts';
 import { isEmpty } from '../../store/key-range.ts';
 import type { LeaseId, Txn, TxnOperation } from '../../store/types.ts';
+import { permissionMessage } from '../proto/permission.ts';
 import { NotReplayable } from './import-refused.ts';
 import type { Caller, Write } from './raft-request.ts';
 
@@ -23,9 +24,13 @@ export class ReplayedAuth {
   }
 
   /** Applies a change unless etcd rejected it. The auth revision must match etcd's, because later entries carry it. */
-  change(requested: AuthChange, { user }: Caller): void {
+  change(requested: AuthChange, { user }: Caller, clusterVersion: string): void {
     const { state } = this;
     if ((state.isEnabled && !isRoot(state, user)) || isNoOp(state, requested)) return;
+    if (requested.kind === 'GrantPermission' && coversNoKeys(requested.permission)) {
+      if (!clusterVersion.startsWith('3.5.')) return;
+      throw new NotReplayable('it grants a permission for an empty key range, which only some etcd releases reject');
+    }
     const staysPasswordless = requested.kind === 'ChangePassword' && this.#passwordless.has(requested.name);
     const change = staysPasswordless ? { ...requested, passwordHash: null } : requested;
     const next = applyAuthChange(state, change, FORMAT);
@@ -48,16 +53,16 @@ export class ReplayedAuth {
   /**
    * Whether etcd authorized the write.
    *
-   * @param checksWholeTxn whether this etcd is known to check nested transactions, and the leases and previous values
-   * of a transaction's puts. Patch releases of 3.5 and 3.6 added these checks, and etcd does not record its patch version.
    * @throws NotReplayable
    */
-  async allows(write: Write, caller: Caller, leaseKeys: LeaseKeys, checksWholeTxn: boolean): Promise<boolean> {
+  async allows(write: Write, caller: Caller, leaseKeys: LeaseKeys, clusterVersion: string): Promise<boolean> {
     if (!this.state.isEnabled || write.kind === 'Compact' || write.kind === 'LeaseGrant') return true;
     if (write.kind === 'Txn' && !isRoot(this.state, caller.user) && needsOf(write).keys.some(isEmpty)) {
       throw new NotReplayable('it is a transaction with an empty key range, for which permissions are undefined');
     }
     if (await this.#allows(write, caller, leaseKeys)) return true;
+    // Patch releases of 3.5 and 3.6 added permission checks to transactions, and etcd does not record its patch version.
+    const checksWholeTxn = clusterVersion.startsWith('3.7.');
     if (write.kind === 'Txn' && !checksWholeTxn && (await this.#allows(alwaysChecked(write), caller, leaseKeys))) {
       throw new NotReplayable(`it is a transaction of user ${caller.user} that only some etcd releases permit`);
     }
@@ -82,6 +87,11 @@ function isNoOp({ isEnabled, users }: AuthState, change: AuthChange): boolean {
   return (
     change.kind === 'GrantRole' && users.some(({ name, roles }) => name === change.name && roles.includes(change.role))
   );
+}
+
+function coversNoKeys(permission: Permission): boolean {
+  const { key, range_end: end } = permissionMessage(permission);
+  return key.length === 0 || isEmpty({ key, rangeEnd: end.length === 0 ? null : end });
 }
 
 /** etcd compares a grant only with the first permission that has the same start key, and otherwise keeps both. */
