@@ -65,6 +65,15 @@ test('a grant for an empty key range has no effect in etcd 3.6, and is refused f
   await assert.rejects(replayed(entries, '3.5.0'), /entry 2 .*empty key range/);
 });
 
+test('a request without permission during an alarm has no effect in etcd 3.6, and is refused for 3.5', async () => {
+  for (const denied of [request(5, { 1: 'key' }, 'guest'), request(1200, { 1: 'role' }, 'guest')]) {
+    const entries = [request(4, PUT), ...ENABLE_AUTH, alarm(1, 1), denied];
+    const store = await replayed(entries);
+    assert.deepEqual([store.revision, store.auth.roles], [2, []]);
+    await assert.rejects(replayed(entries, '3.5.0'), /entry 7 .*during an alarm/);
+  }
+});
+
 test('an entry whose effect cannot be reproduced is refused with its index and the remedy', async () => {
   const putAndDelete = Buffer.concat([
     message({ 2: message({ 2: message(PUT) }) }),

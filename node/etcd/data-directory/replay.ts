@@ -93,8 +93,10 @@ class Replayer {
       const decoded = decodeRaftRequest(data);
       if (decoded === null) return;
       const { request, caller } = decoded;
-      if (request.kind === 'ChangeAuth') this.auth.change(request.change, caller, this.#clusterVersion);
-      else if (request.kind === 'ClusterVersion') this.#clusterVersion = request.version;
+      if (request.kind === 'ChangeAuth') {
+        if (this.auth.allowsChanges(caller)) this.auth.change(request.change, this.#etcdMinor);
+        else this.#assertDenied(caller);
+      } else if (request.kind === 'ClusterVersion') this.#clusterVersion = request.version;
       else if (request.kind === 'Alarm') {
         const { alarm, isActive } = request;
         const others = this.alarms.filter(({ memberId, type }) => memberId !== alarm.memberId || type !== alarm.type);
@@ -147,11 +149,25 @@ class Replayer {
       await this.flush();
       return this.#store.lease(id) === null ? [] : this.#store.leaseKeys(id);
     };
-    if (!(await this.auth.allows(write, caller, leaseKeys, this.#clusterVersion))) return false;
+    if (!(await this.auth.allows(write, caller, leaseKeys, this.#etcdMinor))) {
+      this.#assertDenied(caller);
+      return false;
+    }
     if (isRaised(AlarmType.NoSpace) && write.kind === 'Txn' && hasPut(write)) {
       throw new NotReplayable('it has a nested put, which only some etcd releases reject during a NOSPACE alarm');
     }
     return true;
+  }
+
+  /** etcd 3.5 skips its permission checks from the activation of an alarm until it restarts. */
+  #assertDenied({ user }: Caller): void {
+    if (this.#etcdMinor > 5 || this.alarms.length === 0) return;
+    throw new NotReplayable(`user ${user} lacks the permission for it, which etcd 3.5 may ignore during an alarm`);
+  }
+
+  /** The minor version of the cluster, or 0 if it is unknown. */
+  get #etcdMinor(): number {
+    return Number(this.#clusterVersion.split('.')[1] ?? 0);
   }
 
   #commandsFor(write: Write): Command[] {

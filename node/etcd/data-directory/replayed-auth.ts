@@ -23,12 +23,16 @@ export class ReplayedAuth {
     this.#passwordless = new Set(passwordlessUsers);
   }
 
+  allowsChanges({ user }: Caller): boolean {
+    return !this.state.isEnabled || isRoot(this.state, user);
+  }
+
   /** Applies a change unless etcd rejected it. The auth revision must match etcd's, because later entries carry it. */
-  change(requested: AuthChange, { user }: Caller, clusterVersion: string): void {
+  change(requested: AuthChange, etcdMinor: number): void {
     const { state } = this;
-    if ((state.isEnabled && !isRoot(state, user)) || isNoOp(state, requested)) return;
+    if (isNoOp(state, requested)) return;
     if (requested.kind === 'GrantPermission' && coversNoKeys(requested.permission)) {
-      if (!clusterVersion.startsWith('3.5.')) return;
+      if (etcdMinor > 5) return;
       throw new NotReplayable('it grants a permission for an empty key range, which only some etcd releases reject');
     }
     const staysPasswordless = requested.kind === 'ChangePassword' && this.#passwordless.has(requested.name);
@@ -55,15 +59,14 @@ export class ReplayedAuth {
    *
    * @throws NotReplayable
    */
-  async allows(write: Write, caller: Caller, leaseKeys: LeaseKeys, clusterVersion: string): Promise<boolean> {
+  async allows(write: Write, caller: Caller, leaseKeys: LeaseKeys, etcdMinor: number): Promise<boolean> {
     if (!this.state.isEnabled || write.kind === 'Compact' || write.kind === 'LeaseGrant') return true;
     if (write.kind === 'Txn' && !isRoot(this.state, caller.user) && needsOf(write).keys.some(isEmpty)) {
       throw new NotReplayable('it is a transaction with an empty key range, for which permissions are undefined');
     }
     if (await this.#allows(write, caller, leaseKeys)) return true;
     // Patch releases of 3.5 and 3.6 added permission checks to transactions, and etcd does not record its patch version.
-    const checksWholeTxn = clusterVersion.startsWith('3.7.');
-    if (write.kind === 'Txn' && !checksWholeTxn && (await this.#allows(alwaysChecked(write), caller, leaseKeys))) {
+    if (write.kind === 'Txn' && etcdMinor < 7 && (await this.#allows(alwaysChecked(write), caller, leaseKeys))) {
       throw new NotReplayable(`it is a transaction of user ${caller.user} that only some etcd releases permit`);
     }
     return false;
