@@ -34,6 +34,7 @@ test('invalid peer URLs and member IDs are rejected', async (t) => {
   for (const urls of [[], ['10.0.0.3:2380'], ['http://a:1', 'http://b:1'], ['http://a'], ['http://a:1/path']]) {
     await assert.rejects(add(...urls), /^Error: 3 etcdserver: given member URLs are invalid$/);
   }
+  await assert.rejects(add(`http://${'a'.repeat(256)}:1`), /given member URLs are invalid$/);
   await assert.rejects(
     call('Cluster/MemberRemove', 'MemberRemoveRequest', { ID: 2n ** 63n }),
     /^Error: 5 etcdserver: member not found$/,

@@ -161,7 +161,7 @@ function addressOf(etcd: EtcdContext, urls: readonly string[]): Pick<MemberRecor
 
 /** Anything beyond scheme, host and port is rejected with etcd's error. */
 function peerAddressOf(url: string): string {
-  const address = /^https?:\/\/([^/?#@\s]+:\d{1,5})$/.exec(url)?.[1];
+  const address = /^https?:\/\/([^/?#@\s]{1,255}:\d{1,5})$/.exec(url)?.[1];
   if (address === undefined) throw etcdError('badPeerUrls');
   return address;
 }
