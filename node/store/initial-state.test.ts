@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { MEMBER_DETAILS_FORMAT } from './formats.ts';
 import { REVISION_GAP, recoveryOperations, restoredRows } from './initial-state.ts';
+import { readMeta } from './rows/meta.ts';
 import { Store } from './store.ts';
 import {
   bootstrappedEngine,
@@ -86,6 +88,13 @@ test('a restored snapshot starts a new cluster with the same keys and leases', a
   assert.deepEqual([store.clusterId, store.appliedIndex, store.appliedTerm], ['c3', 1, 1]);
   assert.deepEqual(store.membership, membership);
   await assertCarriedOn(subject, revision);
+});
+
+test('a restore raises the format if its members have several peer URLs', async () => {
+  const engine = await bootstrappedEngine(3);
+  const members = INITIAL_MEMBERS.members.map((member) => ({ ...member, peerUrls: ['http://a:1', 'http://b:1'] }));
+  await engine.write(await restoredRows(engine, { clusterId: 'c3', membership: { ...INITIAL_MEMBERS, members } }));
+  assert.equal((await readMeta(engine)).cluster.format, MEMBER_DETAILS_FORMAT);
 });
 
 test('initial members of two versions reach the same revision', async () => {

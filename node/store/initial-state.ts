@@ -7,7 +7,8 @@
 
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
-import { REPLICATION_FORMAT } from './formats.ts';
+import { hasDetails } from './execute/membership.ts';
+import { MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
 import { renewAllLeases } from './leases/stored-leases.ts';
 import { putReplication } from './replication/rows.ts';
 import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
@@ -81,10 +82,11 @@ export async function restoredRows(
   const { applied, cluster } = await readMeta(reader);
   invariant(membership.configIndex === 1, 'the initial membership must have index 1');
   const keepsRevisions = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
+  const format = Math.max(cluster.format, membership.members.some(hasDetails) ? MEMBER_DETAILS_FORMAT : 0);
   return [
     putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
-    putCluster({ clusterId, format: cluster.format, membership }),
+    putCluster({ clusterId, format, membership }),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
