@@ -59,6 +59,7 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Sc
   const runWorkers = async (queue: string[], count: number): Promise<void> => {
     await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
   };
+  await runWorkers(alone, 1);
   const sharingEnded = Promise.withResolvers<void>();
   const runEndToEnd = async (): Promise<void> => {
     if (sharedCluster.length + exclusiveCluster.length === 0) return;
@@ -74,7 +75,6 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Sc
     sharingEnded.promise.then(() => runWorkers(local, 1)),
     endToEnd.then(() => runWorkers(local, 1)),
   ]);
-  await runWorkers(alone, 1);
 }
 
 /** Prints the summary and returns whether the run passed. */

@@ -7,7 +7,7 @@ export type Schedule = {
   readonly sharedCluster: string[];
   /** End-to-end files that cordon or stop nodes, or replace the operator, and therefore run one at a time. */
   readonly exclusiveCluster: string[];
-  /** Files with time limits that we cannot change. They run last, one at a time, when the machine is idle. */
+  /** Files with time limits that we cannot change. They run first, one at a time, while the machine is idle. */
   readonly alone: string[];
 };
 
