@@ -88,7 +88,8 @@ test('a live migration replicates from etcd and then fences it', {
   );
   {
     await using _following = start(follow!.split(' ').slice(1));
-    await until('the key', async () => ((await cluster.client.get('a')) === null ? null : true));
+    // The standby rejects reads during its first copy.
+    await until('the key', () => cluster.client.get('a'), { retryOnError: true });
     await etcdctl(old, 'put', 'b', '1');
     await until('the next key', async () => ((await cluster.client.get('b')) === null ? null : true));
   }
