@@ -3,11 +3,13 @@
  * not run on it since.
  *
  * The import ends with the atomic write of the bootstrap record. Until then the member has no data, and the next start
- * begins again.
+ * begins again. A marker next to the member's directory then records the import, so that etcd's outdated files are not
+ * imported again if that directory is lost.
  */
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../config/parse-config.ts';
 import { type Alarm, AlarmType, type Backend, digestBackend, withBuckets } from '../etcd/data-directory/backend.ts';
@@ -44,6 +46,7 @@ export type ImportOptions = {
 
 const FINGERPRINT_NAME = 'imported-from-etcd';
 const FINGERPRINT_FORMAT = 1;
+const MARKER_SUFFIX = '.imported';
 const SNAPSHOT_NAME = 'import.snapshot';
 const SCRATCH_NAME = 'import-scratch';
 /** Covers the log's first segment and RocksDB's own files. */
@@ -59,9 +62,10 @@ export async function importEtcdData(options: ImportOptions): Promise<PeerBootst
     await removeTemporaryFiles(directory);
     const files = await findEtcdFiles(dataDirectory, options.walDirectory);
     if (await hasOwnData(directory)) {
-      if (files !== null) await assertUnchanged(files, options);
+      if (files !== null) await markImported(await assertUnchanged(files, options), options);
       return null;
     }
+    if (files !== null) await assertNotImported(files, options);
     await rm(join(directory, FINGERPRINT_NAME), { force: true });
     return files && (await importFiles(files, options));
   } catch (error) {
@@ -93,6 +97,7 @@ async function importFiles(files: EtcdFiles, options: ImportOptions): Promise<Pe
   if (plan.kind === 'Alone') {
     const entries = readEntries(wal, backend.consistentIndex, plan.lastIndex);
     const replayed = await bootstrapAlone(snapshot, backend, entries, assertStillUnchanged, options);
+    await markImported(fingerprint, options);
     await removeTemporaryFiles(directory);
     log('info', 'etcd_imported', {
       revision: replayed.revision,
@@ -165,9 +170,12 @@ async function hasOwnData(directory: string): Promise<boolean> {
   }
 }
 
-async function assertUnchanged(files: EtcdFiles, { dataDirectory, directory, signal }: ImportOptions): Promise<void> {
-  const known = await readFingerprint(directory);
-  if (known !== null && (await isUnchanged(files, known, signal))) return;
+async function assertUnchanged(
+  files: EtcdFiles,
+  { dataDirectory, directory, signal }: ImportOptions,
+): Promise<Fingerprint> {
+  const known = await readFingerprint(join(directory, FINGERPRINT_NAME));
+  if (known !== null && (await isUnchanged(files, known, signal))) return known;
   const what =
     known === null
       ? `${directory} holds Quorate data that was not imported from it`
@@ -182,9 +190,34 @@ async function assertUnchanged(files: EtcdFiles, { dataDirectory, directory, sig
   );
 }
 
+/** Null for a directory of `quorate node`, whose parent does not belong to the member. */
+function markerOf({ dataDirectory, directory }: ImportOptions): string | null {
+  return directory === dataDirectory ? null : directory + MARKER_SUFFIX;
+}
+
+async function markImported(fingerprint: Fingerprint, options: ImportOptions): Promise<void> {
+  const marker = markerOf(options);
+  // A restart usually writes nothing, so that it works on a full disk.
+  if (marker === null || isDeepStrictEqual(await readFingerprint(marker), fingerprint)) return;
+  await writeRecordFile(systemDisk, dirname(marker), basename(marker), encodeRecord(fingerprint, FINGERPRINT_FORMAT));
+}
+
+async function assertNotImported(files: EtcdFiles, options: ImportOptions): Promise<void> {
+  const marker = markerOf(options);
+  const imported = marker === null ? null : await readFingerprint(marker);
+  if (imported === null || !(await isUnchanged(files, imported, options.signal))) return;
+  throw new ImportRefused(
+    [
+      `Quorate has already imported it, but its own data in ${options.directory} is gone. etcd's files lack all ` +
+        'writes since that import. Choose one, and start again:',
+      `  - To rejoin a cluster or start without data, move ${files.snapDirectory} and ${files.walDirectory} elsewhere.`,
+      `  - To import etcd's outdated data again, delete ${marker}.`,
+    ].join('\n'),
+  );
+}
+
 /** Returns null if the file is missing or damaged. */
-async function readFingerprint(directory: string): Promise<Fingerprint | null> {
-  const path = join(directory, FINGERPRINT_NAME);
+async function readFingerprint(path: string): Promise<Fingerprint | null> {
   const bytes = await readWholeFile(systemDisk, path);
   try {
     return bytes && (decodeRecord(path, bytes, FINGERPRINT_FORMAT) as Fingerprint);

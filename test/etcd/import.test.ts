@@ -61,6 +61,19 @@ test("after the import, Quorate's data follows what happens to the member direct
     assert.match(stderr, /holds the data of "quorate etcd"/);
   });
 
+  await t.test("etcd's outdated files are not served after Quorate's own are lost", async () => {
+    await rename(host.path('member/quorate'), host.scratch('lost'));
+    assert.match(await host.refusal(), /has already imported it[\s\S]*delete \S+member\/quorate\.imported/);
+    await rm(host.path('member/quorate.imported'));
+    await host.start('quorate');
+    assert.deepEqual(await keysOf(host), ['a', 'b']);
+    await host.stop();
+    await rm(host.path('member/quorate'), { recursive: true });
+    assert.match(await host.refusal(), /has already imported it/);
+    await rm(host.path('member/quorate'), { recursive: true });
+    await rename(host.scratch('lost'), host.path('member/quorate'));
+  });
+
   await t.test('after a rollback to etcd, the user must choose, and both choices work', async () => {
     await host.start('etcd', ONLY_IN_WAL);
     await etcdctl(host.url, 'put', 'of-etcd', '4');
