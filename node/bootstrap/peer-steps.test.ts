@@ -44,6 +44,12 @@ test('the record of a majority lists the absent members, so that they count towa
   assert.notEqual(withoutA.clusterId, withoutC.clusterId);
 });
 
+test('a listed member whose settings have changed joins, because its initial data could differ', () => {
+  const views = [running('a', withoutC), down('c')];
+  assert.equal(nextPeerStep(self('b'), views, false).kind, 'Bootstrap');
+  assert.equal(nextPeerStep(self('b', { token: 'two' }), views, false).kind, 'AskToJoin');
+});
+
 test('a member that follows another coordinator is not part of a majority', () => {
   assert.equal(nextPeerStep(self('b'), [down('a'), empty('c', 'a')], false).kind, 'Wait');
   assert.equal(nextPeerStep(self('a'), [empty('b', 'b'), empty('c', null)], false).kind, 'Wait');

@@ -63,12 +63,14 @@ function stepIntoCluster(self: Self, views: readonly PeerView[]): PeerStep {
   const records = running.flatMap(({ clusterId, founders }) =>
     founders === null ? [] : [{ clusterId, founders, snapshotPath: self.settings.snapshotPath ?? null }],
   );
-  const record = records.find(({ founders }) => founders.some(({ incarnation }) => incarnation === self.incarnation));
-  if (record !== undefined) return { kind: 'Bootstrap', record };
+  // The settings also identify the initial data. If they have changed, the member must get its data from the leader.
+  const matching = records.find(({ clusterId, founders }) => clusterId === clusterIdOf(self.settings, founders));
+  if (matching?.founders.some(({ incarnation }) => incarnation === self.incarnation)) {
+    return { kind: 'Bootstrap', record: matching };
+  }
   const peers = running.map(({ peer }) => peer);
   if (self.settings.state === 'existing') return { kind: 'AskToJoin', peers, claim: true };
   if (records.length === 0) return { kind: 'AskToJoin', peers, claim: null };
-  const matching = records.find(({ clusterId, founders }) => clusterId === clusterIdOf(self.settings, founders));
   if (matching === undefined) return { kind: 'AskToJoin', peers, claim: false };
   const sameCluster = running.filter(({ clusterId }) => clusterId === matching.clusterId);
   return { kind: 'AskToJoin', peers: sameCluster.map(({ peer }) => peer), claim: true };

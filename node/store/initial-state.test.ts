@@ -104,3 +104,12 @@ test('initial members of two versions reach the same revision', async () => {
   const restored = await Store.open(engine, STORE_OPTIONS);
   assert.equal(restored.revision, revision + 1_000_000, 'which is what version 0.1.0 adds');
 });
+
+test('a restored cluster starts in format 6 if an initial member has several peer URLs', async () => {
+  const engine = await bootstrappedEngine(5);
+  const members = INITIAL_MEMBERS.members.map((member) => ({ ...member, peerUrls: ['http://a:1', 'http://b:1'] }));
+  await engine.write(await restoredRows(engine, { clusterId: 'c3', membership: { ...INITIAL_MEMBERS, members } }));
+  const restored = await Store.open(engine, STORE_OPTIONS);
+  assert.equal(restored.format, 6);
+  assert.deepEqual(restored.membership.members, members);
+});

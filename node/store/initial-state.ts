@@ -61,6 +61,11 @@ export function bootstrapRows(cluster: Cluster): EngineOperation[] {
   return [putApplied(BOOTSTRAPPED), putCluster(cluster)];
 }
 
+/** Raises a new cluster's format if its initial membership requires that. */
+export function formatFor({ members }: Membership, format: number): number {
+  return members.some(hasDetails) ? Math.max(format, MEMBER_DETAILS_FORMAT) : format;
+}
+
 /** The initial state of a cluster that is bootstrapped as a standby: it refuses writes from its first entry on. */
 export function standbyRows(cluster: Omit<Cluster, 'format'>): EngineOperation[] {
   return [
@@ -86,7 +91,7 @@ export async function restoredRows(
   return [
     putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
-    putCluster({ clusterId, format, membership }),
+    putCluster({ clusterId, format: formatFor(membership, format), membership }),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
