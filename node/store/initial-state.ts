@@ -87,11 +87,10 @@ export async function restoredRows(
   const { applied, cluster } = await readMeta(reader);
   invariant(membership.configIndex === 1, 'the initial membership must have index 1');
   const keepsRevisions = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
-  const format = Math.max(cluster.format, membership.members.some(hasDetails) ? MEMBER_DETAILS_FORMAT : 0);
   return [
     putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
-    putCluster({ clusterId, format: formatFor(membership, format), membership }),
+    putCluster({ clusterId, format: formatFor(membership, cluster.format), membership }),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
