@@ -146,12 +146,14 @@ async function askToJoin(
   { name, incarnation, settings }: Self,
   { peers, claim }: Extract<PeerStep, { kind: 'AskToJoin' }>,
 ): Promise<ReturnType<typeof joinStep>> {
-  const peerAddresses = settings.members.filter((peer) => peer.name === name).flatMap(peerAddressesOf);
+  const own = settings.members.filter((peer) => peer.name === name);
+  const peerAddresses = own.flatMap(peerAddressesOf);
+  const peerUrls = own.flatMap((peer) => peer.peerUrls);
   const question: JoinQuestion = { kind: 'Join', name, incarnation, peerAddresses, claim: claim === true };
   let reason = '';
   for (const peer of peers) {
     const answer = await ask(network, peer, question);
-    if (answer.kind === 'Members') return joinStep(question, answer, claim === null);
+    if (answer.kind === 'Members') return joinStep(question, answer, claim === null, peerUrls);
     if (answer.kind === 'Rejected') return { kind: 'Refuse', message: `cannot join the cluster: ${answer.reason}` };
     if (answer.kind === 'Unavailable') reason = ` ('${peer.name}': ${answer.reason})`;
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { PeerBootstrap } from '../config/membership.ts';
 import type { BootstrapRecord } from '../storage/types.ts';
-import { emptyStatus, nextPeerStep, type PeerStep, type PeerView, type Self } from './peer-steps.ts';
+import { emptyStatus, joinStep, nextPeerStep, type PeerStep, type PeerView, type Self } from './peer-steps.ts';
 
 const peer = (name: string) => ({ name, peerUrls: [`http://${name}:2380`] });
 const SETTINGS: PeerBootstrap = { kind: 'Peers', state: 'new', members: ['a', 'b', 'c'].map(peer), token: 'one' };
@@ -85,4 +85,15 @@ test('a late member claims its ID only with the settings that the cluster was bo
   assert.equal(claim({ token: 'two' }), false);
   assert.equal(claim({ members: [peer('a'), peer('c')] }), false);
   assert.equal(claim({ token: 'two', state: 'existing' }), true);
+});
+
+test('a member that the cluster does not list is told the complete command that adds it', () => {
+  const step = joinStep(
+    { kind: 'Join', name: 'd', incarnation: 'd'.repeat(32), peerAddresses: ['d:2380', 'e:2380'], claim: true },
+    { kind: 'Members', clusterId: withoutC.clusterId, members: [] },
+    false,
+    ['https://d:2380', 'https://e:2380'],
+  );
+  assert.ok(step.kind === 'Refuse');
+  assert.match(step.message, /"etcdctl member add d --peer-urls=https:\/\/d:2380,https:\/\/e:2380"/);
 });

@@ -120,6 +120,7 @@ export function joinStep(
   { name, incarnation, peerAddresses }: JoinQuestion,
   { clusterId, members }: Members,
   isSettingsUnconfirmed: boolean,
+  peerUrls: readonly string[],
 ): Wait | Refuse | { readonly kind: 'Join'; readonly record: JoinRecord } {
   const own = members.find((member) => member.incarnation === incarnation);
   if (own !== undefined) {
@@ -128,7 +129,9 @@ export function joinStep(
       .map((member) => ({ id: member.id, peerAddress: member.peerAddress, incarnation: member.incarnation }));
     return { kind: 'Join', record: { clusterId, memberId: own.id, incarnation, peers } };
   }
-  const add = `run "etcdctl member add ${name} --peer-urls=URL", and start it with --initial-cluster-state existing`;
+  const add =
+    `run "etcdctl member add ${name} --peer-urls=${peerUrls.join(',')}", and start it with ` +
+    '--initial-cluster-state existing';
   const holder = members.find((member) => peerAddresses.includes(member.peerAddress));
   if (holder === undefined) {
     return refuse(`cluster ${clusterId} has no member with the peer address ${peerAddresses.join(' or ')}: ${add}`);

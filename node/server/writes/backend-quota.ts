@@ -10,6 +10,10 @@ import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
 import type { Member, RequestOptions } from '../types.ts';
 
+const REMEDY =
+  'the cluster rejects puts until you disarm the NOSPACE alarm. Delete keys or raise --quota-backend-bytes, then run ' +
+  '"etcdctl compact REVISION", "etcdctl defrag --cluster" and "etcdctl alarm disarm"';
+
 type AlarmingMember = Pick<Member, 'membersOverQuota' | 'position' | 'propose' | 'raiseFormat'>;
 
 export class BackendQuota {
@@ -53,7 +57,7 @@ export class BackendQuota {
       if (member.membersOverQuota().includes(memberId)) return;
       await member.raiseFormat(COMMANDS.MarkOverQuota.since, options);
       await member.propose({ kind: 'MarkOverQuota', members: [memberId], isOver: true }, options);
-      this.#log('error', 'quota_exceeded', fields);
+      this.#log('error', 'quota_exceeded', { ...fields, remedy: REMEDY });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       this.#log('warn', 'quota_alarm_not_raised', { ...fields, reason: error.message });
