@@ -1,6 +1,7 @@
 /** Prints an error, as one line if the user can fix it, and sets the exit code. */
 import { CommanderError } from 'commander';
 import { reasonOf } from '../node/file-error-reason.ts';
+import { ownerHint } from '../node/file-owner-hint.ts';
 
 export type ErrorTexts = {
   /** Names of additional errors whose messages are meant for users. */
@@ -37,5 +38,5 @@ function messageOf(error: unknown, { expected, hintFor }: ErrorTexts): string {
 function systemErrorMessage(error: NodeJS.ErrnoException): string {
   const { path, message } = error;
   const reason = reasonOf(error);
-  return path === undefined || reason === message ? message : `cannot use ${path}: ${reason}`;
+  return path === undefined || reason === message ? message : `cannot use ${path}: ${reason}${ownerHint(error)}`;
 }

@@ -60,8 +60,8 @@ test('an unusable key file is reported in one line', () => {
   const text = file('text', 'hello\n');
   const sealed = rsaPair.privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' });
   const cases: readonly [options: string, message: string][] = [
-    [`RS256,priv-key=${directory}/no`, `cannot read priv-key ${directory}/no (ENOENT`],
-    [`RS256,pub-key=${directory}`, `cannot read pub-key ${directory} (EISDIR`],
+    [`RS256,priv-key=${directory}/no`, `cannot read priv-key ${directory}/no (no such file or directory`],
+    [`RS256,pub-key=${directory}`, `cannot read pub-key ${directory} (it is a directory`],
     [
       `RS256,priv-key=${text}`,
       `RS256 requires priv-key to be an RSA key of at least 2048 bits in PEM format, but ${text} is not`,

@@ -19,6 +19,7 @@ import { ignoredEtcdVariables } from './config/etcd-settings.ts';
 import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
 import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
+import { ownerHint } from './file-owner-hint.ts';
 import { memberOptions } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
@@ -227,15 +228,10 @@ async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
   if (etcdProblem !== null) throw new ConfigError([etcdProblem]);
   return lockDataDirectory(directory).catch((error: unknown) => {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    const owner = statSync(directory, { throwIfNoEntry: false })?.uid;
-    const user = process.getuid?.();
-    const whose =
-      owner === undefined || owner === user
-        ? ''
-        : `; it is owned by user ${owner}, but this process runs as user ${user}`;
-    throw new ConfigError([
-      `cannot use the data directory ${directory} (${error.message}${whose}): choose another with --data-dir`,
-    ]);
+    const owner = ownerHint(error);
+    // Another user's directory probably holds the data, so a different --data-dir would start an empty store.
+    const remedy = owner === '' ? 'choose another with --data-dir' : 'run as the owner, or change the owner';
+    throw new ConfigError([`cannot use the data directory ${directory} (${error.message}${owner}): ${remedy}`]);
   });
 }
 

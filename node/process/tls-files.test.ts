@@ -100,7 +100,10 @@ test('a revocation list applies from the next connection, and an unusable one ad
     await certificate(t, ['bob'], intermediate),
   ];
   const crlFile = join(dirname(own.certFile), 'crl');
-  await assert.rejects(load({ ...own, crlFile }), { name: 'ConfigError', message: /^--crl: cannot use .*ENOENT/ });
+  await assert.rejects(load({ ...own, crlFile }), {
+    name: 'ConfigError',
+    message: /^--crl: cannot use .*: no such file/,
+  });
   await assert.rejects(load({ ...own, crlFile: own.certFile }), { message: /not a certificate revocation list/ });
   await writeCrl(crlFile, ca, [], 'der');
   const admits = await clientListener(t, { ...own, crlFile });

@@ -179,7 +179,7 @@ test('a briefly missing file does not affect connections', async (t) => {
   const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   rmSync(one.files.certPath);
   await linkAll([one.member, two.member]);
-  assert.ok(logs(one.member, 'tls_files_not_reloaded', /ENOENT.*tls\.crt/));
+  assert.ok(logs(one.member, 'tls_files_not_reloaded', /tls\.crt: no such file/));
 });
 
 test('an unusable file at startup fails with an error that names the file and the reason', async (t) => {
@@ -187,7 +187,7 @@ test('an unusable file at startup fails with an error that names the file and th
   const { certPath, keyPath, caPath } = files;
   const refused = (file: string, message: string): void =>
     assert.throws(() => new ReloadingTls(files, SILENT), { name: 'TlsFileError', file, message });
-  assert.throws(() => new ReloadingTls(files, SILENT), { file: 'cert', message: /ENOENT.*tls\.crt/ });
+  assert.throws(() => new ReloadingTls(files, SILENT), { file: 'cert', message: /tls\.crt: no such file/ });
   const issuingCa = await makeCa('quorate test');
   await issue(issuingCa, files, ['127.0.0.1']);
   const [cert, key] = [certPath, keyPath].map((path) => readFileSync(path, 'utf8')) as [string, string];
@@ -209,7 +209,7 @@ test('an unusable file at startup fails with an error that names the file and th
   writeFileSync(certPath, cert);
   writeFileSync(keyPath, key);
   rmSync(caPath);
-  assert.throws(() => new ReloadingTls(files, SILENT), { file: 'ca', message: /ENOENT.*ca\.crt/ });
+  assert.throws(() => new ReloadingTls(files, SILENT), { file: 'ca', message: /ca\.crt: no such file/ });
 });
 
 test('all certificates in a file are loaded, even if concatenated without a newline', async (t) => {

@@ -168,7 +168,7 @@ test('node reports a problem in one line, and exits with code 1', limits, async 
     ],
     [
       [own[0]!, `--client-tls-cert=${directory.path}/no`, `--client-tls-key=${directory.path}/file`],
-      /^quorate: --client-tls-cert: cannot use .*\/no: ENOENT.*\n$/,
+      /^quorate: --client-tls-cert: cannot use .*\/no: no such file or directory: check the path\n$/,
     ],
     [['--name={{interface no0}}'], /^quorate: --name: '\{\{interface no0\}\}': .*\n$/],
     [['--election-timeout=50'], /^quorate: --election-timeout: '50' must be a duration such as .*\n$/],
