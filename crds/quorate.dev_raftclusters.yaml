@@ -338,6 +338,12 @@ spec:
                           message: config.snapshotBytesPerSecond must be between 0 and 100G
                       type: string
                       pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
+                    snapshotTransfer:
+                      description: "How members send snapshots to each other. Files: as RocksDB files, with a fallback to rows. Rows: always key by key, which is slower. A change restarts the members one at a time. Images before 0.2.0 ignore it. Defaults to Files."
+                      enum:
+                        - Files
+                        - Rows
+                      type: string
                     autoCompactionRetentionMinutes:
                       description: Minutes of revision history that auto-compaction retains for historical reads and watches. 0 disables auto-compaction. Defaults to 60.
                       default: 60

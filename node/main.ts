@@ -281,7 +281,8 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
       const { initialSnapshot } = await import('./bootstrap/initial-snapshot.ts');
       return initialSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
     },
-    openDirectory: () => openDirectory(directory, config.logArchiveBytes),
+    openDirectory: () =>
+      openDirectory(directory, config.logArchiveBytes, { sendsRowsOnly: config.snapshotTransfer === 'rows' }),
     createNetwork: () => createTcpNetwork(network),
     clock: systemClock,
     random: Math.random,

@@ -8,22 +8,28 @@ import { systemDisk } from './storage/system-disk.ts';
 import type { DataDirectory } from './storage/types.ts';
 import type { Engine } from './store/engine.ts';
 
+type OpenOptions = {
+  /** Changes the rows of a snapshot before they become a cluster's initial state. */
+  readonly amendState?: (engine: Engine) => Promise<void>;
+  readonly sendsRowsOnly?: boolean;
+};
+
 /**
  * Opens the data directory, creating it if needed. The caller must hold its lock (storage/directory-lock.ts).
  *
  * @param maxLogArchiveBytes maximum size of the truncated log to retain for log archiving
- * @param amendState changes the rows of a snapshot before they become a cluster's initial state
  */
 export function openDirectory(
   directory: string,
   maxLogArchiveBytes: number,
-  amendState?: (engine: Engine) => Promise<void>,
+  { amendState, sendsRowsOnly = false }: OpenOptions = {},
 ): Promise<DataDirectory> {
   return openDataDirectory({
     disk: systemDisk,
     directory,
     openEngine: openRocksDbEngine,
     engineFiles: rocksDbFiles,
+    sendsRowsOnly,
     initializeState: async (engine, origin) => {
       await amendState?.(engine);
       await initializeState(engine, origin);

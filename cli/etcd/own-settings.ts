@@ -15,6 +15,7 @@ const ownSettings: readonly SettingName[] = [
   'maxInflightBytes',
   'watcherQueueBytes',
   'snapshotBytesPerSecond',
+  'snapshotTransfer',
   'maxLogBytes',
   'logTailBytes',
   'logArchiveBytes',

@@ -133,10 +133,12 @@ async function bootstrapAlone(
   const { directory, signal } = options;
   const minLeaseTtlSeconds = Math.ceil((1.5 * options.electionTimeoutMs) / 1000);
   let replayed!: Replayed;
-  const opened = await openDirectory(directory, 0, async (engine) => {
-    replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, signal });
-    assertNotCorrupt(replayed.alarms);
-    await lastCheck();
+  const opened = await openDirectory(directory, 0, {
+    amendState: async (engine) => {
+      replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, signal });
+      assertNotCorrupt(replayed.alarms);
+      await lastCheck();
+    },
   });
   try {
     // The cluster gets a new ID because its Raft term starts over, which clients would take for a stale member.

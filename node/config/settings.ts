@@ -200,6 +200,12 @@ const shape = {
     placeholder: 'SIZE',
     help: 'Rate limit for sending a snapshot to another member, in bytes per second. 0 disables the limit.',
   }),
+  snapshotTransfer: always(oneOf(['files', 'rows'] as const), 'Limits', 'snapshot-transfer', 'files', {
+    placeholder: 'METHOD',
+    help:
+      'How this member sends snapshots to other members. "files": as RocksDB files, with a fallback to rows. ' +
+      '"rows": always key by key, which is slower. A member can receive both.',
+  }),
 
   maxLogBytes: always(sizeBytes('1MiB', '64GiB'), 'Disk', 'max-log-size', '16MiB', {
     placeholder: 'SIZE',

@@ -69,6 +69,8 @@ export type DataDirectoryOptions = {
   readonly openEngine: (directory: string) => Promise<Engine>;
   /** If absent, snapshots are always sent as rows. */
   readonly engineFiles?: EngineFiles;
+  /** Send snapshots as rows even with `engineFiles`. Snapshots of files can still be received. */
+  readonly sendsRowsOnly?: boolean;
   /** Turns the engine's rows (none for a new cluster) into the cluster's initial state. */
   readonly initializeState: (engine: Engine, origin: StateOrigin) => Promise<void>;
   /** Reads the state's position and membership from its rows. Throws if they are missing. */
@@ -330,6 +332,7 @@ class OpenDataDirectory implements DataDirectory {
     headerOf: (state: EngineReader) => Promise<SnapshotHeader | null>,
   ): Promise<SnapshotToSend | null> {
     return this.#changes.run(async () => {
+      if (this.#options.sendsRowsOnly) return null;
       if (this.#filesPlace === null || this.#engine === null) return null;
       if (!hasSpaceToPinFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
       await this.#engine.flush();

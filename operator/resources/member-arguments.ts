@@ -126,6 +126,11 @@ export function etcdMetricsVariable({
   return etcdMetrics === 'Disabled' ? [] : [{ name: 'QUORATE_ETCD_METRICS', value: etcdMetrics.toLowerCase() }];
 }
 
+/** `spec.config.snapshotTransfer` as an environment variable, because an older image would reject an unknown flag. */
+export function snapshotTransferVariable({ config }: RaftClusterSpec): typeof podVariables {
+  return config.snapshotTransfer === 'Rows' ? [{ name: 'QUORATE_SNAPSHOT_TRANSFER', value: 'rows' }] : [];
+}
+
 function tls({ tls: { peer, client } }: RaftClusterSpec): Readonly<Record<string, string | true>> {
   return {
     ...(peer.mode === 'Disabled'

@@ -279,6 +279,17 @@ test('monitoring.etcdMetrics reaches a member as a variable, which older images 
   }
 });
 
+test('config.snapshotTransfer reaches a member as a variable, and its default restarts no pod', () => {
+  const before = podOf({});
+  assert.deepEqual(podOf({ config: { snapshotTransfer: 'Files' } }), before);
+  const { args, env = [] } = memberOf(podOf({ config: { snapshotTransfer: 'Rows' } }));
+  const variables = Object.fromEntries(
+    env.filter(({ name }) => name.includes('SNAPSHOT')).map(({ name, value }) => [name, value]),
+  );
+  assert.equal(parseConfig({}, variables, () => '').snapshotTransfer, 'rows');
+  assert.deepEqual(args, memberOf(before).args);
+});
+
 test('tls.client.adminCertificates reaches a member as a variable, which older images ignore', () => {
   for (const [adminCertificates, expected] of [
     [undefined, 'auto'],

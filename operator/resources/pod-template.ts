@@ -17,6 +17,7 @@ import {
   paths,
   podVariables,
   prestopKey,
+  snapshotTransferVariable,
 } from './member-arguments.ts';
 import { probes } from './probes.ts';
 import {
@@ -130,6 +131,7 @@ function memberContainer(
       ...logArchiveVariable(spec),
       ...adminCertificatesVariable(spec),
       ...etcdMetricsVariable(spec),
+      ...snapshotTransferVariable(spec),
       ...(spec.podTemplate.env as Variables),
     ],
     ports: [

@@ -43,6 +43,12 @@ export const config = z
       .describe(
         'Rate limit for snapshot transfers to other members, in bytes per second. 0 means unlimited. Defaults to 64Mi.',
       ),
+    snapshotTransfer: z
+      .enum(['Files', 'Rows'])
+      .optional()
+      .describe(
+        'How members send snapshots to each other. Files: as RocksDB files, with a fallback to rows. Rows: always key by key, which is slower. A change restarts the members one at a time. Images before 0.2.0 ignore it. Defaults to Files.',
+      ),
     autoCompactionRetentionMinutes: z
       .int()
       .min(0)
