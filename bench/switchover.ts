@@ -2,8 +2,7 @@
  * `npm run bench -- take-over`: measures how long writers stall during a switchover from a running etcd to a cluster.
  * The writers send at a steady rate, and move to the cluster as soon as etcd rejects their writes.
  */
-import { once } from 'node:events';
-import { type ClientHttp2Session, connect } from 'node:http2';
+import { GrpcConnection } from '../follow/grpc-connection.ts';
 import { run } from '../test/cli/testing/program.ts';
 import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { RealEtcd } from '../test/harness/real-etcd.ts';
@@ -29,11 +28,11 @@ async function measureSwitchover(writesPerSecond: number): Promise<number> {
   ends.defer(() => etcd.remove());
   const cluster = await LocalCluster.form(3);
   ends.defer(() => cluster.remove());
-  const sessions = [await connected(etcd.url), await connected((await cluster.leader()).url)] as const;
+  const connections = [await connected(etcd.url), await connected((await cluster.leader()).url)] as const;
   ends.defer(() => {
-    for (const session of sessions) session.destroy();
+    for (const connection of connections) connection.close();
   });
-  const writers = new SteadyWriters(...sessions, writesPerSecond);
+  const writers = new SteadyWriters(...connections, writesPerSecond);
   ends.defer(() => writers.stop());
   const writesAround = 4 * writesPerSecond;
   await until('etcd to accept writes', async () => (writers.before.count >= writesAround ? true : null));
@@ -44,10 +43,8 @@ async function measureSwitchover(writesPerSecond: number): Promise<number> {
   return writers.after.firstMs - writers.before.lastMs;
 }
 
-async function connected(url: string): Promise<ClientHttp2Session> {
-  const session = connect(url);
-  await once(session, 'connect');
-  return session;
+function connected(url: string): Promise<GrpcConnection> {
+  return GrpcConnection.open(url, {}, { detectsSilence: false });
 }
 
 /** The writes that one of the two systems has acknowledged. */
@@ -58,15 +55,15 @@ class SteadyWriters {
   readonly after: Acknowledged = { count: 0, firstMs: 0, lastMs: 0 };
   readonly #timer: NodeJS.Timeout;
 
-  constructor(etcd: ClientHttp2Session, cluster: ClientHttp2Session, perSecond: number) {
+  constructor(etcd: GrpcConnection, cluster: GrpcConnection, perSecond: number) {
     const startedMs = performance.now();
     let isRefused = false;
     let sent = 0;
     this.#timer = setInterval(() => {
       const due = ((performance.now() - startedMs) / 1000) * perSecond;
       for (; sent < due; sent += 1) {
-        const [session, side] = isRefused ? [cluster, this.after] : [etcd, this.before];
-        sendPut(session, `bench/${sent % KEYS}`, (isAcknowledged) => {
+        const [connection, side] = isRefused ? [cluster, this.after] : [etcd, this.before];
+        sendPut(connection, `bench/${sent % KEYS}`, (isAcknowledged) => {
           if (isAcknowledged) count(side);
           else isRefused = true;
         });

@@ -1,16 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:http2';
+import { constants, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { Code } from '../node/etcd/grpc/status.ts';
 import { until } from '../test/harness/until.ts';
-import { GrpcConnection } from './grpc-connection.ts';
+import { etcdMethod, GrpcConnection } from './grpc-connection.ts';
 
-const WATCH = {
-  path: 'etcdserverpb.Watch/Watch',
-  request: 'etcdserverpb.WatchRequest',
-  reply: 'etcdserverpb.WatchResponse',
-};
+const WATCH = etcdMethod('Watch/Watch', 'Watch');
 
 test('a connection sends pings only while it has a stream, because etcd closes it otherwise', async (t) => {
   let pings = 0;
@@ -32,4 +29,38 @@ test('a connection sends pings only while it has a stream, because etcd closes i
   } finally {
     connection.close();
   }
+});
+
+test('a unary call returns the response, or the reason why there is none', async (t) => {
+  // A DeleteRangeResponse with `deleted: 7`.
+  const frame = Buffer.of(0, 0, 0, 0, 2, 0x10, 7);
+  const server = createServer(({ headers: { script }, stream }, response) => {
+    stream.on('error', () => {});
+    if (script === 'reset') stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+    if (script === 'proxy') response.writeHead(502).end('Bad Gateway');
+    if (script === 'truncated') response.end(frame.subarray(0, -1));
+    if (script === 'ok' || script === 'failed') {
+      response.addTrailers({ 'grpc-status': script === 'ok' ? Code.Ok : Code.Internal, 'grpc-message': 'a%20b' });
+      response.write(frame.subarray(0, 3), () => response.end(frame.subarray(3)));
+    }
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const connection = await GrpcConnection.open(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, {});
+  t.after(() => {
+    connection.close();
+    server.close();
+  });
+  const call = (script: string, timeoutMs = 60_000) =>
+    connection.call<object, { deleted: bigint }>(
+      etcdMethod('KV/DeleteRange', 'DeleteRange'),
+      {},
+      { script },
+      timeoutMs,
+    );
+  assert.equal((await call('ok')).deleted, 7n);
+  await assert.rejects(call('failed'), { code: Code.Internal, message: 'a b' });
+  await assert.rejects(call('reset'), { code: Code.Unavailable, message: /broke/ });
+  await assert.rejects(call('proxy'), { code: Code.Unavailable, message: /HTTP 502/ });
+  await assert.rejects(call('truncated'), { code: Code.Unavailable, message: /returned no response/ });
+  await assert.rejects(call('silent', 1), { code: Code.DeadlineExceeded });
 });

@@ -1,4 +1,4 @@
-/** A minimal gRPC client for the source: unary calls, and streams with backpressure. */
+/** A minimal gRPC client for `quorate follow`, benchmarks and tests: unary calls, and streams with backpressure. */
 import { once } from 'node:events';
 import {
   type ClientHttp2Session,
@@ -30,6 +30,17 @@ const PING_INTERVAL_MS = 10_000;
 /** The service and method, such as `etcdserverpb.KV/Range`, with the types of its request and its replies. */
 export type Method = { readonly path: string; readonly request: string; readonly reply: string };
 
+/** A method of etcd's API whose messages are named after `type`, such as `PutRequest` and `PutResponse` for `Put`. */
+export function etcdMethod(path: string, type: string): Method {
+  return {
+    path: `etcdserverpb.${path}`,
+    request: `etcdserverpb.${type}Request`,
+    reply: `etcdserverpb.${type}Response`,
+  };
+}
+
+type Headers = Readonly<Record<string, string>>;
+
 export type Stream<Request, Reply> = {
   send(request: Request): void;
   /** Half-closes the stream. Some servers respond only then. */
@@ -42,80 +53,100 @@ export type Stream<Request, Reply> = {
 export class GrpcConnection {
   readonly #url: string;
   readonly #session: ClientHttp2Session;
-  readonly #pings: NodeJS.Timeout;
+  readonly #pings: NodeJS.Timeout | undefined;
   #openStreams = 0;
 
-  /** @throws GrpcError `Unavailable` */
-  static async open(url: string, tls: SecureClientSessionOptions): Promise<GrpcConnection> {
+  /**
+   * @param detectsSilence false waits for a stalled server instead of closing the connection, to measure the stall
+   * @throws GrpcError `Unavailable`
+   */
+  static async open(
+    url: string,
+    tls: SecureClientSessionOptions,
+    { detectsSilence = true } = {},
+  ): Promise<GrpcConnection> {
     const session = connect(url, { ...tls, settings: { initialWindowSize: WINDOW_BYTES } });
     try {
-      await once(session, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
+      await once(session, 'connect', detectsSilence ? { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) } : {});
     } catch (error) {
       session.destroy();
       const cause = error as Error;
       const why = cause.name === 'AbortError' ? 'no response' : cause.message;
       throw new GrpcError(Code.Unavailable, `cannot connect to ${url}: ${why}`);
     }
-    return new GrpcConnection(url, session);
+    return new GrpcConnection(url, session, detectsSilence);
   }
 
-  private constructor(url: string, session: ClientHttp2Session) {
+  private constructor(url: string, session: ClientHttp2Session, detectsSilence: boolean) {
     this.#url = url;
     this.#session = session;
     session.setLocalWindowSize(WINDOW_BYTES);
     // Each stream reports a broken connection itself.
     session.on('error', () => undefined);
-    this.#pings = setInterval(() => this.#ping(), PING_INTERVAL_MS).unref();
+    if (detectsSilence) this.#pings = setInterval(() => this.#ping(), PING_INTERVAL_MS).unref();
   }
 
-  get #isOpen(): boolean {
+  get isOpen(): boolean {
     return !this.#session.closed && !this.#session.destroyed;
   }
 
+  /** @throws GrpcError */
   async call<Request extends object, Reply extends object>(
     method: Method,
     request: Request,
-    headers: Readonly<Record<string, string>>,
+    headers: Headers,
     timeoutMs: number,
   ): Promise<Reply> {
-    const stream = this.stream<Request, Reply>(method, headers);
-    let isLate = false;
-    const timer = setTimeout(() => {
-      isLate = true;
-      stream.close();
-    }, timeoutMs);
-    try {
-      stream.send(request);
-      stream.endRequests();
-      for await (const reply of stream.replies) return reply;
-      throw new GrpcError(Code.Unavailable, `${method.path} returned no response`);
-    } catch (error) {
-      throw isLate ? new GrpcError(Code.DeadlineExceeded, `${this.#url}: no response within ${timeoutMs} ms`) : error;
-    } finally {
-      clearTimeout(timer);
-      stream.close();
-    }
+    return codecOf<Reply>(method.reply).decode(await this.callUndecoded(method, request, headers, timeoutMs));
   }
 
-  stream<Request extends object, Reply extends object>(
-    { path, request, reply }: Method,
-    headers: Readonly<Record<string, string>>,
-  ): Stream<Request, Reply> {
-    const http2 = this.#request({
-      ':method': 'POST',
-      ':path': `/${path}`,
-      'content-type': 'application/grpc',
-      te: 'trailers',
-      ...headers,
+  /** Like `call`, for a caller that does not read the response. It uses events, which cost less than `stream`. */
+  callUndecoded(method: Method, request: object, headers: Headers, timeoutMs: number): Promise<Buffer> {
+    return new Promise((resolve, reject) => {
+      const frame = frameOf(method.request, request);
+      const stream = this.#post(method, headers);
+      const status = statusOf(stream);
+      const messages = messageReader();
+      let reply: Buffer | null = null;
+      let broken: Error | null = null;
+      const fail = (error: Error): void => {
+        reject(error);
+        stream.close();
+      };
+      const timer = setTimeout(() => {
+        fail(new GrpcError(Code.DeadlineExceeded, `${this.#url}: no response within ${timeoutMs} ms`));
+      }, timeoutMs);
+      stream.on('data', (chunk: Buffer) => {
+        if (reply !== null || status() !== null) return;
+        try {
+          messages.push(chunk);
+          reply = messages.next();
+        } catch (error) {
+          fail(error as Error);
+        }
+      });
+      stream.on('error', (error: Error) => {
+        broken = error;
+      });
+      stream.on('close', () => {
+        clearTimeout(timer);
+        const error = status();
+        if (error !== null) reject(error);
+        else if (reply !== null) resolve(reply);
+        else if (broken !== null) reject(brokenConnection(this.#url, broken));
+        else reject(new GrpcError(Code.Unavailable, `${method.path} returned no response`));
+      });
+      stream.end(frame);
     });
-    const codec = reflected<Request>(request);
+  }
+
+  stream<Request extends object, Reply extends object>(method: Method, headers: Headers): Stream<Request, Reply> {
+    const http2 = this.#post(method, headers);
+    // Attach the listener immediately: an error before the first read would otherwise crash the process.
+    http2.on('error', () => undefined);
     return {
-      send(message) {
-        const writer = new ProtoWriter();
-        codec.encode(writer, message);
-        http2.write(writer.finishFrame());
-      },
-      replies: repliesOf<Reply>(this.#url, http2, reply),
+      send: (message) => void http2.write(frameOf(method.request, message)),
+      replies: read(this.#url, http2, codecOf<Reply>(method.reply), statusOf(http2)),
       endRequests: () => void http2.end(),
       close: () => http2.close(),
     };
@@ -133,15 +164,25 @@ export class GrpcConnection {
       return status === 200 ? await text(addAbortSignal(signal, stream)) : null;
     } catch (error) {
       // A server that only speaks gRPC may reset the stream.
-      if (this.#isOpen && (error as NodeJS.ErrnoException).code === 'ERR_HTTP2_STREAM_ERROR') return null;
+      if (this.isOpen && (error as NodeJS.ErrnoException).code === 'ERR_HTTP2_STREAM_ERROR') return null;
       throw new GrpcError(Code.Unavailable, `GET ${this.#url}${path} failed: ${(error as Error).message}`);
     } finally {
       stream.close();
     }
   }
 
+  #post({ path }: Method, headers: Headers): ClientHttp2Stream {
+    return this.#request({
+      ':method': 'POST',
+      ':path': `/${path}`,
+      'content-type': 'application/grpc',
+      te: 'trailers',
+      ...headers,
+    });
+  }
+
   #request(headers: OutgoingHttpHeaders): ClientHttp2Stream {
-    if (!this.#isOpen) throw new GrpcError(Code.Unavailable, `the connection to ${this.#url} was closed`);
+    if (!this.isOpen) throw new GrpcError(Code.Unavailable, `the connection to ${this.#url} was closed`);
     this.#openStreams += 1;
     return this.#session.request(headers).once('close', () => {
       this.#openStreams -= 1;
@@ -154,7 +195,7 @@ export class GrpcConnection {
   }
 
   #ping(): void {
-    if (!this.#isOpen) return clearInterval(this.#pings);
+    if (!this.isOpen) return clearInterval(this.#pings);
     if (this.#openStreams === 0) return;
     const silence = setTimeout(() => this.close(), PING_INTERVAL_MS).unref();
     this.#session.ping((error) => {
@@ -164,20 +205,38 @@ export class GrpcConnection {
   }
 }
 
-/** Attaches the listeners immediately: an error before the first read would otherwise crash the process. */
-function repliesOf<Reply extends object>(
-  url: string,
-  stream: ClientHttp2Stream,
-  type: string,
-): AsyncGenerator<Reply, void, undefined> {
+/** Shared by all frames, because each writer allocates a 16 KiB buffer. */
+const writer = new ProtoWriter();
+const codecs = new Map<string, ReflectedCodec<object>>();
+const overBudget = new GrpcError(Code.ResourceExhausted, 'unreachable: the budget is unlimited');
+
+function codecOf<Message extends object>(type: string): ReflectedCodec<Message> {
+  if (!codecs.has(type)) codecs.set(type, reflected(type));
+  return codecs.get(type) as unknown as ReflectedCodec<Message>;
+}
+
+function frameOf(type: string, message: object): Buffer {
+  codecOf(type).encode(writer, message);
+  return writer.finishFrame();
+}
+
+function messageReader(): MessageReader {
+  return new MessageReader(MAX_MESSAGE_BYTES, 'identity', new BufferBudget(Number.POSITIVE_INFINITY, overBudget));
+}
+
+/** Returns a function that yields the error that the server has reported so far, or null. */
+function statusOf(stream: ClientHttp2Stream): () => GrpcError | null {
   let status: GrpcError | null = null;
   const take = (headers: IncomingHttpHeaders): void => {
     status ??= errorIn(headers);
   };
   stream.on('response', take);
   stream.on('trailers', take);
-  stream.on('error', () => undefined);
-  return read(url, stream, reflected<Reply>(type), () => status);
+  return () => status;
+}
+
+function brokenConnection(url: string, cause: Error): GrpcError {
+  return new GrpcError(Code.Unavailable, `the connection to ${url} broke: ${cause.message}`);
 }
 
 async function* read<Reply extends object>(
@@ -186,11 +245,7 @@ async function* read<Reply extends object>(
   codec: ReflectedCodec<Reply>,
   status: () => GrpcError | null,
 ): AsyncGenerator<Reply, void, undefined> {
-  const unlimited = new BufferBudget(
-    Number.POSITIVE_INFINITY,
-    new GrpcError(Code.ResourceExhausted, 'unreachable: the budget is unlimited'),
-  );
-  const messages = new MessageReader(MAX_MESSAGE_BYTES, 'identity', unlimited);
+  const messages = messageReader();
   try {
     for await (const chunk of stream) {
       messages.push(chunk as Buffer);
@@ -198,7 +253,7 @@ async function* read<Reply extends object>(
     }
   } catch (error) {
     if (error instanceof GrpcError) throw error;
-    throw status() ?? new GrpcError(Code.Unavailable, `the connection to ${url} broke: ${(error as Error).message}`);
+    throw status() ?? brokenConnection(url, error as Error);
   }
   const ended = status();
   if (ended !== null) throw ended;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import { FollowError, SourceCompacted, SourceIncomplete, SourceUnavailable } from './error.ts';
-import { GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
+import { etcdMethod, GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
 import { withSnapshotFile } from './snapshot-file.ts';
 import type { AuthStatus, RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
 import { startTimeAt } from './start-time.ts';
@@ -56,11 +56,7 @@ const CORRUPT = 2;
 const [ACTIVATE, DEACTIVATE] = [1, 2];
 const TIMEOUT_MS = 5_000;
 
-const method = (service: string, name: string): Method => ({
-  path: `etcdserverpb.${service}/${name}`,
-  request: `etcdserverpb.${name}Request`,
-  reply: `etcdserverpb.${name}Response`,
-});
+const method = (service: string, name: string): Method => etcdMethod(`${service}/${name}`, name);
 const RANGE = method('KV', 'Range');
 const WATCH = method('Watch', 'Watch');
 const SNAPSHOT = method('Maintenance', 'Snapshot');

@@ -1,12 +1,8 @@
 /** Multiplexes many watches over one `Watch.Watch` stream. The caller chooses the watch IDs. */
-import type { ClientHttp2Stream } from 'node:http2';
-import { BufferBudget } from '../../node/etcd/grpc/buffer-budget.ts';
-import { MessageReader } from '../../node/etcd/grpc/message-reader.ts';
-import { Code, GrpcError } from '../../node/etcd/grpc/status.ts';
-import { reflected } from '../../node/etcd/proto/reflected.ts';
+import { etcdMethod, type Stream } from '../../follow/grpc-connection.ts';
+import { GrpcError } from '../../node/etcd/grpc/status.ts';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import type { EtcdClient } from './etcd-client.ts';
-import { requestFrame } from './request-frame.ts';
 
 export type WatchReply = {
   readonly header: { readonly revision: bigint };
@@ -19,30 +15,25 @@ export type WatchReply = {
   }[];
 };
 
-const watchReply = reflected<WatchReply>('etcdserverpb.WatchResponse');
-const MAX_REPLY_BYTES = 2 ** 30;
-
 export class WatchStream {
-  readonly #stream: ClientHttp2Stream;
+  readonly #stream: Stream<Message, WatchReply>;
 
   /** @param onEnd called when the member ends the stream or the connection is lost */
   constructor(client: EtcdClient, onReply: (reply: WatchReply) => void, onEnd: () => void = () => {}) {
-    this.#stream = client.open('Watch/Watch');
-    const budget = new BufferBudget(
-      MAX_REPLY_BYTES,
-      new GrpcError(Code.ResourceExhausted, 'response exceeds the buffer limit'),
-    );
-    const reader = new MessageReader(MAX_REPLY_BYTES, 'identity', budget);
-    this.#stream.on('data', (chunk: Buffer) => {
-      reader.push(chunk);
-      for (let message = reader.next(); message !== null; message = reader.next()) onReply(watchReply.decode(message));
-    });
-    this.#stream.on('error', () => {});
-    this.#stream.on('close', onEnd);
+    this.#stream = client.connection.stream(etcdMethod('Watch/Watch', 'Watch'), {});
+    void this.#read(onReply).then(onEnd);
+  }
+
+  async #read(onReply: (reply: WatchReply) => void): Promise<void> {
+    try {
+      for await (const reply of this.#stream.replies) onReply(reply);
+    } catch (error) {
+      if (!(error instanceof GrpcError)) throw error;
+    }
   }
 
   /** @param request fields of `WatchCreateRequest`, such as `key` */
   watch(id: number, request: Message): void {
-    this.#stream.write(requestFrame('WatchRequest', { create_request: { watch_id: id, ...request } }));
+    this.#stream.send({ create_request: { watch_id: id, ...request } });
   }
 }

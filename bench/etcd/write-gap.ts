@@ -3,7 +3,7 @@
  * steady rate without waiting for each other, so that the timeout of a write lost with the leader does not inflate the
  * gap.
  */
-import { connect } from 'node:http2';
+import { GrpcConnection } from '../../follow/grpc-connection.ts';
 import { leaderOf, type RunningCluster } from './member-process.ts';
 import { sendPut } from './send-put.ts';
 
@@ -18,7 +18,7 @@ export type WriteGap = { readonly gapMs: number; readonly acknowledged: readonly
 export async function measureWriteGap(cluster: RunningCluster): Promise<WriteGap> {
   const leader = await leaderOf(cluster);
   const survivor = cluster.members.find((member) => member !== leader)!;
-  const session = connect(`http://${survivor.endpoint}`);
+  const connection = await GrpcConnection.open(`http://${survivor.endpoint}`, {}, { detectsSilence: false });
   const acknowledged: string[] = [];
   let attempts = 0;
   let isFaultInjected = false;
@@ -35,19 +35,21 @@ export async function measureWriteGap(cluster: RunningCluster): Promise<WriteGap
   };
   try {
     await new Promise<void>((resolve, reject) => {
-      session.on('error', reject);
       const writing = setInterval(() => {
         if (acknowledged.length >= WRITES_BEFORE + WRITES_AFTER) {
           clearInterval(writing);
           resolve();
+        } else if (!connection.isOpen) {
+          clearInterval(writing);
+          reject(new Error(`lost the connection to ${survivor.endpoint}`));
         } else {
           const key = `gap-${attempts++}`;
-          sendPut(session, key, (isAcknowledged) => isAcknowledged && acknowledge(key));
+          sendPut(connection, key, (isAcknowledged) => isAcknowledged && acknowledge(key));
         }
       }, INTERVAL_MS);
     });
   } finally {
-    session.destroy();
+    connection.close();
   }
   leader.restart();
   return { gapMs: longestMs, acknowledged };

@@ -1,4 +1,7 @@
-/** A minimal gRPC client on Node's HTTP/2 that can also violate the protocol. */
+/**
+ * A gRPC client for tests that need control of the HTTP/2 session, or that violate the protocol. It shares no framing
+ * code with the server. Other callers use follow/grpc-connection.ts.
+ */
 import { once } from 'node:events';
 import {
   type ClientHttp2Session,

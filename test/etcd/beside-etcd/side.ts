@@ -2,7 +2,9 @@
  * One of the two compared systems. Revisions in its requests and responses are relative to the start of the run, so
  * runs are independent of earlier ones.
  */
-import { GrpcClient, type GrpcStream, type Message } from '../../../node/etcd/testing/grpc-client.ts';
+import { etcdMethod, GrpcConnection, type Stream } from '../../../follow/grpc-connection.ts';
+import { GrpcError } from '../../../node/etcd/grpc/status.ts';
+import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
 
 /** A revision in a request, relative to the first revision of the run. */
 export type At = { readonly at: number };
@@ -26,50 +28,55 @@ const REVISIONS: ReadonlySet<string> = new Set([
  */
 const NAMELESS: ReadonlySet<string> = new Set(['cluster_id', 'member_id', 'raft_term', 'authRevision']);
 
+/** Only ends a call that hangs. */
+const TIMEOUT_MS = 300_000;
+
 export class Side {
-  readonly client: GrpcClient;
+  readonly #connection: GrpcConnection;
   base = 0n;
 
   static async connect(url: string): Promise<Side> {
-    // Only the test context's `after` is used, and it needs no cleanup: the connection ends when the server process
-    // exits.
-    const context = { after: () => undefined } as unknown as Parameters<typeof GrpcClient.connect>[0];
-    return new Side(await GrpcClient.connect(context, url));
+    return new Side(await GrpcConnection.open(url, {}, { detectsSilence: false }));
   }
 
-  private constructor(client: GrpcClient) {
-    this.client = client;
+  private constructor(connection: GrpcConnection) {
+    this.#connection = connection;
   }
 
   close(): void {
-    this.client.session.destroy();
+    this.#connection.close();
   }
 
   async ask({ path, type, message }: Request, token?: string): Promise<Answer> {
-    const outcome = await this.client.outcome(
-      `/etcdserverpb.${path}`,
-      typesOf(type),
-      this.absolute(message),
-      token === undefined ? {} : { token },
-    );
-    if (outcome.code !== 0) return { error: `${outcome.code} ${outcome.message}` };
-    return { message: this.relative(outcome.replies[0]) };
+    const reply = await this.#call(path, type, this.absolute(message), token);
+    return typeof reply === 'string' ? { error: reply } : { message: this.relative(reply) };
   }
 
   /** Sends a request and returns the unmodified response. @throws Error if the request fails */
   async raw(path: string, type: string, message: Message, token?: string): Promise<Message> {
-    const outcome = await this.client.outcome(
-      `/etcdserverpb.${path}`,
-      typesOf(type),
-      message,
-      token === undefined ? {} : { token },
-    );
-    if (outcome.code !== 0) throw new Error(`${path}: ${outcome.code} ${outcome.message}`);
-    return outcome.replies[0]!;
+    const reply = await this.#call(path, type, message, token);
+    if (typeof reply === 'string') throw new Error(`${path}: ${reply}`);
+    return reply;
   }
 
-  watch(): GrpcStream {
-    return this.client.open('/etcdserverpb.Watch/Watch', typesOf('WatchRequest'));
+  watch(token?: string): Stream<Message, Message> {
+    return this.#connection.stream(etcdMethod('Watch/Watch', 'Watch'), token === undefined ? {} : { token });
+  }
+
+  /** The response, or the error as `CODE MESSAGE`. */
+  async #call(path: string, type: string, message: Message, token?: string): Promise<Message | string> {
+    const method = etcdMethod(path, type.replace(/Request$/, ''));
+    try {
+      return await this.#connection.call<Message, Message>(
+        method,
+        message,
+        token === undefined ? {} : { token },
+        TIMEOUT_MS,
+      );
+    } catch (error) {
+      if (error instanceof GrpcError) return `${error.code} ${error.message}`;
+      throw error;
+    }
   }
 
   absolute(message: Message): Message {
@@ -84,10 +91,6 @@ export class Side {
       return REVISIONS.has(name) && value !== 0n ? `+${value - this.base}` : String(value);
     });
   }
-}
-
-function typesOf(type: string): readonly [string, string] {
-  return [`etcdserverpb.${type}`, `etcdserverpb.${type.replace(/Request$/, 'Response')}`];
 }
 
 function isAt(value: unknown): value is At {

@@ -1,5 +1,6 @@
 /** Records all watch responses of one side during a run, per watch. */
-import type { GrpcStream, Message } from '../../../node/etcd/testing/grpc-client.ts';
+import type { Stream } from '../../../follow/grpc-connection.ts';
+import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
 import type { Side } from './side.ts';
 
 type Told = {
@@ -20,7 +21,7 @@ const ZERO = Buffer.from([0]);
 
 export class WatchLog {
   readonly #side: Side;
-  readonly #stream: GrpcStream;
+  readonly #stream: Stream<Message, Message>;
   readonly #told = new Map<bigint, Told>();
   /** Ended watches, whose IDs may be reused. */
   readonly #ended: Told[] = [];
@@ -87,21 +88,21 @@ export class WatchLog {
 
   /** Ends the stream. */
   finish(): unknown {
-    this.#stream.http2.close();
+    this.#stream.close();
     const watches = [...this.#ended, ...this.#told.values()];
     return watches.map(({ events, ends }) => this.#side.relative({ events, ends }));
   }
 
   async #read(): Promise<void> {
     try {
-      for (;;) {
-        const answer = await this.#stream.next();
+      for await (const answer of this.#stream.replies) {
         const told = this.#told.get(answer['watch_id']);
         if (answer['created'] === true) this.#created.push(answer);
         else if (told === undefined) this.#early.push(answer);
         else this.#note(told, answer);
         this.#wake();
       }
+      this.#fail(new Error('the watch stream ended'));
     } catch (error) {
       this.#fail(error as Error);
     }

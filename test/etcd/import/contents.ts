@@ -56,17 +56,17 @@ async function historyOf(
   compacted = 1n,
 ): Promise<{ readonly compacted: bigint; readonly events: readonly Message[] }> {
   const events: Message[] = [];
-  const types = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
-  const stream = side.client.open('/etcdserverpb.Watch/Watch', types, token === undefined ? {} : { token });
+  const stream = side.watch(token);
   try {
     stream.send({ create_request: { ...ALL_KEYS, start_revision: compacted + 1n } });
     while ((events.at(-1)?.['kv'].mod_revision ?? compacted) < revision) {
-      const reply = await stream.next();
+      const { value: reply, done } = await stream.replies.next();
+      if (done) throw new Error('the watch stream ended');
       if (reply['compact_revision'] > 0n) return await historyOf(side, revision, token, reply['compact_revision']);
       events.push(...reply['events']);
     }
     return { compacted, events };
   } finally {
-    stream.http2.close();
+    stream.close();
   }
 }
