@@ -13,8 +13,8 @@ import { usageOf } from './process-usage.ts';
 const CLIENTS = 64;
 
 /**
- * Times each command on a store of the given size. The values are hexadecimal digits, which compress to half the size
- * of random bytes.
+ * Times the backup and restore commands on a store of the given size. The values are hexadecimal digits, so they
+ * compress to half their size.
  */
 export async function measureBackup(gigabytes: number): Promise<void> {
   const cluster = await LocalCluster.form(3);

@@ -1,6 +1,6 @@
 /**
  * Measures a member's peak performance: one in-process member with its log and store on the local disk, and no HTTP,
- * protobuf or peers. The difference from a cluster is the cost of the network and the peers.
+ * protobuf or peers. Comparing the result with a cluster's shows the cost of the network and the peers.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -1,6 +1,4 @@
-/**
- * Closed-loop loads against the leader, matching the method of etcd's published figures. Any member would accept them.
- */
+/** Closed-loop loads: each client sends its next request when it receives a response. */
 import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { drive, getRequest, putRequest } from './http-load.ts';
 import { type Call, InProcessMember } from './in-process.ts';

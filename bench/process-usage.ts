@@ -20,7 +20,7 @@ export function usageOf(pid: number): Usage {
   return { cpuSeconds, residentBytes: Number(resident?.[1] ?? 0) * 1024 };
 }
 
-/** The peak resident memory of the process since `forgetPeak`, or since it started. */
+/** The peak resident memory of the process since `resetPeak`, or since the process started. */
 export function peakResidentBytes(pid: number): number {
   const peak = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'));
   return Number(peak?.[1] ?? 0) * 1024;

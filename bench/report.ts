@@ -18,7 +18,7 @@ export type Measured = {
 /** The utilization at which a thread or the machine counts as saturated. */
 export const SATURATED = 0.9;
 
-/** Identifies the bottleneck from the resource that was saturated. */
+/** Names the bottleneck: the first resource that is saturated, or latency if none is. */
 export function bindingLimit(leaderCores: number, memberCores: number, loadCores: number): string {
   const machineCores = availableParallelism();
   if (memberCores + loadCores > SATURATED * machineCores) return 'the machine’s cores';

@@ -1,6 +1,7 @@
 /**
- * Runs a TypeScript file with the Node version that this project pins, whichever version is installed. It uses old
- * syntax, so that an old Node prints a clear error instead of a syntax error.
+ * Runs a TypeScript file with the pinned Node: the Node version that npm installs as a dependency of this project. This
+ * launcher starts under whichever Node the user has. It uses old syntax, so that an old Node prints a clear error
+ * instead of a syntax error.
  */
 'use strict';
 
@@ -12,7 +13,7 @@ var path = require('path');
 var ROOT = path.join(__dirname, '..');
 var OLDEST_MAJOR = 24;
 
-/** The properties of this machine. Tests pass in others. */
+/** The properties of this machine. Tests substitute their own values. */
 function realHost() {
   return {
     platform: process.platform,
@@ -42,8 +43,10 @@ function findPinnedNode(platform, arch) {
 }
 
 /**
- * Chooses the Node to run: `{node}` is its path, `{node: null}` is the current process, and `{problem}` explains why
- * none fits.
+ * Chooses the Node to run. Returns one of:
+ * - `{node: path}` to run that executable
+ * - `{node: null}` to use the Node of the current process
+ * - `{problem: message}` if no suitable Node is installed
  */
 function chooseNode(host) {
   if (host.pinnedNode !== null) {
@@ -84,8 +87,9 @@ function sameFile(a, b) {
 }
 
 /**
- * The RocksDB binding links against libatomic, which a minimal Debian lacks. Looking for the file is cheap, so the
- * binding itself is loaded only if the file is not in a usual place.
+ * Returns an error message if a library is missing, or null. The RocksDB binding links against libatomic, which a
+ * minimal Debian lacks. Loading the binding is slow, so it is tried only if libatomic is in none of the usual
+ * directories.
  */
 function findMissingLibrary(host, node) {
   if (host.platform !== 'linux') return null;
@@ -120,7 +124,7 @@ function loadBinding(node) {
   var result = childProcess.spawnSync(node, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
   if (result.status === 0) return null;
   if (result.error) return result.error.message;
-  // Node itself may need the library too. It then prints only the loader's message.
+  // If Node itself needs the missing library, the script never runs, and the loader's message is on stderr.
   return result.stdout.trim() || result.stderr.trim() || 'status ' + result.status;
 }
 
@@ -144,8 +148,8 @@ function launch(file, args, options) {
     process.exitCode = 1;
     return;
   }
-  // Node trusts the system's CAs, such as a company's own, only if this is set at startup. With 0, Node trusts only its
-  // bundled list.
+  // Node trusts the system's CAs, such as a company's own, only if NODE_USE_SYSTEM_CA is set when Node starts. Setting
+  // it here therefore requires a new start of Node. A user can set it to 0 to trust only Node's bundled CAs.
   var isTrustSet = process.env.NODE_USE_SYSTEM_CA !== undefined;
   if (!isTrustSet) process.env.NODE_USE_SYSTEM_CA = '1';
   var node = chooseNode(host).node;
@@ -190,7 +194,7 @@ function runAsChild(node, args) {
       process.removeAllListeners(name);
     });
     process.kill(process.pid, signal);
-    // The process survives a signal that is ignored by default, so exit with the corresponding code.
+    // This process is still running if the signal is ignored by default. Exit with the shell's code for that signal.
     process.exit(128 + (os.constants ? os.constants.signals[signal] : 0));
   });
 }

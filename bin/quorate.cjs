@@ -7,7 +7,8 @@ var path = require('path');
 var launcher = require('./launch.cjs');
 
 var args = process.argv.slice(2);
-// A symbolic link named etcd replaces etcd. The package installs none, so that it cannot shadow a real etcd unasked.
+// When run through a symbolic link named etcd, act as etcd. The package does not install such a link, because it could
+// shadow a real etcd.
 if (path.basename(process.argv[1]) === 'etcd') args.unshift('etcd');
 // Only these commands need RocksDB. Client commands work without it.
 var opensStore = ['up', 'node', 'etcd'].indexOf(args[0]) >= 0 || (args[0] === 'snapshot' && args[1] === 'restore');

@@ -1,4 +1,4 @@
-/** The static checks, each a command. All of them run, and the output of the failed ones is printed. */
+/** Defines and runs the static checks. A failed check prints its output and does not stop the others. */
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 

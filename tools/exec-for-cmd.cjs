@@ -1,7 +1,9 @@
 /**
- * Provides `exec` for Windows' cmd, which lacks it. `npm start` uses `exec` to replace its shell, so that Ctrl-C and
- * the termination of npm reach the cluster directly. npm runs this after each `npm ci`, and searches node_modules/.bin
- * for commands first.
+ * Provides `exec` for Windows' cmd, which lacks it. `npm start` uses `exec` to replace its shell, so that the cluster
+ * directly receives the signal when the user presses Ctrl-C or terminates npm.
+ *
+ * npm runs this script after each `npm ci`. The script writes exec.cmd to node_modules/.bin, where npm looks for
+ * commands first.
  */
 'use strict';
 

@@ -48,9 +48,7 @@ function filesInCyclesWith(file: string, imports: ReadonlyMap<string, readonly s
   return [...reachedFrom(file, imports).keys()].filter((other) => reachedFrom(other, imports).has(file));
 }
 
-/**
- * Maps every direct or transitive import of a file to the file through which it was reached, in breadth-first order.
- */
+/** Searches the imports of `start` breadth first. Maps each file found to the file that first imported it. */
 function reachedFrom(start: string, imports: ReadonlyMap<string, readonly string[]>): Map<string, string> {
   const importerOf = new Map<string, string>();
   const queue = [start];

@@ -15,7 +15,10 @@ type ModuleRules = {
 
 const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util'];
 
-/** Development dependencies that reach the product only through the bundle that replaces this file. */
+/**
+ * Development dependencies that only `file` may import. The build bundles them into that file, so they are not
+ * installed with the product.
+ */
 const bundled = { file: 'operator/kube/client-node.ts', packages: /^(?:@kubernetes\/client-node\/|openid-client)/ };
 
 export const modules: Readonly<Record<string, ModuleRules>> = {
@@ -27,7 +30,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/server/': {
     allowed: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
-  // Only the protocol. Request handlers are its consumers, so this module depends on none of the APIs.
+  // This module implements only the protocol. The APIs import it, and it imports none of them.
   'node/http2/': { allowed: ['node/server/response-budget.ts'] },
   'node/api/': {
     allowed: [

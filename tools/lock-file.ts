@@ -2,11 +2,11 @@
  * Finds and fixes entries in package-lock.json that would break an installation:
  * - npm omits optional packages for other platforms if the registry lacked them when the lock file was written. Every
  *   later `npm ci` then fails with "Missing: … from lock file".
- * - npm silently skips optional packages that require a newer Node than npm runs on, although the pinned Node will run
- *   them.
+ * - npm silently skips an optional package if the Node that runs npm is too old for it. The package would work, because
+ *   Quorate runs under its own pinned Node.
  * - npm runs a package's install script if the lock file says that it has one. Our dependencies work without their
- *   scripts. A script could be the first to need a missing system library, and the installation would then fail with an
- *   error from a package that the user has never heard of.
+ *   scripts. If a system library is missing, such a script could fail the installation with an error from a package
+ *   that the user has never heard of.
  */
 
 type Package = {

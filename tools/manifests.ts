@@ -1,7 +1,10 @@
 /**
- * `npm run manifests`: generates the chart's version fields from package.json, the chart's copies of the CRDs, and
- * deploy/operator.yaml, which is the rendered chart for users without Helm. `--check` only verifies them, and skips
- * deploy/operator.yaml if `helm` is not installed.
+ * `npm run manifests` generates:
+ * - the chart's version fields, from package.json
+ * - the chart's copies of the CRDs
+ * - deploy/operator.yaml, the rendered chart for users without Helm
+ *
+ * `--check` only verifies these files, and skips deploy/operator.yaml if `helm` is not installed.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

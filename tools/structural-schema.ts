@@ -24,8 +24,8 @@ export function structural(schema: Schema): Schema {
 }
 
 /**
- * Fills in a default with the defaults of its fields, because validation rules are evaluated against it before those
- * are applied.
+ * Adds the defaults of an object's fields to the object's own default. The API server evaluates validation rules
+ * against the object's default before it applies the defaults of the fields.
  */
 function completed(value: unknown, { properties }: Schema): unknown {
   if (properties === undefined) return value;

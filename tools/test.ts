@@ -34,7 +34,7 @@ if (!(await runChecks(checksToRun))) process.exit(1);
 const totals: Totals = { passed: 0, times: [], failed: [], skipped: [] };
 await runSchedule(schedule(selection.files.map((file) => file.path)));
 const isSuccess = report(totals);
-// A process left behind by a killed test file keeps its pipes open, and Node would wait for them.
+// Exit explicitly. A killed test file may leave a process behind that keeps pipes open, and Node would wait for them.
 process.stdout.write('', () => process.exit(isSuccess ? 0 : 1));
 
 function readSelection(args: readonly string[]): Selection {
@@ -54,7 +54,10 @@ function fail(message: string): never {
   process.exit(1);
 }
 
-/** Local files use the CPU time that the end-to-end tests leave: they get more workers as those finish. */
+/**
+ * Runs the local test files alongside the end-to-end files. The local files get another worker as each of the two
+ * end-to-end phases finishes.
+ */
 async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Schedule): Promise<void> {
   const runWorkers = async (queue: string[], count: number): Promise<void> => {
     await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
@@ -84,7 +87,7 @@ function report({ passed, times, failed, skipped }: Totals): boolean {
     console.log(`Slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
   }
   for (const { name, file, reason } of skipped) console.log(`SKIPPED ${file}: ${name} (${reason})`);
-  // Failures are repeated here because a long log is read from its end, and may be truncated to it.
+  // Repeat the failures at the end, where readers look first. A truncated log may show only this part.
   for (const { name, file, errorText } of failed) {
     console.log(`FAILED ${file}: ${name}`);
     if (errorText !== '') console.log(errorText.replaceAll(/^/gm, '  '));

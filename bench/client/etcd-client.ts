@@ -8,7 +8,7 @@ import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { type MemberProcess, urlOf } from '../etcd/member-process.ts';
 
 const TIMEOUT_MS = 60_000;
-/** Some members scan all keys for a count or a compaction, and there may be ten million. */
+/** A count or a compaction may scan all keys, of which there can be ten million. */
 const LONG_TIMEOUT_MS = 60 * TIMEOUT_MS;
 
 export type RangeReply = {
@@ -89,7 +89,10 @@ export class EtcdClient {
   }
 }
 
-/** The member's deadline as a header, and a later one for the client, because a stalled member does not enforce it. */
+/**
+ * The timeouts of a call: a `grpc-timeout` header for the member, and a longer timeout for the client, because a
+ * stalled member does not enforce the header.
+ */
 function deadline(timeoutMs: number): [headers: Record<string, string>, timeoutMs: number] {
   return [{ 'grpc-timeout': `${timeoutMs}m` }, 2 * timeoutMs];
 }

@@ -1,4 +1,6 @@
-/** Verifies after each round that every member, including the killed one, has every acknowledged write. */
+/**
+ * Verifies after each benchmark round that every member has every acknowledged write, even a member that was killed.
+ */
 import { until } from '../../test/harness/until.ts';
 import type { Load } from './loads.ts';
 import { type MemberProcess, type RunningCluster, withClient } from './member-process.ts';
@@ -9,7 +11,7 @@ export class Acknowledged {
   readonly #keys = new Set<string>();
   #sequential = 0;
 
-  /** @param failures the number of requests with an unknown outcome; `benchmark` does not identify them */
+  /** @param failures the number of requests with an unknown outcome; etcd's `benchmark` tool does not say which ones */
   add({ name, fillsKeys, total }: Load, failures: number): void {
     if (!fillsKeys) return;
     if (failures > 0)

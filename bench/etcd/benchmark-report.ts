@@ -8,9 +8,10 @@ export type BenchmarkReport = {
 };
 
 /**
- * Parses the summaries of a run. There may be several: reads and writes in a mixed load, or puts and their watches.
- * Rates are summed. Latencies come from the last summary, which covers the writes or the watches. An omitted percentile
- * is zero: the event arrived before the response to its put.
+ * Parses the summaries of a run. A mixed load prints one summary for reads and one for writes, and a watch load prints
+ * one for puts and one for watches. Rates are summed. Latencies come from the last summary (the writes or the watches).
+ *
+ * A missing percentile counts as zero. It means that the watch event arrived before the response to the put.
  * @throws Error if there is no summary
  */
 export function parseReport(output: string): BenchmarkReport {

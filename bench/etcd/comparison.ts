@@ -7,7 +7,7 @@ export type Rounds = {
   readonly gapsMs: readonly number[];
 };
 
-/** The ratio of the medians, oriented so that a value above 1 means that the first system is better. */
+/** The ratio of the medians. A value above 1 means that `ours` is better. */
 export function ratio(ours: readonly number[], theirs: readonly number[], higherIsBetter: boolean): number {
   const [mine, other] = [median(ours), median(theirs)];
   if (mine === other) return 1;

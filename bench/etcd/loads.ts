@@ -1,6 +1,6 @@
 /** The loads of the comparison, defined as arguments for etcd's `benchmark`. */
 
-/** The cluster that a load runs against: one with few keys, the same with TLS only, or one with very many keys. */
+/** The cluster that a load runs against. The `TLS` cluster has few keys and accepts only TLS connections. */
 export type Setting = 'few keys' | 'TLS' | 'many keys';
 
 export type Load = {
@@ -9,22 +9,22 @@ export type Load = {
   readonly clients: number;
   readonly connections: number;
   readonly command: readonly string[];
-  /** The number of requests or watched puts. `totalFlag` is the flag that sets it. */
+  /** The number of requests, or of puts in a watch load. `totalFlag` is the `benchmark` flag that sets this number. */
   readonly total: number;
   readonly totalFlag: string;
   /** Whether each request writes one of the keys 0 to `total`. */
   readonly fillsKeys: boolean;
   /** Whether requests are sent at a fixed rate instead of as fast as possible. */
   readonly isPaced: boolean;
-  /** During the load, the keys from 0 to this number are each watched by one client. */
+  /** The number of keys, counted from key 0, that have one watch each during the load. */
   readonly watchedKeys: number;
 };
 
-/** A key with an 8-byte value, written before the loads start. */
+/** The 8-byte key that the range loads read. It is written before the loads start. */
 export const RANGED_KEY = 'range-01';
 export const VALUE_BYTES = 256;
 const SIZES = ['--key-size=8', `--val-size=${VALUE_BYTES}`];
-/** The fraction of requests in a quick run, which is a smoke test and not a measurement. */
+/** The fraction of the requests that a quick run sends. A quick run is a smoke test, not a measurement. */
 const QUICK_SHARE = 0.1;
 
 export function loadsOf(isQuick: boolean): Load[] {

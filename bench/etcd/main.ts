@@ -1,7 +1,7 @@
 /**
  * `npm run bench:etcd`: compares three etcd members with three Quorate members using etcd's own `benchmark`. The
- * systems take turns on the same disk and fsync every write. It prints the ratio of the medians; above 1, Quorate is
- * better. `etcd` and `benchmark` must be on PATH. The load generator shares the machine with the members.
+ * systems take turns on the same disk and fsync every write. The output is the ratio of the medians; above 1, Quorate
+ * is better. `etcd` and `benchmark` must be on PATH. The load generator shares the machine with the members.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { availableParallelism, cpus, release, tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** The cluster interface of the comparison, common to both systems. */
+/** The cluster interface that the benchmarks use for both Quorate and etcd. */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';

@@ -1,4 +1,4 @@
-/** Starts three members of a system with the shared launcher, and presents them as a `RunningCluster`. */
+/** Starts three Quorate or etcd members as local processes, and presents them as a `RunningCluster`. */
 import type { MemberSpec } from '../../test/harness/member-commands.ts';
 import { type Launch, type Member, makeClusterDirectory, ProcessCluster } from '../../test/harness/process-cluster.ts';
 import { leaderOf, type MemberProcess, type RunningCluster, type StartOptions } from './member-process.ts';

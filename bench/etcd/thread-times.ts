@@ -1,4 +1,4 @@
-/** Breaks down the CPU time that Quorate's members spend on a load by thread type. */
+/** Reports the CPU time of Quorate's members during a load, by thread type. */
 import type { ThreadUsage } from '../process-usage.ts';
 
 type Kind = 'leaderMain' | 'followerMain' | 'v8' | 'libuv' | 'rocksDb' | 'other';
@@ -22,9 +22,9 @@ const NAMES: readonly (readonly [string, Kind])[] = [
 
 /**
  * Breaks down the members' CPU time during a load.
- * @param before all their threads before the load
- * @param after all their threads after the load
- * @param pids their process IDs, starting with the leader's
+ * @param before the threads of all members before the load
+ * @param after the threads of all members after the load
+ * @param pids the members' process IDs, starting with the leader's
  * @param cpuSeconds the CPU time of these processes during the load
  */
 export function threadTimes(
@@ -59,9 +59,9 @@ const columns: readonly { readonly title: string; readonly of: (times: ThreadTim
 ];
 
 /**
- * A Markdown table of the microseconds per request for each kind of thread, or null if thread statistics are
- * unavailable. The figures come from the round with the median CPU time, so that they add up to that total, which
- * per-kind medians would not.
+ * A Markdown table of the microseconds per request for each thread type, or null if thread statistics are unavailable.
+ * All figures for a load come from the round with the median CPU time, so they add up to that median. Separate medians
+ * for each thread type would not add up.
  */
 export function threadTable(loads: ReadonlyMap<string, readonly Round[]>): string | null {
   const lines = [
@@ -87,8 +87,8 @@ function medianRounds(rounds: readonly Round[]): Round[] {
 }
 
 /**
- * The fraction of the total CPU time that some threads used. Absolute times are unsuitable: the kernel rounds each
- * thread's time, so their sum can exceed that of the processes.
+ * The fraction of the total CPU time that the threads selected by `of` used. Absolute times are unsuitable: the kernel
+ * rounds each thread's time, so the sum over the threads can exceed the CPU time of the processes.
  */
 function shareOf(times: ThreadTimes, of: (times: ThreadTimes) => number): number {
   const sum = sumOf(times);

@@ -40,8 +40,8 @@ export async function withWatchedKeys<T>(
 }
 
 /**
- * The common prefix of the keys that `benchmark` writes for this number. It reuses its key buffer, so a short number
- * may be followed by leftover bytes of a longer one.
+ * The prefix of every key that etcd's `benchmark` tool may write for the number `n`. The tool reuses its key buffer, so
+ * the encoding of a small number may be followed by leftover bytes of a larger number.
  */
 function startOfKey(n: number): Buffer {
   return Buffer.from(sequentialKey(n).replace(/(?!^)\0+$/, ''), 'latin1');

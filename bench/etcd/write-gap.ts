@@ -1,7 +1,7 @@
 /**
- * Measures how long writes through another member stall when the leader is killed with SIGKILL. Writes are sent at a
- * steady rate without waiting for each other, so that the timeout of a write lost with the leader does not inflate the
- * gap.
+ * Kills the leader with SIGKILL, and measures how long writes through another member stall. Writes are sent at a steady
+ * rate and do not wait for each other. Otherwise, a write that was lost with the leader would block the next one until
+ * its timeout, and inflate the result.
  */
 import { GrpcConnection } from '../../follow/grpc-connection.ts';
 import { leaderOf, type RunningCluster } from './member-process.ts';
@@ -9,7 +9,7 @@ import { sendPut } from './send-put.ts';
 
 const INTERVAL_MS = 5;
 const WRITES_BEFORE = 200;
-/** The number of writes sent after the kill, which exceeds the number that can be in flight at that moment. */
+/** The number of writes to acknowledge after the kill. It exceeds the number that can be in flight during the kill. */
 const WRITES_AFTER = 400;
 
 export type WriteGap = { readonly gapMs: number; readonly acknowledged: readonly string[] };

@@ -1,4 +1,4 @@
-/** Two clients, independent of the load, that measure how long the load keeps a member from responding. */
+/** Runs a writer and a reader alongside a load, to measure how long the load keeps a member from responding. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../client/etcd-client.ts';
 import type { MemberProcess } from '../etcd/member-process.ts';

@@ -1,4 +1,4 @@
-/** The operations and measurements that loads perform on the members of either system. */
+/** The operations and measurements that loads perform on Quorate or etcd members. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endProcess } from '../../test/harness/end-process.ts';
 import { until } from '../../test/harness/until.ts';
@@ -8,7 +8,7 @@ import { peakResidentBytes, resetPeak, usageOf } from '../process-usage.ts';
 
 /** A single operation on the largest stores can take this long. */
 const WAIT_TIMEOUT_MS = 60 * 60 * 1000;
-/** The members are idle when together they use at most this fraction of a core for this long. */
+/** The members are idle when together they use at most `cores` of CPU for `seconds`. */
 const REST = { cores: 0.25, seconds: 1 };
 
 /** Polls until `ask` returns a result. @throws Error as soon as a member exits unexpectedly */

@@ -1,6 +1,6 @@
 /**
- * Watches that survive the failure of their member. Like those of etcd's clients, they resume on the next member from
- * the revision after the last one that they saw.
+ * Watches that survive the failure of their member. As in etcd's clients, each watch resumes on the next member,
+ * starting after the last revision that it saw.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../client/etcd-client.ts';
@@ -9,7 +9,7 @@ import type { MemberProcess } from '../etcd/member-process.ts';
 
 const STREAMS = 10;
 const RECONNECT_MS = 50;
-/** An event with a longer delay was read from history, which means that its watch has not caught up. */
+/** A watch is live (caught up) if its last event arrived within this time. Slower events were read from history. */
 const LIVE_MS = 1000;
 
 type Watch = {
@@ -48,8 +48,8 @@ export class ReturningWatches {
   }
 
   /**
-   * The number of watches that receive events in real time. @throws Error if a watch missed an event or received one
-   * twice
+   * The number of watches that receive events in real time.
+   * @throws Error if a watch missed an event or received one twice
    */
   get live(): number {
     if (this.#fault !== null) throw this.#fault;

@@ -5,7 +5,7 @@ import { fill } from './loads/fill.ts';
 import { assertAllRun } from './members.ts';
 import { textOf } from './table.ts';
 
-/** Prints progress and results as it goes, because each load may take an hour. */
+/** Prints each result immediately, because a load may take an hour. */
 export async function runLoads(system: System, loads: readonly Load[], scale: number): Promise<Map<Load, Outcome>> {
   const outcomes = new Map<Load, Outcome>();
   let cluster: RunningCluster | null = null;
@@ -28,7 +28,7 @@ export async function runLoads(system: System, loads: readonly Load[], scale: nu
     for (const figure of outcome.figures) console.log(`  ${figure.what}: ${textOf(figure)}`);
     if (outcome.failure !== null) console.log(`  failed: ${outcome.failure}`);
     outcomes.set(load, outcome);
-    // Start a new cluster after a failure, whose effects could distort the next load.
+    // A failure could distort the next load, so force a new cluster.
     if (outcome.failure !== null) hasKeys = false;
   }
   await cluster?.stop();
@@ -46,7 +46,7 @@ export async function runLoad(load: Load, cluster: RunningCluster, size: number)
   }
 }
 
-/** If a member has exited, that is the root cause of any other error. */
+/** The reason why a load failed. If a member has exited, the exit is reported instead of the error that it caused. */
 function reasonOf(error: Error, { members }: RunningCluster): string {
   try {
     assertAllRun(members);

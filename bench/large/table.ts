@@ -24,7 +24,7 @@ export function table(rows: readonly Row[]): string {
   return lines.join('\n');
 }
 
-/** The figures that either system reported. One of them may have failed before it reported all. */
+/** The names of the figures that Quorate or etcd reported. A system that failed may have reported only some of them. */
 function figuresOf(quorate: Outcome, etcd: Outcome | null): readonly string[] {
   return [...new Set([...quorate.figures, ...(etcd?.figures ?? [])].map(({ what }) => what))];
 }

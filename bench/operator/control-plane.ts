@@ -1,7 +1,7 @@
 /**
- * Runs a Kubernetes control plane without nodes on loopback: a real etcd, an API server and, for the benchmark, the
- * StatefulSet and disruption controllers. The programs come from PATH, and all files are in a directory that is removed
- * at the end.
+ * Runs a Kubernetes control plane on loopback, without nodes. It has a real etcd, an API server and, optionally, the
+ * StatefulSet and disruption controllers. The programs come from PATH. All files are in a temporary directory, which
+ * `stop` removes.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- operator`: runs one operator with many RaftClusters, a real API server, and modeled members and
- * nodes. The operator runs compiled, as in the image. The benchmark records its resident memory and its own metrics.
+ * `npm run bench -- operator`: runs one operator with many RaftClusters, a real API server, and simulated members and
+ * nodes. The operator runs compiled, as in the image. The benchmark records the operator's resident memory and metrics.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { openSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Models the members' API as the operator uses it. All members share one socket, and the request's host name selects
- * the member. They serve bootstrap, status and configuration requests, and have no log or data.
+ * Simulates the part of the members' API that the operator uses. All members share one socket, and the request's host
+ * name selects the member. The members serve bootstrap, status and configuration requests, and have no log or data.
  */
 import { createServer, type Server } from 'node:http';
 import { networkInterfaces } from 'node:os';
@@ -14,7 +14,7 @@ export class SimulatedMembers {
    */
   readonly address: string;
   readonly #server: Server;
-  /** The bootstrap record that each member has accepted, by `NAMESPACE/POD`. */
+  /** The bootstrap request (cluster ID and initial members) that each member has accepted, by `NAMESPACE/POD`. */
   readonly #accepted = new Map<string, ApiBootstrap>();
 
   static async start(): Promise<SimulatedMembers> {

@@ -1,4 +1,4 @@
-/** Creates the client of one RaftCluster, for requests that any member can serve. */
+/** Creates a client for a RaftCluster, for requests that any member can serve. */
 
 import { UserError } from '../../cli/user-error.ts';
 import { type Client, createClient } from '../../client/client.ts';

@@ -37,7 +37,7 @@ export type Kubernetes = {
 const DEADLINE_MS = 30_000;
 const RATE = { perSecond: 50, burst: 100 };
 
-/** Unlike the operator's timers, these keep the process alive, so that it does not exit while waiting to retry. */
+/** A clock whose timers, unlike the operator's, keep the process alive. Otherwise it would exit before a retry. */
 const clock: Clock = {
   ...systemClock,
   after(delayMs, callback) {

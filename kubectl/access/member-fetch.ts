@@ -17,10 +17,7 @@ export type MemberFetch = {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/**
- * @param tls the TLS credentials; null if the members use plain HTTP. If they include no client certificate, only the
- * member is authenticated.
- */
+/** @param tls the TLS credentials, in which the client certificate is optional; null if the members use plain HTTP */
 export function memberFetch(
   server: ApiServer,
   tls: Partial<MemberTls> | null,

@@ -27,7 +27,10 @@ export type MemberAccess = {
   readonly close: () => Promise<void>;
 };
 
-/** Timeout for one member. Each connection takes several round trips through the API server and the member's node. */
+/**
+ * Extra time for each request to a member. A connection takes several round trips through the API server and the
+ * member's node.
+ */
 const DISTANCE_MS = 8_000;
 
 export async function openMembers(

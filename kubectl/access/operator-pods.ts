@@ -12,7 +12,7 @@ export type OperatorPods = {
   readonly pods: readonly Stored<Pod>[];
   /** Why no pods were found, or null if some were. */
   readonly obstacle: string | null;
-  /** Whether a list request was forbidden, so that pods may exist that the user cannot see. */
+  /** Whether a list request was forbidden. If so, there may be operator pods that the user cannot see. */
   readonly isForbidden: boolean;
 };
 

@@ -10,8 +10,9 @@ import { formatAge } from '../duration.ts';
 import { findOperatorPods, flagOf, USUAL_NAMESPACE } from './operator-pods.ts';
 
 /**
- * For `Absent`, `why` is the reason, as a clause for use in a sentence. `Unknown` means that the check was
- * inconclusive, for example because the user lacks permission.
+ * - `Acts`: an operator is active.
+ * - `Absent`: no operator is active. `why` gives the evidence, worded to follow "no operator is running:".
+ * - `Unknown`: the check was inconclusive, for example because the user lacks permission.
  */
 export type OperatorPresence =
   | { readonly kind: 'Acts' | 'Unknown' }

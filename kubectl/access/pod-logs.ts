@@ -13,7 +13,7 @@ export type LogOptions = {
   /** Whether to read the log of the previous container instance. */
   readonly previous?: boolean;
   readonly sinceSeconds?: number | undefined;
-  /** The start time, in RFC 3339. All lines of that second are included. */
+  /** The start time, in RFC 3339. The API server rounds it down to a whole second. */
   readonly sinceTime?: string | undefined;
   readonly tailLines?: number | undefined;
 };
@@ -36,7 +36,8 @@ export async function* podLog(
     path: `${objectPath(podKind, pod, 'log')}?${query}`,
     lasting: true,
   };
-  // A separate signal, which `finally` aborts, closes the connection even if the caller only breaks out of its loop.
+  // Use a separate signal and abort it in `finally`. This closes the connection when the caller breaks out of its loop
+  // without aborting `signal`.
   const reading = new AbortController();
   const stop = (): void => reading.abort();
   signal.addEventListener('abort', stop);

@@ -3,8 +3,8 @@
  * port that other users of the machine could use. Each connection is one WebSocket (subprotocol v4.channel.k8s.io). The
  * first byte of each message is its channel, 0 for data and 1 for errors, and each channel starts with the port number.
  *
- * client-node's PortForward is not used. It has no backpressure in either direction, so a snapshot could fill the
- * memory. It also has no handshake timeout, and discards the API server's reason for a refusal.
+ * The PortForward class of @kubernetes/client-node is unsuitable. It has no backpressure in either direction, so a
+ * snapshot could fill the memory. It also has no handshake timeout, and discards the API server's reason for a refusal.
  */
 import type { IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
@@ -93,7 +93,7 @@ async function refusalOf(response: IncomingMessage, request: string): Promise<Ku
 class PodStream extends Duplex {
   readonly #socket: WebSocket;
   readonly #description: string;
-  /** The number of port-number bytes still to skip on each channel. */
+  /** For each channel, how many bytes of the leading port number are still to be skipped. */
   readonly #ahead = [PORT_BYTES, PORT_BYTES];
   #problem = '';
 

@@ -1,4 +1,4 @@
-/** `kubectl quorate drill` */
+/** `kubectl quorate drill`: injects faults into a cluster under a test workload, and verifies that no data is lost. */
 
 import { type Command, Option } from 'commander';
 import { linesOfReport } from '../../cli/drill/events.ts';

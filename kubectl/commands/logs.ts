@@ -121,8 +121,9 @@ async function showAsWritten(reading: Reading, find: () => Promise<Pods>): Promi
 }
 
 /**
- * @param onRefused a callback that receives the API server's error. With this callback, the error is not thrown, so the
- * caller can continue to read the other logs.
+ * Yields the lines of a pod's log that concern the RaftCluster.
+ * @param onRefused if given, receives the API server's error, which is then not thrown. This lets the caller continue
+ * to read the other logs.
  */
 async function* readable(
   { kubernetes, key, options, signal }: Reading,
@@ -150,7 +151,7 @@ async function* readable(
   }
 }
 
-/** The container whose log is shown: that of the member, of a command such as a backup, or of the operator. */
+/** The container whose log is shown. A pod runs a member, a task such as a backup, or the operator. */
 function containerOf({ metadata }: Stored<Pod>): string {
   if (metadata.labels?.[labels.cluster] === undefined) return 'operator';
   return metadata.labels[labels.task] === undefined ? memberContainer : commandContainer;

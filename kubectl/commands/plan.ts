@@ -1,4 +1,4 @@
-/** `kubectl quorate plan` */
+/** `kubectl quorate plan`: shows the operator's next steps, or previews the steps that a change would cause. */
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/output.ts';
 import { UserError } from '../../cli/user-error.ts';
@@ -58,7 +58,7 @@ async function plan(name: string | undefined, options: Options): Promise<void> {
         operatorPresence(kubernetes.api, cluster.metadata.namespace),
       ]);
       const obstacles = access.obstacles();
-      // Without responses from all members, the plan would be based on less information than the operator has.
+      // If the user may not query the members, the plugin knows less than the operator, and the plan could be wrong.
       if (obstacles.length > 0) throw new UserError(`cannot compute the plan: ${obstacles.join('; ')}`);
       show(cluster.metadata.name, forecast(observed, templateHashes), operator, options);
     } finally {
@@ -105,7 +105,7 @@ async function changeOf(kubernetes: Kubernetes, name: string | undefined, option
 
 function show(name: string, result: Forecast, operator: OperatorPresence, { output }: Options): void {
   if (output === 'json') {
-    // `act` is the released name of the field.
+    // For backward compatibility, the JSON output calls the action `act`.
     const steps = result.steps.map(({ action, ...step }) => ({ act: action, ...step }));
     return printJson({ ...result, steps, operatorActs: operator.kind === 'Unknown' ? null : operator.kind === 'Acts' });
   }

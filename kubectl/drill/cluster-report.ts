@@ -1,4 +1,4 @@
-/** The report of a drill on a RaftCluster. It is produced regardless of how the drill ends. */
+/** The report of a drill (a fault injection test) on a RaftCluster. A drill that fails also produces a report. */
 import type { Report } from '../../cli/drill/events.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';

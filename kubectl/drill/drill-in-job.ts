@@ -1,6 +1,6 @@
 /**
- * Runs a drill on a RaftCluster. The writers (test clients that write and verify keys) run in a Job, and this process
- * injects the faults. The Job is always deleted at the end.
+ * Runs a drill (a fault injection test) on a RaftCluster. The writers (test clients that write and verify keys) run in
+ * a Job, and this process injects the faults. The Job is always deleted at the end.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../cli/drill/events.ts';
@@ -22,7 +22,7 @@ export type DrillInJob = {
   readonly request: Omit<DrillRequest, 'name'>;
   readonly transferLeader: Target['transferLeader'];
   readonly signal: AbortSignal;
-  /** Called with the revision of the latest backup after it has been restored. */
+  /** Called with the backup's revision after the Job has test-restored the latest backup. */
   readonly onRestored: (revision: number) => void;
   readonly onFaultResult: (result: FaultResult) => void;
   /** The polling interval. */
@@ -33,9 +33,10 @@ export type DrillInJob = {
 const FINAL_REPORT_MS = 60_000;
 
 /**
- * Resolves with the writers' report, which they also produce when interrupted.
- * @throws UserError if the drill cannot start or the cluster does not recover; KubeError; AbortError if interrupted
- * before the writers start
+ * Resolves with the writers' report. The writers produce a report even if the drill is interrupted.
+ * @throws UserError if the drill cannot start or the cluster does not recover
+ * @throws KubeError
+ * @throws AbortError if the drill is interrupted before the writers start
  */
 export async function drillInJob(options: DrillInJob): Promise<Report> {
   const { kubernetes, cluster, request, lookEveryMs = 1_000 } = options;
@@ -46,7 +47,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   const wanted = drillJob(cluster, image, { ...request, name: `${name}-drill-${Date.now().toString(36)}` });
   const { metadata: job } = await api.create(jobKind, wanted);
   const removeJob = () => api.delete(jobKind, { namespace, name: job.name }, { uid: job.uid });
-  // If one part fails, abort the others, so that no further fault is injected.
+  // Aborted when this function ends. If reading the Job's log fails, this stops the fault injection, and vice versa.
   const end = new AbortController();
   const signal = AbortSignal.any([options.signal, end.signal]);
   try {
@@ -67,7 +68,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
         await breakOnceBegun({ ...options, lookEveryMs, signal }, workload);
       } catch (error) {
         if (!options.signal.aborted || !workload.hasBegun) throw error;
-        // Deleting the Job sends a termination signal to the writers, which handle it like Ctrl-C.
+        // The user interrupted the drill. Deleting the Job sends SIGTERM to the writers, which then stop and report.
         await removeJob();
         const deadline = AbortSignal.any([end.signal, AbortSignal.timeout(FINAL_REPORT_MS)]);
         await untilOver(workload, lookEveryMs, deadline).catch(() => {

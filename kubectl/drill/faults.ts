@@ -1,4 +1,4 @@
-/** The faults of a drill, in order. Each is a routine operation that a kubectl user might perform. */
+/** The faults that `kubectl quorate drill` injects, in order. Each is a routine administrative operation. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../../cli/user-error.ts';
 import { podSelector } from '../../operator/api/names.ts';
@@ -26,8 +26,8 @@ export type Target = {
 export type Fault = {
   readonly name: string;
   /**
-   * The estimated recovery time, used until the actual time has been measured. A fault is not injected if the writers
-   * would finish before the recovery.
+   * The estimated recovery time, used until the actual time has been measured. A fault is not injected if the drill
+   * would end before the cluster recovers.
    */
   readonly usuallyMs: (voters: number) => number;
   /** Injects the fault and returns the pods that must be replaced. */
@@ -80,8 +80,8 @@ export const faults: readonly Fault[] = [
 ];
 
 /**
- * Retries until the action succeeds. A rejected request may succeed a moment later, because the disruption budget is
- * recalculated after a fault, and the API server may be briefly unavailable.
+ * Retries until the action succeeds. A rejected request may succeed a moment later: the PodDisruptionBudget may not yet
+ * reflect the recovery from the previous fault, or the API server may be briefly unavailable.
  */
 async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<T | false>): Promise<T> {
   for (;;) {
@@ -91,7 +91,10 @@ async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<
   }
 }
 
-/** A conflict means that the pod was already replaced: an earlier attempt succeeded, but its response was lost. */
+/**
+ * Ignores a conflict, which means that the pod was already replaced: an earlier attempt succeeded, but its response was
+ * lost.
+ */
 function ifReplaced(error: unknown): undefined {
   if (!isKubeError(error, 'Conflict')) throw error;
 }

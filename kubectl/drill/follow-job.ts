@@ -15,7 +15,10 @@ import { ignoreTransient } from './transient-errors.ts';
 const TIMEOUT_MS = 120_000;
 const ON_ITS_WAY: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCreating']);
 
-/** Resolves once the pod's command has started or can no longer start. @throws UserError if the pod does not start */
+/**
+ * Resolves once the pod's main container has started or can no longer start.
+ * @throws UserError if the pod does not start
+ */
 export async function startedPod(
   api: KubeApi,
   job: ObjectName & { readonly uid: string },
@@ -46,8 +49,8 @@ async function throwIfRefused(
 }
 
 /**
- * Yields the command's log lines until it exits. If the connection breaks, the log is read again and lines already seen
- * are skipped.
+ * Yields the main container's log lines until the container exits. If the connection breaks, the log is read again and
+ * lines already seen are skipped.
  */
 export async function* linesOf(
   kubernetes: Kubernetes,
@@ -90,7 +93,10 @@ export async function lastLineOf(
   return last;
 }
 
-/** Whether the command has exited or will never start. A service mesh sidecar may keep the pod running afterward. */
+/**
+ * Whether the main container has exited or will never start. The pod's phase alone is not enough, because a service
+ * mesh sidecar may keep the pod running.
+ */
 function hasEnded(pod: Stored<Pod>): boolean {
   const phase = pod.status?.phase;
   return commandState(pod)?.terminated !== undefined || phase === 'Succeeded' || phase === 'Failed';

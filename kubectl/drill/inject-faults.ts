@@ -1,6 +1,6 @@
 /**
- * Injects the faults in turn, repeating while time remains, and waits for recovery after each. Faults never overlap,
- * and none is injected after a problem is found.
+ * Injects the faults of `kubectl quorate drill` one at a time, and waits for recovery after each. The sequence repeats
+ * until the time is up or a problem is found. Meanwhile, the writers (test clients in a Job) write to the cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gap } from '../../cli/drill/gaps.ts';
@@ -13,7 +13,7 @@ import type { WorkloadProgress } from './workload-progress.ts';
 
 export type FaultResult = {
   readonly fault: string;
-  /** The time until the cluster had recovered. */
+  /** The time from injecting the fault until the cluster recovered. */
   readonly took_ms: number;
   /** The longest pause in writes; null if no pause was long enough to report. */
   readonly longest_gap: Gap | null;
@@ -42,8 +42,8 @@ export async function injectFaults(run: FaultRun): Promise<void> {
     if (workload.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
     workload.takeLongestGap();
     await endure(fault, run);
-    // The writers (the drill's test clients) finished during this fault, so its outcome is unknown and is not reported.
-    // The writers report their own findings.
+    // The writers finished during this fault, so its outcome is unknown and is not reported. If they stopped because of
+    // a problem, their own report shows it.
     if (workload.isOver) return;
     const took_ms = Math.round(performance.now() - beganMs);
     tookMs.set(fault, took_ms);
@@ -74,7 +74,7 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
   }
 }
 
-/** Treats a briefly unavailable API server as one more reason why the cluster has not recovered yet. */
+/** Describes what has not recovered yet, or returns null. A transient API server error counts as not recovered. */
 async function currentProblem(target: Target, replaced: readonly Stored<Pod>[]): Promise<string | null> {
   try {
     return await unhealed(target, replaced);

@@ -1,4 +1,7 @@
-/** Determines why a drill cannot start on a RaftCluster, and what has not yet recovered after a fault. Pure. */
+/**
+ * Determines why `kubectl quorate drill` cannot start on a RaftCluster, and what has not yet recovered after a fault.
+ * Pure.
+ */
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { conditionOf } from '../status/cluster-lines.ts';
 
@@ -17,8 +20,8 @@ export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
 
 /**
  * Why the drill's clients cannot log in; null if they can or do not need to.
- * @param isAuthEnabled whether the leader reports that authentication is enabled; undefined if unknown. The spec is not
- * sufficient, because `quorate auth enable` bypasses it.
+ * @param isAuthEnabled whether the leader reports that authentication is enabled; undefined if unknown. This takes
+ * precedence over the spec, because `quorate auth enable` enables authentication without changing the spec.
  */
 export function loginBlocker(
   { spec }: RaftCluster,

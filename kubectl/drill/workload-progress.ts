@@ -1,4 +1,4 @@
-/** The progress that the writers (the test clients in a drill's Job) have reported so far. */
+/** The progress that the writers (the test clients of `kubectl quorate drill`) have reported so far. */
 
 import type { DrillEvent, Report } from '../../cli/drill/events.ts';
 import type { Gap } from '../../cli/drill/gaps.ts';

@@ -29,7 +29,7 @@ export function afterAction(now: Observed, action: Action): Observed | null {
       const after = effect.after(members, Math.max(...members.map(({ id }) => id)) + 1);
       return { ...now, configuration: { ...configuration, config_index: config_index + 1, members: [...after] } };
     }
-    // `settle` makes the member active as soon as its volume is marked with its ID.
+    // Nothing changes yet. settle.ts makes the member active once the operator has marked its volume with its ID.
     case 'Joined':
       return now;
     case 'LeaderChanged':
@@ -63,8 +63,8 @@ export function afterAction(now: Observed, action: Action): Observed | null {
 }
 
 /**
- * The slot (a pod name with its pod and volume) after its volume has grown to this capacity. The member reports all
- * added space as free.
+ * The slot (a StatefulSet ordinal with its pod and volume) after the volume has grown to this capacity. The member
+ * reports all added space as free.
  */
 function withRoom(slot: Slot, capacityBytes: number | null = null): Slot {
   const { volume, report } = slot;
@@ -75,7 +75,7 @@ function withRoom(slot: Slot, capacityBytes: number | null = null): Slot {
   return saying(slot, { disk_free_bytes: free + moreBytes, disk_size_bytes: size + moreBytes });
 }
 
-/** The observation with a new leader. `settle` then makes the other members follow it. */
+/** The observation after a leadership transfer to the member with the ID `leader`. */
 function ledBy(now: Observed, leader: number): Observed {
   return withSlots(now, (slot) => {
     if (slot.report?.kind !== 'Answered' || slot.report.status.state !== 'Member') return slot;
@@ -85,7 +85,7 @@ function ledBy(now: Observed, leader: number): Observed {
   });
 }
 
-/** The slot with these fields changed in its member's status, if the member responds. */
+/** Overrides these fields in the status that the slot's member reports. A member that does not respond is unchanged. */
 function saying(slot: Slot, fields: Partial<ApiStatus>): Slot {
   const { report } = slot;
   return report?.kind === 'Answered'

@@ -1,4 +1,4 @@
-/** Formats a forecast as numbered steps followed by the outcome. */
+/** Formats a forecast (the operator's predicted actions) as numbered steps followed by the outcome. */
 import type { Action } from '../../operator/decide/types.ts';
 import { describeAction } from './describe-action.ts';
 import type { Forecast, Step } from './forecast.ts';
@@ -23,8 +23,8 @@ export function forecastLines(cluster: string, { steps, end, plan }: Forecast): 
 }
 
 /**
- * The actions that are shown without a reason. The message of a `Record` already includes one, and the routine steps
- * for a new member need none.
+ * The actions that are shown without a reason. A `Record` action (a status update) has the reason in its message. The
+ * other two are routine steps for a new member and need no reason.
  */
 const plain: ReadonlySet<Action['kind']> = new Set(['Record', 'MarkVolume', 'Join']);
 

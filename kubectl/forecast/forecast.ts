@@ -16,8 +16,10 @@ export type Step = { readonly action: Action; readonly subject: string; readonly
 export type Forecast = {
   readonly steps: readonly Step[];
   /**
-   * How the forecast ends. `Done`: nothing is left to do. `Waits`: the operator cannot proceed on its own, and `plan`
-   * says what it is waiting for. `Open`: further steps depend on the outcome of the last one.
+   * How the forecast ends:
+   * - `Done`: nothing is left to do.
+   * - `Waits`: the operator cannot proceed on its own, and `plan` says what it is waiting for.
+   * - `Open`: further steps depend on the outcome of the last step.
    */
   readonly end: 'Done' | 'Waits' | 'Open';
   readonly plan: Plan;
@@ -36,8 +38,8 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
     const { action, plan } = decision;
     const next = settle(now, decision);
     if (action === null) {
-      // Even without an action, time passes: child objects are written, pods start and members catch up. The next
-      // action may depend on that.
+      // Even without an action, the state can change: the operator writes child objects, pods start and members catch
+      // up. Stop only when nothing changes, because such a change may enable the next action.
       if (next === now) return { steps, end: plan.action === 'Steady' ? 'Done' : 'Waits', plan };
       now = next;
       continue;

@@ -62,10 +62,10 @@ export async function observeNow(
 }
 
 /**
- * The template hashes as the operator would compute them. The operator's version may differ from the plugin's and
- * produce a different template from the same spec. The plugin therefore compares its own templates from before and
- * after the change. If the two are equal, the change does not affect the pods, and the plugin keeps the operator's
- * hash.
+ * Estimates the pod template hashes that the running operator would compute. The operator's version may differ from the
+ * plugin's and produce a different template from the same spec. The plugin therefore compares its own templates for the
+ * old spec and the new spec. If they are equal, the change does not affect the pods, and the result is the hash that
+ * the StatefulSet already has.
  */
 function hashesLikeOperators(own: TemplateHashes, current: RaftCluster | null, { sets }: Observed): TemplateHashes {
   if (current === null || current.status.observedGeneration !== current.metadata.generation) return own;

@@ -1,7 +1,10 @@
 /**
- * Predicts what happens automatically after a decision if nothing fails: child objects are applied, requested pods
- * start, other pods stop, and members that were told to join become active. Anything that is currently broken stays
- * broken. Pure.
+ * Predicts what happens automatically after the operator makes a decision, if nothing fails:
+ * - The operator applies the child objects, such as StatefulSets.
+ * - The StatefulSets start and stop pods.
+ * - Members that were told to join become active.
+ *
+ * Anything that is currently broken stays broken. Pure.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import { podHost, podName, ports, type SetName, volumeName } from '../../operator/api/names.ts';
@@ -11,10 +14,10 @@ import type { Decision } from '../../operator/decide/types.ts';
 import type { MemberReport, Observed, PodView, SetView, Slot, VolumeView } from '../../operator/observe/types.ts';
 
 const setNames: readonly SetName[] = ['Voters', 'Readers'];
-/** Timestamps are moved back by this much, so that any minimum time for which a pod must be ready has elapsed. */
+/** Pod timestamps are moved back by this much, so that the operator never waits for a pod to be ready long enough. */
 const LONG_AGO_MS = 86_400_000;
 
-/** A placeholder for the URL from which the initial members fetch a restored archive. */
+/** A placeholder for the URL from which the initial members download their data when a cluster is restored. */
 const RESTORED = 'restored';
 
 /** The observation after these automatic changes. Returns the same object if nothing changes. */
@@ -63,8 +66,8 @@ function apply(now: Observed, { desired }: Decision): Observed {
 }
 
 /**
- * The slots of a StatefulSet. A slot is a pod name with its pod and volume. There is one for each ordinal, and one for
- * each volume that a former member left.
+ * The slots of a StatefulSet. A slot is an ordinal with its pod and volume. An ordinal that the StatefulSet no longer
+ * includes keeps its slot as long as its volume exists.
  */
 function slotsOf(now: Observed, set: SetName): Slot[] {
   const live = now.sets[set];
@@ -88,8 +91,8 @@ function rested(pod: PodView, { nowMs }: Observed): PodView {
 }
 
 /**
- * The configuration of a cluster that resumes from hibernation. The members keep their identities, which are recorded
- * in the status and on their volumes.
+ * The Raft membership of a cluster that resumes from hibernation (`replicas: 0`). The members keep their identities,
+ * which are recorded in the RaftCluster's status and on their volumes.
  */
 function wokenConfiguration({ cluster }: Observed, slots: readonly Slot[]): ApiCluster | null {
   const { hasFormed, hibernation, clusterID, members = [] } = cluster.status;
@@ -204,7 +207,7 @@ function asMember(
   now: Observed,
   cluster_id: string,
 ): ApiStatus {
-  // A member that was told to join is assumed to have caught up as soon as its volume is marked with its ID.
+  // Assume that a joining member has caught up as soon as the operator has marked its volume with its member ID.
   const isIn =
     said?.state === 'Member' || slot.volume?.memberId === member.id || now.cluster.status.founding !== undefined;
   const { leader, term, lastIndex } = leaderOf(now);
@@ -278,8 +281,8 @@ function leaderOf({ slots, configuration }: Observed): { leader: number; term: n
 }
 
 /**
- * Adds the replication progress of the responding followers to the leader's status. The progress that the leader
- * reports for other members is unchanged.
+ * Updates the leader's status to show every responding follower as caught up. The progress that the leader reports for
+ * other members is unchanged.
  */
 function withPeers(now: Observed): readonly Slot[] {
   const statuses = now.slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));

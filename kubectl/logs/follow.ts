@@ -8,7 +8,7 @@ import { compareTimes, type LogLine } from './log-line.ts';
 
 export type FollowedPod = {
   readonly name: string;
-  /** Identifies one container instance. It changes on each restart, while the pod name stays the same. */
+  /** An ID of the container instance. It changes on each restart, while the pod name stays the same. */
   readonly run: string;
   /** Whether the container is running. Only then can its log grow. */
   readonly isRunning: boolean;
@@ -45,8 +45,8 @@ export async function follow(
   const followOne = async (pod: FollowedPod): Promise<void> => {
     const since = lastTimes.get(pod.name) ?? null;
     for await (const line of read(pod, since)) {
-      // Skip lines that were already read: the API server's start time has one-second resolution, so it repeats the
-      // last second.
+      // Skip lines that were already read. The API server rounds `since` down to a whole second, so it sends some lines
+      // again.
       if (since !== null && compareTimes(line.time, since) <= 0) continue;
       lastTimes.set(pod.name, line.time);
       waiting.push(line);
@@ -70,7 +70,8 @@ export async function follow(
     if (performance.now() >= nextLookMs) {
       nextLookMs = performance.now() + resyncMs;
       for (const pod of await look()) {
-        // The response ends without an error when the API server loses its connection to the node.
+        // If the log ended although the container is running, the API server lost its connection to the node. That
+        // causes no error, so detect it here and read the log again.
         const isCutOff = pod.isRunning && ended.delete(pod.run);
         if (followed.has(pod.run) && !isCutOff) continue;
         followed.add(pod.run);

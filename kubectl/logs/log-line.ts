@@ -55,8 +55,8 @@ function compare(a: string, b: string): number {
 }
 
 /**
- * Whether a line concerns a cluster. The operator manages many clusters. A line without a cluster name concerns all of
- * them.
+ * Whether a line concerns the given cluster. The operator's log covers many clusters, and a line without a cluster name
+ * concerns all of them.
  */
 export function concerns(line: LogLine, cluster: string): boolean {
   const about = line.entry?.fields['cluster'];
@@ -72,7 +72,7 @@ export function formatLogLine({ time, pod, text, entry }: LogLine, podWidth: num
   const start = `${when}  ${pod.padEnd(podWidth)}  `;
   if (entry === null) return `${start}${text}`;
   const { level, event, fields } = entry;
-  // Omit these two fields: they are on every line, and the pod name is already shown.
+  // Omit `member`, which repeats the pod name, and `pass`, the ID of the operator's reconciliation.
   const { member: _member, pass: _pass, ...others } = fields;
   const details = Object.entries(others).map(([name, value]) => `${name}=${valueText(value)}`);
   return [`${start}${level.toUpperCase().padEnd(5)}`, event, ...details].join(' ').trimEnd();

@@ -1,6 +1,6 @@
 /**
- * The allowlist of Kubernetes object fields in a report. All other fields are omitted, so that an unforeseen annotation
- * or environment variable cannot leak a secret. Pure.
+ * The Kubernetes object fields that `kubectl quorate report` includes. All other fields are omitted, so that an
+ * unforeseen annotation or environment variable cannot leak a secret. Pure.
  */
 import { annotations, labels } from '../../operator/api/names.ts';
 import type { RaftClusterSpec } from '../../operator/api/types.ts';

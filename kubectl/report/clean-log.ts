@@ -1,7 +1,7 @@
 /**
- * Sanitizes log lines for a report. Quorate never logs keys or values on purpose, but the message of an unexpected
- * error may quote one. Quoted text is therefore removed from members' messages. For lines that Quorate did not write,
- * only code locations are kept. Pure.
+ * Sanitizes log lines for `kubectl quorate report`. Quorate never logs keys or values on purpose, but the message of an
+ * unexpected error may quote a key or value. Quoted text is therefore removed from members' messages. Of the lines that
+ * are not JSON, only stack frames and error names are kept. Pure.
  */
 import { parseLogLine } from '../logs/log-line.ts';
 import { scrubbed } from './allowed-fields.ts';

@@ -1,4 +1,7 @@
-/** Collects the parts of a report. A part that cannot be read is recorded as missing and does not affect the others. */
+/**
+ * Collects the files for `kubectl quorate report`. A file that cannot be collected is recorded as missing and does not
+ * affect the others.
+ */
 import { labels, memberContainer } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import {

@@ -1,4 +1,7 @@
-/** Finds possible secrets in objects, so that a report can redact them wherever else they appear. Pure. */
+/**
+ * Finds possible secrets in Kubernetes objects, so that `kubectl quorate report` can also redact them from logs and
+ * messages. Pure.
+ */
 
 /** Environment variables whose values are not secret, and which a useful report needs. */
 const PLAIN_VARIABLES: ReadonlySet<string> = new Set(['POD_NAME', 'POD_NAMESPACE', 'MALLOC_ARENA_MAX']);
@@ -23,8 +26,8 @@ export function secretsIn(object: unknown): string[] {
 }
 
 /**
- * The value of an annotation, if it may be a secret. The annotations of Kubernetes and its tools are skipped: they
- * contain only names, times, or a whole serialized object that would not match any other text.
+ * The value of an annotation, if it may be a secret. The annotations of Kubernetes and its tools are skipped. They
+ * contain only names, times, or a whole serialized object, which would never appear verbatim elsewhere.
  */
 function valueOfAnnotation([name, value]: readonly [string, unknown]): string[] {
   const isPlain = /(?:^|\.)(?:kubernetes\.io|k8s\.io|quorate\.dev|argoproj\.io|helm\.sh)\//.test(name);

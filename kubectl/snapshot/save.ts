@@ -10,7 +10,10 @@ import { verifiedChunks } from '../../node/storage/verified-chunks.ts';
 type Received = AsyncIterable<Uint8Array>;
 type OnProgress = (sizeBytes: number) => void;
 
-/** @throws UserError if the file exists; verification errors */
+/**
+ * @throws UserError if the file exists
+ * @throws SnapshotDamaged or NewerFormat if the snapshot fails verification
+ */
 export async function saveToFile(
   file: string,
   received: () => Promise<Received>,

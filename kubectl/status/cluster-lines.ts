@@ -1,6 +1,6 @@
 /**
- * Summarizes one RaftCluster: first the cause of any problem, then the operator's response, then any other abnormal
- * conditions.
+ * Summarizes one RaftCluster: first the cause of any problem, then what the operator is doing about it, then any other
+ * abnormal conditions.
  */
 
 import { wholeSentence } from '../../operator/api/sentence.ts';

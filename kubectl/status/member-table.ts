@@ -1,6 +1,6 @@
 /**
- * The member table of one RaftCluster. It shows each member's own report, or the operator's view if the member does not
- * respond.
+ * The member table of one RaftCluster. It shows the status that each member reports. For a member that does not
+ * respond, it shows the operator's information from the RaftCluster status.
  */
 import { type Cell, renderTable } from '../../cli/table.ts';
 import type { ApiStatus } from '../../client/types.ts';

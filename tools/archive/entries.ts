@@ -13,8 +13,8 @@ export type ArchiveEntry = {
 };
 
 /**
- * Lists every file below a directory. Only the executable bit is kept, because the other permissions depend on who
- * unpacked the file.
+ * Lists every file below a directory. Of the permissions, only the executable bit is kept, because the others depend on
+ * the umask of the user who unpacked the file.
  * @param isWanted receives the path relative to `directory`; unwanted directories are not traversed
  */
 export function filesBelow(

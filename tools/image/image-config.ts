@@ -10,8 +10,8 @@ export const imageConfig = {
     'SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt',
     'QUORATE_DATA_DIR=/data',
   ],
-  // tini is PID 1. If Node were PID 1, it would ignore a SIGTERM that arrives before its first line runs, and would not
-  // stop.
+  // tini is PID 1. As PID 1, Node would ignore a SIGTERM that arrives before the program has installed its signal
+  // handler, and would keep running.
   Entrypoint: ['/usr/local/bin/tini', '--', '/usr/local/bin/node', '/app/cli/main.js'],
   Cmd: ['auto'],
   WorkingDir: '/data',

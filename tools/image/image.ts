@@ -60,8 +60,8 @@ async function writePlatform(
 ): Promise<PlatformImage> {
   const { platform } = own;
   const isWanted = (file: string): boolean => isModuleFileWanted(file, platform.npm);
-  // The files that change least come first, in their own layer, so that a node running the previous release pulls only
-  // the rest.
+  // The files that change least come first, in their own layer. A Kubernetes node that has the previous release then
+  // pulls only the other layers.
   const layers = [
     systemFiles(platform, { ...own, modules }),
     filesBelow(modules, 'app/node_modules', isWanted),

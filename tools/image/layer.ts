@@ -10,7 +10,7 @@ import { type Descriptor, writeBlob } from './blobs.ts';
 export type Layer = {
   readonly blob: Descriptor;
   /**
-   * The hash of the uncompressed archive, by which a container runtime recognizes a layer that it has already unpacked.
+   * The hash of the uncompressed archive. A container runtime uses it to recognize layers that are already unpacked.
    */
   readonly diffId: `sha256:${string}`;
 };

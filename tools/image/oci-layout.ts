@@ -82,8 +82,9 @@ export function layoutFiles(
 }
 
 /**
- * The entry for `docker load` without the containerd image store. That Docker ignores the index and allows one platform
- * per tag. Each platform gets its own tag, and the plain tag refers to x64.
+ * The manifest.json entry for one platform. `docker load` needs it if Docker does not use the containerd image store.
+ * Docker then ignores the index and allows only one platform per tag. Each platform therefore gets its own tag, and the
+ * plain tag refers to x64.
  */
 function dockerEntry({ platform, config, layers }: PlatformImage, reference: string): object {
   const own = `${reference}-${platform.debian}`;

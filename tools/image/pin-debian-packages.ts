@@ -10,7 +10,7 @@ import { configuredMirrors, packagesIn, SUITE } from './apt-mirrors.ts';
 import { type PinnedPackages, pinsFile } from './pinned-packages.ts';
 import { platforms } from './platforms.ts';
 
-/** The packages with the init process and with the libraries that Node and the RocksDB binding link to. */
+/** The init process (tini), and the libraries that Node and the RocksDB binding link to. */
 const ofEachPlatform = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6', 'tini'];
 const ofAllPlatforms = ['ca-certificates'];
 

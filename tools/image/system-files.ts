@@ -24,8 +24,8 @@ export function systemFiles(
   const binding = path.join(modules, `rocksdb-native/prebuilds/linux-${npm}/rocksdb-native.node`);
   const directories = ['lib', 'usr/lib'].map((directory) => path.join(debian, directory, triplet));
   const libraries = [...librariesOf([node, tini, binding], directories)]
-    // Executables refer to the loader by path, so it is added separately below. Libraries that refer to it by name get
-    // the same instance.
+    // Skip the dynamic loader, which is added below at the path that executables expect. A library that links to the
+    // loader by name uses the copy that is already loaded.
     .filter(([name]) => name !== path.basename(loader))
     .map(([name, copyOf]) => ({ path: `lib/${triplet}/${name}`, content: { copyOf }, mode: 0o644 }));
   return [

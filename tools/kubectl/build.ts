@@ -35,7 +35,8 @@ export type KubectlOptions = {
 };
 
 /**
- * Writes `kubectl-quorate-VERSION-PLATFORM.tar.gz` and `quorate.krew.yaml` to the directory. @returns the file names
+ * Writes `kubectl-quorate-VERSION-PLATFORM.tar.gz` and `quorate.krew.yaml` to the directory.
+ * @returns the file names
  */
 export async function buildKubectl(
   directory: string,
@@ -77,9 +78,9 @@ export async function buildKubectl(
 }
 
 /**
- * Builds a single executable from Node and the bundle. The current Node process assembles it, so `program` may be for
+ * Builds a single executable from the bundle and `program`, a Node binary. That binary is never run, so it may be for
  * another architecture.
- * @returns its path in `directory`
+ * @returns the path of the executable, in `directory`
  */
 export function singleFile({ code }: Bundle, program: string, directory: string): string {
   const output = 'kubectl-quorate';
@@ -96,7 +97,8 @@ export function singleFile({ code }: Bundle, program: string, directory: string)
       execArgv: ['--use-system-ca'],
     }),
   );
-  // These names are embedded in the executable. Absolute paths would make the build irreproducible.
+  // Use relative paths: the file names are embedded in the executable, so absolute paths would make the build
+  // irreproducible.
   execFileSync(process.execPath, ['--build-sea', 'sea.json'], { cwd: directory, stdio: 'pipe' });
   return path.join(directory, output);
 }

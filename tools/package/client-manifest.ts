@@ -34,8 +34,8 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
 }
 
 /**
- * The version range of a dependency. A library lets the application choose the version, so that the application has a
- * single copy and gets fixes immediately.
+ * Turns an exact version into a caret range. The application can then share one copy of the dependency with this
+ * library, and gets fixes immediately.
  */
 function compatible(version: string | undefined): string {
   if (version === undefined) throw new Error('a dependency of the client is missing from package.json');

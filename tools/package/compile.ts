@@ -24,7 +24,7 @@ const assets = [
 export function compileProduct(directory: string): void {
   // Skip type checking: `npm run check` covers it, and it would make this step four times slower.
   runCompiler(['--project', import.meta.dirname, '--outDir', path.resolve(directory), '--noCheck']);
-  // In a child process, because esbuild's synchronous API does not support plugins.
+  // Bundle in a child process: this function is synchronous, and esbuild's synchronous API does not support plugins.
   runScript(path.join(import.meta.dirname, 'bundle-client-node.ts'), [directory]);
   for (const asset of assets) {
     const target = path.join(directory, asset.directory);

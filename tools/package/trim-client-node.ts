@@ -7,7 +7,7 @@ const root = path.join(import.meta.dirname, '../..');
 export const trimClientNode: Plugin = {
   name: 'trim-client-node',
   setup(build) {
-    // KubeConfig needs two names from the index of the generated API clients, which would add 600 KB.
+    // KubeConfig needs only two exports from the index of the generated API clients. The whole index would add 600 KB.
     build.onLoad({ filter: /client-node[/\\]dist[/\\]gen[/\\]index\.js$/ }, () => ({
       contents: `export { createConfiguration } from './configuration.js';
         export { ServerConfiguration } from './servers.js';`,
@@ -16,7 +16,8 @@ export const trimClientNode: Plugin = {
     build.onResolve({ filter: /^undici$/ }, ({ importer, kind }) =>
       importer.includes('node_modules') ? build.resolve('undici', { kind, resolveDir: root }) : undefined,
     );
-    // An optional import of `debug`. The bundle must not depend on whether another tool installed it.
+    // The `debug` package imports supports-color if it is installed. Exclude it, so that the bundle does not depend on
+    // whether another tool installed it.
     build.onResolve({ filter: /^supports-color$/ }, () => ({ external: true }));
   },
 };

@@ -18,7 +18,7 @@ export async function createDirectoryAtomically(
   const work = mkdtempSync(path.join(os.tmpdir(), 'quorate-release-'));
   try {
     await fill(unfinished, work);
-    // A temporary directory is readable only by its owner, but a web server runs as another user.
+    // mkdtemp makes the directory readable only by its owner. A web server that publishes it runs as another user.
     chmodSync(unfinished, 0o755);
     if (existsSync(target)) rmdirSync(target);
     renameSync(unfinished, target);

@@ -20,9 +20,9 @@ export function writeChecksums(directory: string): void {
 }
 
 /**
- * Signs with ssh-keygen, which reads the key, prompts for its passphrase, or delegates to an agent or a hardware token.
- * Maintainers already have such a key for git, and ssh-keygen is available for verification on every system;
- * docs/internals/releasing.md has the command.
+ * Signs the checksums with ssh-keygen, because maintainers already have an SSH key for git and every system has
+ * ssh-keygen for verification. docs/internals/releasing.md has the verification command. ssh-keygen itself handles
+ * passphrases, agents and hardware tokens.
  * @param key a private key file, or a public key file whose private key is in an agent
  */
 export function signChecksums(directory: string, key: string): void {

@@ -46,7 +46,9 @@ try {
   process.exitCode = 1;
 }
 
-/** Makes npm also run under the pinned Node, because another version may compress differently. */
+/**
+ * Makes npm run under the same pinned Node as this process. Another Node version may compress the tarballs differently.
+ */
 function preferPinnedNode(): void {
   process.env['PATH'] = `${path.dirname(process.execPath)}${path.delimiter}${process.env['PATH']}`;
 }

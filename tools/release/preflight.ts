@@ -1,4 +1,4 @@
-/** Finds all problems that block a release at once, before any slow step starts. */
+/** Checks a release's prerequisites before any slow step starts, and reports all problems together. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { APT_HELPER } from '../image/debian-packages.ts';
 import { isRepository } from '../image/image-reference.ts';
@@ -54,7 +54,7 @@ function checkWorkingTree(): readonly string[] {
   return [`the working tree has uncommitted changes; commit or stash them (git stash -u):\n  ${some}${more}`];
 }
 
-/** Rejects a version that is already released: nodes cache images by name, so they would keep running the old image. */
+/** Rejects a version that is already released. Kubernetes nodes cache images by name and would run the old image. */
 function checkVersion(version: string): readonly string[] {
   const same = releases.findLast((release) => release.version === version);
   if (same !== undefined) {

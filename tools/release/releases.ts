@@ -4,7 +4,7 @@
  */
 export type Release = {
   readonly version: string;
-  /** The full commit hash. It identifies the release, because the first three share one version. */
+  /** The full commit hash. It identifies the release, because the first three releases share one version number. */
   readonly commit: string;
   /** The newest data format that the release supports. */
   readonly newestFormat: number;

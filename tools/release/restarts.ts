@@ -1,7 +1,7 @@
 /**
- * Determines whether an operator upgrade restarts members even if their image stays the same. The operator restarts a
- * pod whose hash differs from that of the template generated from the RaftCluster. This file therefore compares the
- * hashes that the previous release's code and the current code compute for the same clusters.
+ * Determines whether an operator upgrade restarts members even if their image stays the same. The operator generates a
+ * pod template from each RaftCluster, and restarts pods that were created from a template with a different hash. This
+ * file therefore computes the hashes of the same clusters with the previous release's code and with the current code.
  */
 import { globSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';

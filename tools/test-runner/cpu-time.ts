@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 const TICKS_PER_SECOND = 100;
 
 /**
- * The CPU time of all exited children, including the descendants that they waited for. Returns null except on Linux,
- * where /proc provides it without a system call.
+ * The CPU time of all exited children, including the descendants that they waited for. The value comes from /proc, so
+ * it is null on systems other than Linux.
  */
 export function cpuSecondsOfChildren(): number | null {
   if (process.platform !== 'linux') return null;

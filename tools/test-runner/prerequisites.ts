@@ -51,7 +51,7 @@ export const prerequisites = {
     advice: 'see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
   }),
   go: { description: 'Go 1.26 or later', isMet: hasRecentGo, remedy: fromCondaForge('go', 'go-nocgo=1.26') },
-  // Built from source, so a file that needs it also declares `go`.
+  // The remedy builds etcd from source, so a test file that needs `etcd` also declares `go`.
   etcd: programs(['etcd', 'etcdctl', 'etcdutl'], {
     command: Object.entries({ etcd: 'server', etcdctl: 'etcdctl', etcdutl: 'etcdutl' })
       .map(

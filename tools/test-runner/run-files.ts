@@ -55,7 +55,7 @@ export async function runTests(queue: string[], totals: Totals): Promise<void> {
 /** Runs one file. Its output is printed in one piece, because other files run concurrently. */
 async function runFile(file: string, totals: Totals): Promise<void> {
   const beganMs = performance.now();
-  // Do not attribute the static checks to the first file.
+  // Take a baseline, so that the CPU time of the static checks does not count toward the first file.
   countedCpuSeconds ??= cpuSecondsOfChildren();
   const stream = run({ files: [file], timeout: FILE_TIMEOUT_MS, signal: deadline });
   const lastOutput = new LastOutput();
@@ -73,7 +73,7 @@ async function runFile(file: string, totals: Totals): Promise<void> {
 
 let countedCpuSeconds: number | null = null;
 
-/** The CPU time of the children that exited since the last call, which is the process of the file that just ran. */
+/** The CPU time of the child processes that exited since the last call. This is the time of the file that just ran. */
 function countCpuSeconds(): number | null {
   const seconds = cpuSecondsOfChildren();
   if (seconds === null) return null;
@@ -149,8 +149,8 @@ function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void
 }
 
 /**
- * How a file's process exited, if it did so without reporting a failed test. In that case the runner only says "test
- * failed".
+ * Describes how a file's process exited, for a process that died without reporting a failed test. Node's test runner
+ * only says "test failed" in that case.
  */
 function describeExit(error: Event['details']['error']): string | null {
   if (typeof error?.signal === 'string') return `process was killed by ${error.signal}; last output:`;

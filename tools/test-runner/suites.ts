@@ -1,10 +1,13 @@
 /** Assigns every test file to one suite. docs/internals/testing.md describes the suites. */
 import type { PrerequisiteName } from './prerequisites.ts';
 
-/** Maps a path prefix to the prerequisites of the test files under it. The longest prefix of any suite wins. */
+/**
+ * Maps a path prefix to the prerequisites of the test files under it. If several prefixes match a file, the longest one
+ * applies, even across suites.
+ */
 type Suite = Readonly<Record<string, readonly PrerequisiteName[]>>;
 
-/** `npm test`. It needs only Node, so the type allows no prerequisites. */
+/** The suite that `npm test` runs. It must need only Node, so its type allows no prerequisites. */
 const core: Readonly<Record<string, readonly []>> = {
   'backup/': [],
   'bench/': [],

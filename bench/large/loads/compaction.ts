@@ -5,7 +5,7 @@ import type { Load } from '../load.ts';
 import { cpuSecondsOf, secondsSince, withEtcdClient } from '../members.ts';
 import { KEYS_PREFIX, keyOf } from '../store/fill-store.ts';
 
-/** Keys are deleted in batches, because one large delete is a separate load. */
+/** Keys are deleted in batches. delete-prefix.ts measures a single large delete. */
 const BATCH_KEYS = 1000;
 const SHARE = 0.05;
 

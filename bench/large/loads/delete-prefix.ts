@@ -44,8 +44,8 @@ function loadOf(name: string, setting: string, members: StartOptions): Load {
             return null;
           });
           report('time until the keys are deleted', secondsSince(startedMs), 's');
-          // A member may respond first and generate the events afterward. It must serve other clients during that time
-          // too.
+          // A member may respond to the delete first and generate the watch events afterward. Keep measuring until
+          // then, because the member must still serve other clients.
           await waitFor(cluster, 'the event of the last key', async () => watch.isNotified || null);
           report('time until a watcher of the last key is notified', secondsSince(startedMs), 's');
         };

@@ -1,4 +1,7 @@
-/** Lists each prefix in turn and deletes most of its keys. Any cache of range results must release them. */
+/**
+ * Lists each prefix in turn and deletes most of its keys. A member that caches range results must free the deleted
+ * keys, or its memory grows.
+ */
 
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';

@@ -1,6 +1,6 @@
 /**
- * Kills a follower with SIGKILL and restarts it. It serves requests once it has replayed its log, regardless of the
- * size of its store.
+ * Kills a follower with SIGKILL and restarts it. The follower serves requests as soon as it has replayed its Raft log,
+ * regardless of the size of its store.
  */
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, followerOf, killAndRestart, residentMiB, secondsSince } from '../members.ts';

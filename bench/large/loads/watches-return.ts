@@ -7,7 +7,7 @@ import { PacedPuts } from '../paced-puts.ts';
 import { ReturningWatches } from '../returning-watches.ts';
 
 const PREFIX = 'watched/';
-/** Each watched key is written once per round. Unwatched keys receive ten times as many puts. */
+/** Each watched key is written once in this interval. The unwatched keys together receive ten times as many puts. */
 const ROUND_SECONDS = 5;
 const OTHER_PUTS = 10;
 /** Beyond this number, watches share keys, so that the put rate does not grow with the number of watches. */
@@ -47,7 +47,8 @@ export const watchesReturn: Load = {
           );
           const seconds = secondsSince(killedMs);
           report('time until all watches are live again', seconds, 's');
-          // That time is at least one round of writes, no matter how quickly the watches resume.
+          // A watch counts as live only after its next event, so the time above is at least ROUND_SECONDS. The event
+          // delay has no such minimum.
           report('longest event delay', watches.longestDelayMs / 1000, 's');
           report(`watches not resumed within ${RECOVERY_TIMEOUT_SECONDS} s`, size - watches.live, '');
           report('background puts during recovery', (others.acknowledged - putsBefore) / seconds, '/s');

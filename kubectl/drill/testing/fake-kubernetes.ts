@@ -1,6 +1,7 @@
 /**
- * A fake of the Kubernetes features that a drill uses: a RaftCluster with three pods, which are recreated with a new
- * UID, and a Job whose log imitates the writers (the drill's test clients).
+ * A fake of the Kubernetes features that `kubectl quorate drill` uses:
+ * - a RaftCluster with three pods, each of which is recreated with a new UID when it is deleted
+ * - a Job whose log imitates the writers (the drill's test clients)
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillEvent, Report } from '../../../cli/drill/events.ts';
@@ -11,7 +12,7 @@ import { clusterOf } from '../../../operator/resources/testing/specs.ts';
 import type { Kubernetes } from '../../access/kubernetes.ts';
 
 export type Script = {
-  /** The fault at which the writers finish, and the problem that they then report. */
+  /** The number of faults after which the writers finish. `why` is the problem that they then report. */
   readonly endAt: number;
   readonly why?: string;
   /** Whether the writers are killed at that point and report nothing. */
@@ -27,7 +28,7 @@ export type Script = {
 };
 
 const STEP_MS = 1;
-/** The number of requests for which a replaced pod is unavailable. */
+/** A replaced pod is listed again after this many list requests. */
 const AWAY = 2;
 
 export class FakeKubernetes {
@@ -124,7 +125,7 @@ export class FakeKubernetes {
     // The writers stop early and report when their Job is deleted.
     for (let writes = 1, told = 0; this.#faults < endAt && this.jobs > 0; writes++) {
       await sleep(STEP_MS, undefined, { signal });
-      // Each fault produces a gap of a different length.
+      // Each fault produces a gap (a pause in writes) of a different length.
       if (told < this.#faults) yield line({ kind: 'Gap', time_ms: 0, gap_ms: 100 * ++told, stalled_ms: 0, errors: [] });
       else yield line({ kind: 'Progress', time_ms: 0, writes, reads: writes });
     }

@@ -1,4 +1,4 @@
-/** A member has been parked for longer than a bootstrap or join takes. */
+/** A member has been parked (running, but not participating in Raft) for longer than a bootstrap or join takes. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

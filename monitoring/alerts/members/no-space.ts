@@ -1,4 +1,4 @@
-/** A volume is so full that writes that grow the store are rejected. */
+/** A volume is nearly full, so writes that would grow the store are rejected. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** A standby is falling behind its source cluster. */
+/** A standby cluster is falling behind the cluster that it replicates. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -6,8 +6,7 @@ export const backupOverdue: Alert = {
   name: 'QuorateBackupOverdue',
   severity: 'warning',
   for: '5m',
-  // Ignore two reasons. After a single failed backup, the next scheduled backup may succeed. Log archiving has its own
-  // alert.
+  // Ignore BackupFailed, because the next scheduled backup may succeed. Ignore LogNotArchived, which has its own alert.
   expr: (labels) => `${condition('BackedUp', 'False', labels, ['BackupFailed', 'LogNotArchived'])} == 1`,
   summary: '{{ $labels.namespace }}/{{ $labels.name }} has had no verified backup for two schedule periods',
   description:

@@ -1,4 +1,4 @@
-/** Log archiving has stopped. Members retain only a limited log, so a long outage leaves a gap in the archive. */
+/** Archiving of the Raft log has stopped. Members truncate their logs, so a long outage leaves a gap in the archive. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** Reconciliations are failing, or their writes are rejected. */
+/** Reconciliations are failing, or the API server rejects the operator's writes. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 
