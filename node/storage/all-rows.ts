@@ -4,7 +4,7 @@ import { keyAfter } from '../store/key-range.ts';
 import { SMALL_ROWS_FROM } from '../store/rows/row-keys.ts';
 
 const FIRST = Buffer.alloc(0);
-/** No table prefix in the store starts with this byte. */
+/** Sorts after all rows, because no row key starts with this byte. */
 const END = Buffer.from([0xff]);
 
 const PAGE = { pageRows: 4096, pageBytes: 1 << 20 };

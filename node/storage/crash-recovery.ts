@@ -1,7 +1,8 @@
 /**
  * Decides how startup handles every combination of files that a crash can leave: the record (directory-record.ts), the
- * state directories (each a RocksDB database) and the log. The record is replaced atomically. A new state comes from a
- * snapshot or a grant (an accepted bootstrap or recovery record), and is installed in this order:
+ * state directories (each a RocksDB database) and the log. The record is replaced atomically. The log's base is the
+ * position just before its first entry. A new state comes from a snapshot, a bootstrap or a quorum recovery, and is
+ * installed in this order:
  *
  * 1. Flush the new state.
  * 2. Write the record with `isLogRestarted` false.
@@ -15,19 +16,19 @@
  * |------------------|-----------|--------------|---------------------------|---------------------------------|-----------------|
  * | absent           | -         | none         | absent                    | during the first startup        | Initialize      |
  * | absent           | -         | some         | any, or present           | never                           | DataDamaged     |
- * | no current state | -         | any          | any                       | parked, joining, during a grant | Continue        |
+ * | no current state | -         | any          | any                       | before a first state is current | Continue        |
  * | current          | absent    | any          | any                       | never                           | DataDamaged     |
  * | restart pending  | present   | any          | base <= state's position  | between the two record writes   | RestartLog      |
  * | restart pending  | present   | any          | base > state's position   | never                           | DataDamaged     |
  * | log restarted    | present   | any          | base < state's position   | never                           | DataDamaged     |
  * | log restarted    | present   | any          | base >= state's position  | at any other time               | Continue        |
  *
- * A pending log restart is performed even if the base is already correct, because the log may hold later entries that
- * the new state has superseded. Nothing is appended between the two record writes, so repeating the restart loses
+ * Startup performs a pending log restart even if the base is already correct, because the log may hold later entries
+ * that the new state has superseded. Nothing is appended between the two record writes, so repeating the restart loses
  * nothing.
  *
- * Startup removes all other states, which are leftovers of grants and snapshot transfers. It then checks that the
- * applied state is consistent with the log (`checkApplied`).
+ * Startup removes all other states, which are leftovers of interrupted installations and snapshot transfers. It then
+ * checks that the applied state is consistent with the log (`checkApplied`).
  */
 import type { DirectoryRecord } from './directory-record.ts';
 import type { LogPosition, RestoredLog } from './types.ts';

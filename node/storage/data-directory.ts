@@ -58,7 +58,7 @@ export type StateOrigin =
       readonly kind: 'Recovery';
       readonly record: RecoveryRecord;
       readonly memberId: number;
-      /** Log entries that must first be applied to the survivor's rows. */
+      /** Log entries that the survivor has not applied yet. They are applied before the recovery. */
       readonly tail: readonly Entry[];
     };
 
@@ -69,7 +69,7 @@ export type DataDirectoryOptions = {
   readonly openEngine: (directory: string) => Promise<Engine>;
   /** If absent, snapshots are always sent as rows. */
   readonly engineFiles?: EngineFiles;
-  /** Send snapshots as rows even with `engineFiles`. Snapshots of files can still be received. */
+  /** Whether to send snapshots as rows even with `engineFiles`. The member can still receive snapshots as files. */
   readonly sendsRowsOnly?: boolean;
   /** Turns the engine's rows (none for a new cluster) into the cluster's initial state. */
   readonly initializeState: (engine: Engine, origin: StateOrigin) => Promise<void>;
@@ -103,8 +103,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     return openRecorded(options, await createRecord(options), found);
   }
   try {
-    // A process that died before its fsync may have left this record only in the page cache. If the record were lost
-    // later, the previous record would reappear. Startup would then restart a log that holds acknowledged entries.
+    // A process that died before its fsync may have left this record only in the page cache. A later power loss would
+    // bring back the previous record. That record could make startup discard a log with acknowledged entries.
     await disk.syncDirectory(directory);
     return await openRecorded(options, record, found);
   } catch (error) {
@@ -143,10 +143,7 @@ const LOG_DIRECTORY = 'log';
 const NOWHERE: LogPosition = { index: 0, term: 0 };
 const BOOTSTRAP_POSITION: LogPosition = { index: 1, term: 1 };
 
-/**
- * Makes a new directory's own entry durable, and those of its parents. Otherwise a crash could lose all of its
- * contents.
- */
+/** Syncs all ancestors of a new directory. Otherwise a crash could lose the directory with all its contents. */
 async function syncParents(disk: Disk, directory: string): Promise<void> {
   for (let parent = dirname(directory); ; parent = dirname(parent)) {
     await disk.syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
@@ -263,7 +260,7 @@ class OpenDataDirectory implements DataDirectory {
       if (grant === this.identity.grant) return;
       const snapshot = this.#engine!.snapshot();
       try {
-        // The new state is a copy, so a crash before the record refers to it leaves this member unchanged.
+        // Recovery works on a copy of the state. A crash before the copy becomes current leaves this member unchanged.
         const { term } = this.#segments.state.hardState;
         await this.#createInitialState(grant, { kind: 'Recovery', record, memberId, tail }, allRows(snapshot), {
           term,
@@ -390,8 +387,8 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   /**
-   * Makes a staged state current, in the order described in crash-recovery.ts. An error here terminates the process,
-   * and the next startup completes the work.
+   * Makes a newly built state current, in the order described in crash-recovery.ts. An error here terminates the
+   * process, and the next startup completes the work.
    */
   async #makeCurrent(
     staged: StagedState,
@@ -406,8 +403,8 @@ class OpenDataDirectory implements DataDirectory {
       current: {
         folder: staged.stateDirectory,
         position: { index, term },
-        // The hard state may lag behind the new state. The state itself proves that its index is committed and its term
-        // has begun.
+        // The hard state may lag behind the new state. Raise it, because an applied entry is committed and its term has
+        // begun.
         hardState: { ...hardState, term: Math.max(hardState.term, term), commit: Math.max(hardState.commit, index) },
         isLogRestarted: false,
       },

@@ -6,7 +6,10 @@ import type { Identity } from './types.ts';
 export class DataDamaged extends Error {
   readonly file: string;
   readonly offset: number;
-  /** The data directory's identity, if it is still readable. A parked member reports it in its status. */
+  /**
+   * The data directory's identity, if it is still readable. A member that has stopped participating because of the
+   * damage reports it in its status.
+   */
   identity: Identity | null = null;
   constructor(file: string, offset: number, what: string, options?: ErrorOptions) {
     super(
@@ -35,7 +38,10 @@ export class NewerFormat extends Error {
   }
 }
 
-/** Thrown when a bootstrap, join or recovery record conflicts with the data directory's identity or existing grant. */
+/**
+ * Thrown when a bootstrap, join or recovery record conflicts with the data directory's identity, or with the record
+ * that the directory has already accepted.
+ */
 export class GrantConflict extends Error {
   constructor(message: string) {
     super(message);

@@ -29,8 +29,8 @@ export function grantBootstrap(identity: Identity, record: BootstrapRecord, memb
 }
 
 /**
- * Returns the grant after accepting a join record. Its peers are only hints until the first snapshot arrives, so a
- * later record may list different ones.
+ * Returns the grant after accepting a join record. A repeated join record may list different peers, because they are
+ * only hints until the first snapshot arrives.
  */
 export function grantJoin(identity: Identity, record: JoinRecord): Grant {
   const { grant } = identity;

@@ -84,7 +84,7 @@ async function neededBytes(
   if (inputBytes <= spareBytes) return inputBytes;
   const pieceBytes = await db.approximateSize(from, to);
   const leftBytes = await bytesOfRows(reader, from, to);
-  // The files extend beyond the range. Assume that they have the same fraction of live rows outside it.
+  // The input files also hold rows outside the range. Assume that the same fraction of those rows is live.
   return Math.ceil(inputBytes * Math.min(1, leftBytes / Math.max(1, pieceBytes)));
 }
 
@@ -97,10 +97,7 @@ async function bytesOfRows(reader: EngineReader, from: Boundary, to: Boundary): 
   return bytes;
 }
 
-/**
- * Finds the end of the next range to compact: the files of the range total between half and all of `PIECE_BYTES`, if
- * possible.
- */
+/** Finds the end of the next range to compact. If possible, its size is between half and all of `CHUNK_BYTES`. */
 async function endOfPiece(db: RocksDB, from: Boundary): Promise<Boundary> {
   if ((await db.approximateSize(from, END)) <= CHUNK_BYTES) return END;
   let [low, high] = [from, END];

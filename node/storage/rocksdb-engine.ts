@@ -101,7 +101,7 @@ export class RocksDbReader implements EngineReader {
     const { limit, maxBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
     if (limit <= 0 || Buffer.compare(from, to) >= 0) return [];
     const perFetch = maxBytes === undefined ? ROWS_PER_FETCH : rowsPerBoundedFetch(hasSmallValues || keysOnly);
-    // Requesting one row more than the limit lets the binding see that a fetch of `limit` rows was the last.
+    // With space for one extra row, the binding detects the end of the scan without another fetch.
     const capacity = Math.min(limit + 1, perFetch);
     const iterator = this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, limit, capacity });
     return withDatabaseErrors(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
@@ -133,7 +133,6 @@ export class RocksDbReader implements EngineReader {
   }
 }
 
-/** Each fetched row could have the maximum size. */
 function rowsPerBoundedFetch(hasSmallRows: boolean): number {
   return hasSmallRows ? SMALL_ROWS_PER_BOUNDED_FETCH : ROWS_PER_BOUNDED_FETCH;
 }
@@ -213,8 +212,8 @@ const EMPTY = Buffer.alloc(0);
 
 /**
  * Adds the database's path to an error from the binding, and classifies corruption, which the binding reports only in
- * the message. Transient errors, a full disk and permission errors are not corruption, and must not cost a member its
- * data.
+ * the message. Transient errors, a full disk and permission errors are not corruption, because a member that reports
+ * corruption must be replaced and loses its data.
  */
 async function withDatabaseErrors<T>(directory: string, outcome: Promise<T>): Promise<T> {
   try {

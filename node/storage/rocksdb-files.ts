@@ -25,7 +25,7 @@ const CURRENT = 'CURRENT';
 export const rocksDbFiles: EngineFiles = {
   async keep(from, to, read) {
     const manifest = await linkState(from, to);
-    // Some links point to SST files that the engine is still writing, so never open them for writing.
+    // Open the copy read-only, because some hard links point to SST files that the engine is still writing.
     const db = new RocksDB(to, { ...LOW_MEMORY_OPTIONS, readOnly: true });
     await db.ready();
     try {

@@ -14,15 +14,15 @@ import type { EngineFiles, SnapshotHeader, SnapshotToSend } from './types.ts';
 export type FilesPlace = { readonly disk: Disk; readonly states: StateDirectories; readonly engineFiles: EngineFiles };
 
 /**
- * Free space reserved for the log and for compactions. It also keeps a member above its default free space limit for
- * writes.
+ * Free space reserved for the log and for compactions. It also keeps free space above the default threshold at which a
+ * member rejects writes.
  */
 const RESERVED_BYTES = 512 * 1024 * 1024;
 
 /**
  * Whether the disk has enough free space to pin files of this total size. The size includes deleted data. Hard links
- * keep the files on disk after compaction has rewritten them. Compaction may rewrite all of them: on the sender during
- * the transfer, and on the receiver during verification.
+ * keep the old files on disk after compaction has rewritten them, so the space may be needed twice. This can happen on
+ * the sender during the transfer, and on the receiver during verification.
  */
 export function hasSpaceToPinFiles(freeBytes: number, filesBytes: number): boolean {
   return freeBytes >= filesBytes + RESERVED_BYTES;

@@ -20,7 +20,7 @@ export type InitialMember = {
   readonly peerAddress: string;
   /** Set if the member has several peer URLs. */
   readonly peerUrls?: readonly string[];
-  /** Empty for a member that had not started. It claims its ID later, through the log. */
+  /** Empty for a member that had not started. A later log entry fills it in when the member joins. */
   readonly incarnation: Incarnation;
 };
 
@@ -51,7 +51,8 @@ export type JoinRecord = {
 };
 
 /**
- * The instruction to continue alone under a new cluster ID after quorum loss (operator contract, "Quorum recovery").
+ * The instruction to continue alone under a new cluster ID after quorum loss (see "Quorum recovery" in the operator
+ * contract).
  */
 export type RecoveryRecord = { readonly clusterId: ClusterId; readonly nonce: string };
 
@@ -115,7 +116,7 @@ export interface RaftLog {
   close(): Promise<void>;
 }
 
-/** A snapshot being received. Its rows go to a new state directory that nothing refers to yet. */
+/** A snapshot being received. Its rows go to a new state directory that is not in use yet. */
 export interface IncomingSnapshot {
   /**
    * Writes the next chunk from a `SnapshotSource`, starting with chunk 0. Throws `SnapshotDamaged` if its hash does not
@@ -132,7 +133,7 @@ export interface IncomingSnapshot {
 /** A snapshot for another member. The same `id` always yields the same chunks. */
 export interface SnapshotToSend {
   readonly id: string;
-  /** The position and membership of the content. */
+  /** The log position and membership of the snapshot's state. */
   readonly header: SnapshotHeader;
   /** Yields the chunks from number `from` onward. The last chunk is marked, and its hash covers all of them. */
   chunks(from: number): AsyncIterable<Buffer>;
@@ -141,17 +142,17 @@ export interface SnapshotToSend {
 
 /** A row-based snapshot, which can also be saved as a backup. */
 export interface SnapshotSource extends SnapshotToSend {
-  /** The content, for export to another format. */
+  /** The snapshot's rows, for export to another format. */
   readonly rows: EngineReader;
 }
 
 export type StateFile = { readonly name: string; readonly sizeBytes: number };
 
-/** Operations of an engine whose files can seed another member. Directories are given as paths. */
+/** Operations of an engine whose files can be sent to another member as a snapshot. Directories are given as paths. */
 export interface EngineFiles {
   /**
-   * Creates a checkpoint, without copying rows, of the flushed state of the engine that is running in `from`. The
-   * checkpoint goes to the empty directory `to`. Later writes to the engine do not affect it.
+   * Creates a checkpoint of the running engine in `from`, in the empty directory `to`. It holds the flushed state, and
+   * no rows are copied. Later writes to the engine do not affect the checkpoint.
    *
    * @param read a function that is called with the checkpoint's state
    * @returns the checkpoint's files, and the result of `read`
@@ -191,7 +192,8 @@ export interface DataDirectory {
   readonly identity: Identity;
   readonly log: RaftLog;
   /**
-   * The log's contents after opening or after a grant. They are released on the first append, and later access throws.
+   * The log's contents at startup, or after a new state was installed. Access throws after the first append, which
+   * releases them from memory.
    */
   readonly restored: RestoredLog;
   /**

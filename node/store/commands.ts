@@ -12,9 +12,8 @@ type Kind = Command['kind'];
 
 type Traits<C extends Command> = {
   /**
-   * The first cluster format in which all members support the command. Older members would exit when they read its
-   * entry. If an old command has gained a new option, this is a function that returns the format for the options in
-   * use.
+   * The first data format that allows the command. A member that lacks this format would exit when it read the entry.
+   * This is a function if the format depends on the options that the command uses.
    */
   readonly since: number | ((command: C) => number);
   /**
@@ -26,13 +25,13 @@ type Traits<C extends Command> = {
    * Whether the command is rejected while a member is marked corrupt. As in etcd, this covers key and lease operations.
    */
   readonly failsIfCorrupt: boolean;
-  /** Whether the command is rejected on a standby, which takes its keys, leases and users from its source. */
+  /** Whether the command is rejected on a standby, which copies keys, leases and users from its source cluster. */
   readonly failsIfFollowing: boolean;
   /** Whether the command grows the store, and is therefore rejected while a disk or the quota is full. */
   readonly grows: boolean | ((command: C) => boolean);
   /**
-   * The size of the keys and values that the command carries. 0 means that it names no keys, so nothing is prefetched
-   * for it and it never waits for a range tombstone.
+   * The size of the keys and values that the command carries. 0 means that the command names no keys. The store then
+   * prefetches nothing for it, and never delays it for a range delete that is still in progress.
    */
   readonly bytes: 0 | ((command: C) => number);
   /** Whether the result can be much larger than the command. */
@@ -285,9 +284,7 @@ export function mayHaveLargeResult(command: Command): boolean {
   return typeof hasLargeResult === 'boolean' ? hasLargeResult : hasLargeResult(command);
 }
 
-/**
- * The cast is needed because TypeScript cannot tell that each function in the table receives a command of its own kind.
- */
+/** TypeScript cannot tell that each function in the table gets a command of its own kind, hence the cast. */
 function traitsOf({ kind }: Command): Traits<Command> {
   return COMMANDS[kind] as Traits<Command>;
 }

@@ -1,8 +1,12 @@
 /**
- * The store's caches of engine state: rows (RocksDB key-value pairs) known to be absent, the newest versions of keys
- * and ranges, key counts of ranges, and the keys of leases. Like the watch hub, they are updated when each batch
- * becomes visible to readers. Changes that have not reached the engine are held in `WriteBuffer`, which never evicts
- * them.
+ * The store's caches of RocksDB data. They hold:
+ * - a filter of rows (RocksDB key-value pairs) that do not exist;
+ * - the newest versions of keys and ranges;
+ * - the key counts of ranges;
+ * - the keys attached to leases.
+ *
+ * The caches are updated when a batch of entries becomes visible to readers. Eviction is safe, because `WriteBuffer`
+ * holds the changes that RocksDB does not have yet.
  */
 import type { Draft } from './execute/draft.ts';
 import { LeaseKeys } from './leases/lease-keys.ts';
@@ -39,7 +43,10 @@ export class EngineCache {
     this.leaseKeys = new LeaseKeys(readLeaseKeys);
   }
 
-  /** Resets all caches except the filter of absent rows. Needed after a large delete, whose keys are not listed. */
+  /**
+   * Resets all caches except the filter of absent rows. Needed after a large delete, which does not report the keys
+   * that it deleted.
+   */
   forget(revision: number): void {
     this.versions = this.#noVersions();
     this.counts = new CountCache(revision);

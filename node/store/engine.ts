@@ -51,9 +51,9 @@ export interface EngineReader {
    * the current one, so `scan` is cheaper for a single page.
    *
    * All pages show one point in time, no earlier than the request for the first page, regardless of concurrent writes.
-   * Every page except the last has `pageRows` rows or reaches `pageBytes`, and no page is empty. An open iteration pins
-   * all data that it may still read on disk, so the caller must keep reading or leave the loop. Requesting a page after
-   * the reader is closed is an error.
+   * Every page except the last has `pageRows` rows or reaches `pageBytes`, and no page is empty. An open iteration
+   * keeps the engine from freeing the files that it may still read, so the caller must keep reading or leave the loop.
+   * Requesting a page after the reader is closed is an error.
    */
   pages(range: KeyRange, options: PageOptions): AsyncIterable<Row[]>;
 }

@@ -6,7 +6,7 @@
 
 /**
  * The format of new clusters. An existing cluster adopts it automatically once all members are upgraded. The format is
- * never lowered. From then on, the cluster cannot roll back to a release that lacks this format, even if it uses no new
+ * never lowered, so the cluster then cannot roll back to a release that lacks it, even if the cluster uses no new
  * feature.
  */
 export const FORMAT = 4;
@@ -18,23 +18,26 @@ export const OLDEST_FORMAT = 1;
  */
 export const NEWEST_FORMAT: number = Math.max(FORMAT, 6);
 
-/** The first format with explicit replication states. A cluster adopts it when it becomes a standby or is fenced. */
+/**
+ * The first format with explicit replication states. A cluster adopts it when it becomes a standby, or is fenced (made
+ * read-only because its standby takes over).
+ */
 export const REPLICATION_FORMAT = 6;
 
 /** The first format whose entries and history record the author of a write. A cluster that has users adopts it. */
 export const AUTHORS_FORMAT = 5;
 
 /**
- * The highest format that a backup declares. Later formats add data, but tools can save and verify a backup without
- * understanding that data, so the previous release's tools still work with newer clusters. A member that restores the
- * backup must support the cluster's actual format, which the header also records (`dataFormat`).
+ * The highest format that a backup's header declares. Later formats only add data that tools need not understand to
+ * save and verify a backup. The previous release's tools therefore still work with newer clusters. The header also
+ * records the cluster's actual format (`dataFormat`), which a member must support to restore the backup.
  */
 export const BACKUP_FORMAT = 3;
 
 /**
- * The format of snapshots converted from etcd, regardless of the format of the cluster restored from them. It keeps out
- * members that support only older formats: they would bump revisions that must be preserved, and could not check etcd's
- * password hashes.
+ * The format of snapshots converted from etcd, regardless of the format of the cluster restored from them. Members that
+ * support only older formats must refuse such a snapshot. They would bump the revision, which must be preserved, and
+ * could not check etcd's password hashes.
  */
 export const FROM_ETCD_FORMAT = 5;
 
@@ -51,7 +54,7 @@ export const LARGE_TXN_FORMAT = 6;
 export const ENABLED_AT_FORMAT = 6;
 
 /**
- * The first format whose membership has `MemberDetails`. A cluster that runs with etcd's command line adopts it when a
- * member is added or updated, or if an initial member has several peer URLs.
+ * The first format whose membership has `MemberDetails`. A cluster whose members are started with etcd's flags adopts
+ * it when a member is added or updated, or if an initial member has several peer URLs.
  */
 export const MEMBER_DETAILS_FORMAT = 6;

@@ -18,20 +18,21 @@ import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
 
 /**
- * The revision gap. It exceeds the number of acknowledged writes that a restore or recovery can lose: 100,000 per
- * second for four months. Thousands of gaps fit below 2^53, the limit of exact integers.
+ * The revision gap. It must exceed the number of acknowledged writes that a restore or recovery can lose, and covers
+ * four months at 100,000 writes per second. Thousands of gaps fit below 2^53, the limit of exact integers.
  */
 export const REVISION_GAP = 1_000_000_000_000;
 
 /**
- * The gap before format 4. Older members always add this gap. Each initial member of a restored cluster adds the gap
- * independently, so newer members must add the same one to reach the same revision.
+ * The gap before data format 4, which members of older releases always use. Each initial member of a restored cluster
+ * bumps the revision independently, so newer members must use this gap too, or the revisions would differ.
  */
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
 
 /**
- * Marks a snapshot whose revisions must be kept: it comes from another store that has been shut down, and that store's
- * clients keep using its revisions. The marker is part of the snapshot, so that all initial members behave the same.
+ * Marks a snapshot whose revision must not be bumped on restore. Such a snapshot comes from a store that has been shut
+ * down, and whose clients continue with the revisions that they know. The marker is part of the snapshot, so that all
+ * initial members behave the same.
  */
 const KEEP_REVISIONS_ROW = metaKey('goes-on');
 
@@ -122,7 +123,7 @@ export async function recoveryOperations(
     leaving: null,
   };
   return [
-    // A standby needs no gap, because its source replays the lost writes under the same revisions.
+    // A standby needs no gap, because it copies the lost writes from its source again, under the same revisions.
     putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),
     putCluster({ clusterId, format: cluster.format, membership }),
     putAlarm('corrupt', amongMembers(corrupt, membership)),
@@ -132,8 +133,9 @@ export async function recoveryOperations(
 }
 
 /**
- * The operations that raise the revision of a state that was rolled back to an earlier point. `reached` is the last
- * revision that the original cluster is known to have reached. A cluster restored from the state adds the gap on top.
+ * The operations that raise the revision of a state that was rolled back to an earlier point in time. The new revision
+ * is `reached`, the last one that the original cluster is known to have used. A restore from this state then adds the
+ * revision gap.
  */
 export async function raisedRevision(reader: EngineReader, reached: number): Promise<EngineOperation[]> {
   const { applied } = await readMeta(reader);

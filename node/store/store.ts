@@ -1,7 +1,9 @@
 /**
  * The replicated state machine. It is a thin shell over an engine: it fetches rows (RocksDB key-value pairs), lets pure
  * functions decide, and publishes the results to readers, watchers and callers. Rows are written later in larger
- * batches (write-buffer.ts), because the log already makes them durable.
+ * batches (write-buffer.ts), because the log already makes them durable. A "large delete" is one whose events do not
+ * fit in memory. It usually leaves a range tombstone, which hides the keys until background steps have converted them
+ * to delete events (rows/range-tombstones.ts).
  *
  * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
  * stored index (etcd issue 13766 shows what happens otherwise).
@@ -62,8 +64,7 @@ import type { BatchLimits } from './watch/queued-batch.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 
 /**
- * Values for metrics. They belong to this instance and reset when a snapshot replaces it, which Prometheus treats as a
- * restart.
+ * Values for metrics. They reset when a snapshot replaces this `Store` instance, which Prometheus treats as a restart.
  */
 export type StoreStats = {
   readonly keyCount: number;
@@ -93,7 +94,7 @@ export type StoreOptions = {
   readonly watchBatch?: BatchLimits | undefined;
   /** The limits of the cache of newest versions. */
   readonly recentVersions?: CacheLimits | undefined;
-  /** How many keys share one count in the key counts. See rows/key-blocks.ts. */
+  /** The sizes of the blocks of consecutive keys for which the store keeps counts. See rows/key-blocks.ts. */
   readonly blockSizes?: BlockSizes | undefined;
   /** A delete of more keys than this creates its events later, in small steps. */
   readonly maxHeldEvents?: number | undefined;
@@ -259,8 +260,8 @@ export class Store {
 
   /**
    * Applies the entries that follow `appliedIndex`. Readers and watchers see the batch atomically, and the engine has
-   * it after `writeBack`. Calls must not overlap. After a rejection the engine's state is unknown, so the member must
-   * stop.
+   * it after `writeBack`. Calls must not overlap. If the promise rejects, the engine's state is unknown, so the member
+   * must stop.
    *
    * @returns the results in order, with null for an entry without a command. If the batch grows too large, only a
    * prefix of the entries (at least one) is applied, and the caller must offer the rest again.
@@ -355,8 +356,8 @@ export class Store {
 
   /**
    * A key under a pending range tombstone cannot be put until the tombstone is split around it. This method splits
-   * tombstones for the first entry, so that it can always be applied. It returns the entries up to, but excluding, the
-   * next one that would need a split.
+   * tombstones for the first entry, so that it can always be applied. It returns the entries before the next one that
+   * would need a split.
    */
   async #avoidRangeTombstones(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
     if (this.#tombstones.isEmpty) return entries;
@@ -369,7 +370,7 @@ export class Store {
   }
 
   /**
-   * Publishes a large delete. Its keys are not listed, so the caches are reset.
+   * Publishes a large delete. The deleted keys are not known individually, so the caches are reset.
    *
    * @returns the operations to add to the batch
    */
@@ -419,7 +420,7 @@ export class Store {
   }
 
   /**
-   * Adopts the watches of a store that this one replaced by installing a snapshot of the same log. Each watch continues
+   * Takes over the watches of the store that this one replaces after a Raft snapshot is installed. Each watch continues
    * without a gap or fails with `compacted`.
    */
   adoptWatches(replaced: Store): void {
@@ -509,8 +510,8 @@ export class Store {
    * `maxRows` rows, and returns true if more work remains. Calls must not overlap.
    */
   async learnKeysStep(maxRows: number): Promise<boolean> {
-    // Wait for range tombstones. Their rows would be scanned repeatedly, and a filter that included them would soon be
-    // rebuilt.
+    // Wait until no range tombstone is pending. The rows of its deleted keys would be scanned repeatedly, and a filter
+    // that included them would soon need to be rebuilt.
     if (!this.isSettled) return false;
     if (await this.usage.countStep(this.#engine, this.#writeBuffer, maxRows)) return true;
     if (await this.#memory.absent.fillStep(this.#meta.applied, maxRows)) return true;

@@ -108,8 +108,8 @@ export type ChangeMembership = {
 export type MembershipChange =
   | { readonly kind: 'AddLearner'; readonly name: string; readonly peerAddress: string; readonly incarnation: string }
   /**
-   * Adds an unnamed member. The next member that is added with this peer address claims it. Until then, it cannot be
-   * promoted.
+   * Adds a member that has not started yet, and is known only by its peer address. The next `AddLearner` with this
+   * address claims the member's ID. Until then, the member cannot be promoted.
    */
   | ({ readonly kind: 'AddUnclaimed'; readonly peerAddress: string } & MemberDetails)
   | ({ readonly kind: 'UpdateAddress'; readonly id: number; readonly peerAddress: string } & Pick<
@@ -154,8 +154,8 @@ export type MarkOverQuota = {
 export type NoteTime = { readonly kind: 'NoteTime'; readonly timeMs: number; readonly wallMs: number };
 
 /**
- * Replays one revision of the source under the same number. A revision that the store already has is skipped, so a
- * retry is safe.
+ * On a standby, applies one revision of the source cluster under the same number. A revision that the store already has
+ * is skipped, so a retry is safe.
  */
 export type Replay = {
   readonly kind: 'Replay';
@@ -165,11 +165,11 @@ export type Replay = {
   readonly previous: number;
   readonly revision: number;
   /**
-   * The revision before which the source's history is incomplete, or 0 if it is complete. The standby compacts up to
-   * this revision when it reaches it.
+   * The revision before which the source's history is incomplete, or 0 if it is complete. The standby compacts its own
+   * history to this revision once it has applied the revision.
    */
   readonly compactedRevision: number;
-  /** In the source's order. The `modRevision` of each is `revision`. */
+  /** The revision's events, in the source's order. The `modRevision` of each equals `revision`. */
   readonly events: readonly KeyEvent[];
   /** Leases to grant first, unless they exist. A key whose lease does not exist is stored without a lease. */
   readonly leases: readonly { readonly id: LeaseId; readonly ttlSeconds: number }[];
@@ -177,7 +177,7 @@ export type Replay = {
   readonly endedLeases: readonly LeaseId[];
   /**
    * The `quorate follow` session that sends this command (data format 6). If `hasStagedDeletes` is true, the revision
-   * also deletes the keys that were staged for it.
+   * also deletes the keys that `StageDeletes` sent in advance.
    */
   readonly session?: { readonly epoch: number; readonly hasStagedDeletes: boolean };
 };
@@ -198,7 +198,7 @@ export type Follow = {
   readonly auth: AuthState | null;
 };
 
-/** Changes the cluster's replication state. `wallMs` is the wall-clock time that the change refers to. */
+/** Changes the cluster's role as primary or standby. `wallMs` is the wall-clock time that the change refers to. */
 export type Replicate = { readonly kind: 'Replicate'; readonly change: ReplicationChange; readonly wallMs: number };
 
 /**
@@ -248,7 +248,7 @@ export type Proposal = {
   /** 48 random bits that each process generates at startup. */
   readonly origin: number;
   readonly sequence: number;
-  /** The leader time (not wall-clock time) at which the entry was appended. `Store.timeMs` never goes backward. */
+  /** When the leader appended the entry, in leader time (monotonic, not wall-clock time). */
   readonly timeMs: number;
   /** Makes the command take effect at most once. A later entry with the same key gets the first entry's result. */
   readonly idempotency: {
@@ -381,7 +381,8 @@ export type Result =
 
 /**
  * One member of the cluster. IDs count up from 1 and are never reused. The name, address and incarnation are unique.
- * The name and incarnation are empty until the member is claimed.
+ * The incarnation is the random ID of the member's data directory. The name and incarnation are empty for a member that
+ * was added with `AddUnclaimed` and has not joined yet.
  */
 export type MemberRecord = MemberDetails & {
   readonly id: number;
@@ -390,7 +391,7 @@ export type MemberRecord = MemberDetails & {
   readonly incarnation: string;
 };
 
-/** What etcd's API knows about a member beyond its address. Either field requires `MEMBER_DETAILS_FORMAT`. */
+/** Additional member fields for the etcd API. Either field requires `MEMBER_DETAILS_FORMAT`. */
 export type MemberDetails = {
   /** The peer URLs as the user gave them. Members dial only `peerAddress`. */
   readonly peerUrls?: readonly string[];

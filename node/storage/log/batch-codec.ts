@@ -20,8 +20,9 @@ export const LOG_FORMAT = 1;
 /** One durable write of the log. */
 export type Batch = {
   /**
-   * Of the earlier entries, only those after `base` and through `lastIndex` remain valid. Set by log truncation, by a
-   * restart after a snapshot, and in the first batch of each segment, so that earlier segments can be deleted.
+   * Which earlier entries remain valid: those after `base`, through `lastIndex`. It is set when the log is truncated or
+   * restarted after a snapshot. It is also set in the first batch of each segment, so that earlier segments can be
+   * deleted.
    */
   readonly kept: { readonly base: LogPosition; readonly lastIndex: number } | null;
   readonly hardState: HardState | null;
@@ -52,12 +53,14 @@ export type MeasuredBatch = {
   readonly batch: Batch;
   readonly configuration: Buffer | null;
   readonly bytes: number;
-  /** Size of the encoding buffer: the whole batch except for entry data that is written in place. */
+  /** Size of the encoding buffer: the whole batch except for entry data that is written from its own buffer. */
   readonly copiedBytes: number;
   readonly copyBelowBytes: number;
 };
 
-/** @param copyBelowBytes the size at or above which entry data is written in place instead of being copied */
+/**
+ * @param copyBelowBytes the size at or above which entry data is written from its own buffer instead of being copied
+ */
 export function measureBatch(batch: Batch, copyBelowBytes: number = Number.POSITIVE_INFINITY): MeasuredBatch {
   const configuration = batch.configuration === null ? null : Buffer.from(JSON.stringify(batch.configuration));
   let bytes = FRAME_BYTES;

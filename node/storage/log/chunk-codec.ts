@@ -6,7 +6,7 @@ import type { Entry } from '../../raft/types.ts';
 import { measureBatch, writeBatch } from './batch-codec.ts';
 import { readBatches } from './batch-stream.ts';
 
-/** Pieces belong to no segment, so there is no header to seed their CRCs. */
+/** The initial CRC value. On disk it comes from the segment's header, but a stream has no such header. */
 const SEED = 0;
 
 export function encodeLogChunk(entries: readonly Entry[], number: number): Buffer {

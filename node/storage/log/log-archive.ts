@@ -1,6 +1,6 @@
 /**
- * Retains log segments after log truncation, for log archiving. They are renamed and kept up to a size limit. The
- * oldest are deleted first. Reads committed entries from both retained and live segments.
+ * Retains log segments after log truncation, so that a backup can still archive their entries. They are renamed and
+ * kept up to a size limit. The oldest are deleted first. Reads committed entries from both retained and live segments.
  *
  * Neither startup nor writes depend on retained segments. If one is damaged, a reader only misses entries.
  */
@@ -40,8 +40,8 @@ export class LogArchive {
   }
 
   /**
-   * Takes over the segments that log truncation has made obsolete, one at a time and oldest first, so that a crash
-   * never leaves a gap in the log. After a failure, no further segment is taken.
+   * Moves the segments that log truncation has made obsolete into the archive. It moves the oldest first, one at a
+   * time, so that a crash never leaves a gap in the log. After a failure, it moves no more segments.
    */
   take(base: number): Promise<void> {
     return this.#serialized(async () => {

@@ -83,7 +83,10 @@ async function countWritten(options: LogOptions, numbers: readonly number[]): Pr
   return 0;
 }
 
-/** Only the last segment may be partly preallocated, because each is completed before the next one is created. */
+/**
+ * Checks that an empty segment is fully preallocated. Only the last segment is exempt, because each segment is
+ * preallocated in full before the next one is created.
+ */
 async function checkUnwritten(options: LogOptions, number: number): Promise<void> {
   const path = segmentPath(options.directory, number);
   checkHeader(options, path, number, await readWhole(options, path));
@@ -135,9 +138,9 @@ function replayAll({ path, scan: { batches } }: ScannedSegment, replay: Replay, 
 }
 
 /**
- * Removes surplus empty segments. A crash can leave two: the next segment, and the reserve that was being preallocated
- * after it. Only the first is kept, because preallocating it again may fail and delete it. If the second still existed,
- * that would leave a gap in the segment numbers.
+ * Removes surplus empty segments. A crash can leave two: the next segment to write, and the one that was being
+ * preallocated after it. The log will preallocate the first again, and deletes it if that fails. The second must be
+ * gone by then, or the segment numbers would have a gap.
  */
 async function removeSpares({ disk, directory }: LogOptions, numbers: readonly number[], from: number): Promise<void> {
   for (const number of numbers.filter((found) => found >= from).reverse()) {
@@ -147,7 +150,8 @@ async function removeSpares({ disk, directory }: LogOptions, numbers: readonly n
 }
 
 /**
- * Durably erases a torn batch before anything is appended. Otherwise its remainder could appear after a shorter batch.
+ * Durably erases a torn batch before anything is appended. Otherwise a shorter batch would overwrite only its start,
+ * and leave the rest on disk.
  */
 async function cleanTornTail({ disk }: LogOptions, { path, scan: { end, tornEnd } }: ScannedSegment): Promise<void> {
   const file = await disk.open(path, 'write');

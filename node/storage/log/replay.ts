@@ -3,7 +3,7 @@ import type { Entry, HardState } from '../../raft/types.ts';
 import type { DurableConfiguration, LogPosition, RestoredLog } from '../types.ts';
 import type { Batch } from './batch-codec.ts';
 
-/** The log's state without its entries, which the Raft core holds. */
+/** The log's state without its entries, which the Raft core holds. `base` is the position before the first entry. */
 export type LogState = {
   readonly base: LogPosition;
   readonly hardState: HardState;
@@ -49,8 +49,8 @@ export function nextState(state: LogState, batch: Batch): LogState {
 export class Replay {
   #state: LogState | null = null;
   /**
-   * Consecutive entries. There may be a gap between the base and the first of them, if log truncation has deleted the
-   * older segments. A later batch then records that truncation and closes the gap.
+   * Consecutive entries. If truncation has deleted older segments, the entries right after the base may be missing at
+   * first. A later batch records that truncation, which moves the base past the gap.
    */
   #entries: Entry[] = [];
 

@@ -1,4 +1,4 @@
-/** Naming and preallocation of segment files. */
+/** Naming and preallocation of the Raft log's segment files. */
 import { dirname, join } from 'node:path';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { Incarnation } from '../types.ts';
@@ -14,7 +14,8 @@ export type LogOptions = {
   /** Maximum size of the truncated segments that are retained for log archiving. */
   readonly maxArchiveBytes: number;
   /**
-   * The index at which the current state was installed. Entries through this index may belong to a different history.
+   * The index of the last bootstrap, snapshot installation or recovery. Entries on disk up to this index may not be the
+   * ones that produced the current state.
    */
   readonly beganAfter: number;
 };

@@ -1,7 +1,7 @@
-/** Tracks the existing segments, which of them can be deleted, and the size of the entries after the base. */
+/** Tracks the Raft log's segment files, which of them can be deleted, and the size of the untruncated entries. */
 import type { Batch } from './batch-codec.ts';
 
-/** The granularity of size accounting. Small batches share one mark. */
+/** Sizes are tracked per run of entries (a "mark"). Small batches are merged into one mark, up to this size. */
 const GRAIN_BYTES = 64 * 1024;
 
 /** A segment's position in the log: every entry above `after` was written to this segment or a later one. */

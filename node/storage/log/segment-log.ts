@@ -37,8 +37,8 @@ export class SegmentLog implements RaftLog {
   #lastWrite: Promise<void> = Promise.resolve();
   readonly #archive: LogArchive;
   /**
-   * The index of the last bootstrap, snapshot installation or recovery. Entries up to this index may belong to a
-   * different history.
+   * The index of the last bootstrap, snapshot installation or recovery. Entries on disk up to this index may not be the
+   * ones that produced the current state, so `read` skips them.
    */
   #beganAfter: number;
 
@@ -133,7 +133,7 @@ export class SegmentLog implements RaftLog {
     this.#sequence++;
     this.#state = state;
     this.#inventory.add(batch, bytes);
-    // Appends do not wait for this.
+    // Archive the obsolete segments in the background, so that appends do not wait.
     if (batch.kept !== null) this.#archive.take(state.base.index).catch((error: unknown) => void this.#failed(error));
   }
 

@@ -82,7 +82,7 @@ type Step =
   | { readonly kind: 'Flush' }
   | { readonly kind: 'Reopen' };
 
-/** A few short keys, so that operations collide, built from the bytes that an engine could sort incorrectly. */
+/** Keys are few and short, so that operations collide. They use the bytes that an engine could sort incorrectly. */
 const keys: fc.Arbitrary<Buffer> = fc
   .array(fc.constantFrom(0, 1, 0x41, 0x42, 0x7f, 0x80, 0xfe), { minLength: 1, maxLength: 3 })
   .map((bytes) => Buffer.from(bytes));

@@ -13,7 +13,7 @@ export type Need = Keys & { readonly right: 'Read' | 'Write' };
 export type Needs = {
   readonly rank: 'User' | 'Root';
   readonly keys: readonly Need[];
-  /** Leases that the command attaches keys to or revokes. It needs write permission for all keys attached to them. */
+  /** Leases that the command revokes or attaches keys to. The user needs write permission for all their keys. */
   readonly leases: readonly bigint[];
 };
 

@@ -42,7 +42,7 @@ export function decodeAuth(text: string): AuthState | null {
   }
 }
 
-/** Returns the number of the change's kind, which is never reused, and the change as JSON. */
+/** Returns a number for the change's kind, and the other fields as JSON. Kind numbers are never reused. */
 export function encodeAuthChange(change: AuthChange): { readonly number: number; readonly text: string } {
   const { kind, ...rest } = change;
   return { number: kinds.indexOf(kind), text: JSON.stringify(rest) };

@@ -23,7 +23,10 @@ export type AuthState = {
   readonly isEnabled: boolean;
   /** The auth revision, which increases with each change. */
   readonly revision: number;
-  /** The revision at which authentication was last enabled. Absent if that happened before `ENABLED_AT_FORMAT`. */
+  /**
+   * The auth revision at which authentication was last enabled. Absent if the cluster's data format was then older than
+   * `ENABLED_AT_FORMAT`.
+   */
   readonly enabledAt?: number;
   /** The base64 key that signs tokens. It is regenerated whenever authentication is enabled. */
   readonly tokenKey: string;

@@ -8,7 +8,7 @@
  */
 import type { AuthState } from './state.ts';
 
-/** Valid base64 for 9 bytes, so the random part stays aligned. */
+/** Decodes as base64 to exactly 9 bytes, so the secret that follows is still valid base64. */
 const ROLES_PREFIX = 'CertsUseRBAC';
 
 /** Builds the token key of a cluster that enables authentication or imports its users. */
@@ -21,10 +21,7 @@ export function certificatesNeedRoot({ tokenKey }: AuthState): boolean {
   return tokenKey.startsWith(ROLES_PREFIX);
 }
 
-/**
- * Returns the key in the form that earlier releases used, with which every client certificate has administrative
- * access.
- */
+/** Removes the prefix, so that every client certificate has administrative access, as in earlier releases. */
 export function withoutRootRequirement(tokenKey: string): string {
   return tokenKey.startsWith(ROLES_PREFIX) ? tokenKey.slice(ROLES_PREFIX.length) : tokenKey;
 }

@@ -7,7 +7,7 @@ const SLAB_BYTES = 64 * 1024;
 
 /**
  * Memory shared by consecutive records, so that a small record costs a single object. A slab is freed only when all of
- * its records are unreachable, so they should have similar lifetimes.
+ * its records are unreachable, so records that share a slab should have similar lifetimes.
  */
 export class Slab {
   bytes: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);

@@ -21,7 +21,7 @@ const HAS_USER = 4;
 const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER;
 const FINGERPRINT_BYTES = 32;
 
-/** Encoded proposals stay in memory for as long as the log holds them. */
+/** Encoded proposals get their own slab, because they stay in memory for as long as the log holds them. */
 const proposals = new Slab();
 
 export function encodeProposal(proposal: Proposal): Buffer {
@@ -70,9 +70,7 @@ export function decodeProposal(data: Uint8Array): Proposal {
   return { origin, sequence, timeMs, idempotency, ...authRevision, ...user, command };
 }
 
-/**
- * Writes the leader time into an encoded proposal in place. The time is not known until the leader appends the entry.
- */
+/** Sets the timestamp of an encoded proposal in place. The leader does this when it appends the entry. */
 export function stampTime(data: Uint8Array, timeMs: number): void {
   if (data[0] !== VERSION) throw new DamagedRecord('only an encoded proposal can be stamped with a time');
   let rest = timeMs;

@@ -45,7 +45,7 @@ const Kind = {
   Follow: 16,
   SetLimit: 17,
   Replicate: 18,
-  /** A `Replay` with a session. A `Replay` without a session keeps the encoding of format 5. */
+  /** A `Replay` that has the `session` field. Without that field, it keeps the encoding of data format 5. */
   SessionReplay: 19,
   MarkOverQuota: 20,
 } as const;

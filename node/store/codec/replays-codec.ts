@@ -1,4 +1,4 @@
-/** Encodes a batch of revisions for a standby: their count, then each revision in its log encoding. */
+/** Encodes revisions that are sent to a standby cluster: a count, then one `Replay` command per revision. */
 import { DamagedRecord } from '../errors.ts';
 import type { Replay } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';

@@ -1,4 +1,7 @@
-/** Decides where a batch of entries must end, because a large delete is about to start or is still in progress. */
+/**
+ * Decides where a batch of entries must end because of a range tombstone. A tombstone marks a large range as deleted,
+ * and its keys are removed later (rows/range-tombstones.ts).
+ */
 import type { CommittedEntry } from '../types.ts';
 import type { Draft } from './draft.ts';
 import { isLargeDelete } from './execute-follow.ts';

@@ -1,6 +1,6 @@
 /**
- * Deletes a list of keys whose events are too many to hold in memory: the keys of ended leases or of a replayed
- * revision.
+ * Deletes a list of keys whose delete events would not fit in memory. The keys belong to ended leases, or to a revision
+ * that a standby copies from its source cluster.
  */
 import type { Draft } from './draft.ts';
 
@@ -8,8 +8,8 @@ import type { Draft } from './draft.ts';
 export const KEYS_PER_BATCH = 1000;
 
 /**
- * Deletes the keys. They are usually contiguous, so a range tombstone deletes them without blocking. Otherwise the list
- * is split in half until each part is contiguous or small enough for `deleteAhead`.
+ * Deletes the keys. Usually no other key lies between them, so one range tombstone deletes them all without blocking.
+ * Otherwise the list is halved until each part is contiguous, or small enough to delete key by key.
  */
 export async function deleteMany(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const [first, last] = buffersOf([keyTexts[0]!, keyTexts.at(-1)!]) as [Buffer, Buffer];

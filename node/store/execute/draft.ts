@@ -1,9 +1,10 @@
 /**
- * The state that a batch of entries produces. Later entries see the effects of earlier ones. Readers and watchers see
- * nothing until the store publishes the whole draft.
+ * A draft is the in-memory state of a batch of entries while the batch executes. Later entries see the effects of
+ * earlier ones. Readers and watchers see nothing until the store publishes the whole draft.
  *
  * A "row" is a key-value pair in RocksDB (rows/row-keys.ts). A "block" is a run of consecutive keys with a known count
- * (rows/key-blocks.ts).
+ * (rows/key-blocks.ts). A "range tombstone" marks a large range as deleted before its rows are removed
+ * (rows/range-tombstones.ts).
  */
 
 import type { AuthState } from '../auth/state.ts';
@@ -63,15 +64,15 @@ type DraftKey = {
 
 const PAGE_ROWS = 1000;
 /**
- * The maximum number of keys that `clearBetween` reads. It exceeds the combined size of the two blocks at the ends of a
- * range.
+ * The maximum number of keys that `clearBetween` reads. It reads only the two blocks at the ends of a range, which
+ * together hold fewer keys than this.
  */
 const MAX_KEYS_LOOKED_AT = 5000;
 
 /** The stored state that a draft reads. */
 export type Stored = {
   readonly reader: EngineReader;
-  /** The counts of the existing keys. */
+  /** The number of existing keys in each block. */
   readonly blocks: { readonly counts: BlockCounts | null };
   /** The ranges that are deleted as of a revision but whose rows still exist. See range-tombstones.ts. */
   readonly tombstonedAt: (revision: number) => KeyRanges;
@@ -84,7 +85,7 @@ export type TombstonedRange = {
   readonly keys: Keys;
   /** The position of the range's first event. */
   readonly first: Position;
-  /** The counts of the keys at both ends of the range that do not fill a whole block. */
+  /** The number of deleted keys in the blocks that the range covers only partly, at its two ends. */
   readonly ends: RemovalCounts;
   readonly authorship: Authorship | null;
 };
@@ -95,7 +96,7 @@ export class Draft {
   readonly events: DraftEvent[] = [];
   /** The rows written by `NoteTime` commands. */
   readonly times: EngineOperation[] = [];
-  /** Changes to the table of staged deletes. */
+  /** Changes to the staged deletes, which a standby receives ahead of their revision (execute-follow.ts). */
   readonly stagedRows: EngineOperation[] = [];
   revision: number;
   compactedRevision: number;
@@ -111,7 +112,7 @@ export class Draft {
   limits: readonly PrefixLimit[];
   /** The ranges deleted in the last revision of the batch. `events` does not include their keys. */
   readonly tombstoned: TombstonedRange[] = [];
-  /** The work done by `deleteAhead`, or null if it was not called. */
+  /** The deletes that `deleteAhead` has made, or null if it was not called. */
   prewrittenDeletes: PrewrittenDeletes | null = null;
   readonly #eventRows: EngineOperation[] = [];
   readonly #stored: Stored;
@@ -157,7 +158,10 @@ export class Draft {
     this.#keyCount = applied.keyCount;
   }
 
-  /** Advances leader time. It never goes backward, regardless of the next leader's clock. */
+  /**
+   * Advances leader time (the timestamp in log entries). It never goes backward, even if a new leader's clock is
+   * behind.
+   */
   advanceTime(timeMs: number): void {
     if (timeMs <= this.timeMs) return;
     this.timeMs = timeMs;
@@ -184,9 +188,7 @@ export class Draft {
     return this.#sub > 0;
   }
 
-  /**
-   * The revision that the current command's reads report. After its first write, this is the command's own revision.
-   */
+  /** The revision that reads report. Once the current command has written, it is that command's new revision. */
   get readRevision(): number {
     return this.hasWritten ? this.revision + 1 : this.revision;
   }
@@ -258,12 +260,12 @@ export class Draft {
     return changed;
   }
 
-  /** Records a key's stored current row. */
+  /** Records a key's newest version, given as its row in the engine. */
   remember(key: Buffer, row: Buffer | null): void {
     this.rememberVersion(key, textOf(key), row === null || this.#gone.includes(key) ? null : decodeCurrent(key, row));
   }
 
-  /** Loads the values that are stored only in history. The keys must already be loaded. */
+  /** Loads the large values, which are stored only with the key's event in history. The keys must already be loaded. */
   async loadValues(keys: readonly Buffer[]): Promise<void> {
     const absent = keys.map((key) => this.#loaded(textOf(key))).filter(({ version }) => version?.value === null);
     if (absent.length === 0) return;
@@ -282,7 +284,10 @@ export class Draft {
     return this.tombstoned.some(({ keys }) => includes(keys, key)) ? null : version;
   }
 
-  /** @param past the key's metadata as reported by the source, because a standby may lack the earlier versions */
+  /**
+   * @param past on a standby, the key's create revision and version in the source cluster. The standby cannot compute
+   * them, because it may lack the key's earlier versions.
+   */
   put(key: Buffer, value: Buffer, lease: LeaseId, past: Past | null = null): void {
     const keyText = textOf(key);
     const entry = this.#loaded(keyText);
@@ -369,8 +374,9 @@ export class Draft {
   }
 
   /**
-   * Deletes existing keys that need not be contiguous, in nearly constant memory. The command must not be part of a
-   * transaction. It must pass all keys that it deletes to this method, in chunks and in key order.
+   * Deletes existing keys that need not be contiguous. It writes their events to the engine ahead of the batch, so
+   * memory use is nearly constant. The command must not be part of a transaction. The command must delete all its keys
+   * through this method, in chunks and in key order.
    */
   async deleteAhead(keys: readonly Buffer[]): Promise<void> {
     const { reader, prewrite } = this.#stored;
@@ -394,7 +400,7 @@ export class Draft {
   /**
    * The row source for a range read at a revision. Revision 0 is the newest and includes the current command's writes.
    *
-   * @param keys the only range for which the source is valid, so that its cost does not grow with the size of the batch
+   * @param keys the only range that the caller may read. This keeps the cost independent of the size of the batch.
    */
   source(revision: number, keys: Keys): RowSource {
     if (revision !== 0) {
@@ -411,16 +417,15 @@ export class Draft {
   }
 
   /**
-   * The key counts per block. They stay the same for the whole batch even if blocks are split meanwhile, which
-   * `KeyBlocks.clear` relies on. They are fetched lazily, because the blocks must be copied on the next change while
-   * anything holds them.
+   * A snapshot of the key counts per block. `KeyBlocks.clear` requires the whole batch to use the same snapshot, even
+   * if blocks are split meanwhile. It is taken lazily, because a snapshot forces the next change to copy all blocks.
    */
   get #counts(): BlockCounts | null {
     this.#takenCounts ??= this.#stored.blocks.counts;
     return this.#takenCounts;
   }
 
-  /** The ranges that contain the keys deleted without an entry in `events`. */
+  /** The ranges that cover all deleted keys whose events are not in `events`. */
   get tombstonedRanges(): Keys[] {
     const ranges = this.tombstoned.map(({ keys }) => keys);
     const span = this.prewrittenDeletes?.span ?? null;
@@ -446,8 +451,8 @@ export class Draft {
   }
 
   /**
-   * The writes of this batch. The keys' current rows and the applied index are left out: the write buffer adds them
-   * later, because the next batch may overwrite them.
+   * The engine writes of this batch, except for the keys' newest versions and the applied index. The next batch may
+   * overwrite those, so the write buffer adds them only when it writes to the engine.
    */
   operations(): EngineOperation[] {
     const operations = [...this.#eventRows];

@@ -1,6 +1,7 @@
 /**
- * On a standby, replays the source cluster's revisions under their original numbers, so that keys keep their versions
- * and watches can resume on the standby.
+ * Executes `Replay`, which applies one revision of the source cluster on a standby. The revision keeps its number, so
+ * that keys keep their versions and watches can resume on the standby. The deletes of a large revision can be sent
+ * ahead of it. The standby stores these "staged" deletes until the `Replay` arrives.
  */
 import { failed } from '../errors.ts';
 import { sourceOf } from '../replication/state.ts';
@@ -10,10 +11,7 @@ import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.t
 import { buffersOf, deleteMany, KEYS_PER_BATCH } from './delete-many.ts';
 import type { Draft } from './draft.ts';
 
-/**
- * How many staged keys (deletes that were sent ahead of their revision) are held in memory at a time. Each group of
- * adjacent keys becomes one range tombstone.
- */
+/** How many staged deletes are held in memory at a time. Each group of adjacent keys becomes one range tombstone. */
 const STAGED_KEYS_PER_GROUP = 50_000;
 
 /**
@@ -76,8 +74,8 @@ function refuseForeign(draft: Draft, { revision, session }: Replay, key: Buffer)
 }
 
 /**
- * Records the standby's progress. If the source has compacted past this revision, some of its events are missing, so
- * the keys are inconsistent until the copy is complete.
+ * Records the standby's progress. If the source has compacted revisions that the standby has not applied, some events
+ * will never arrive. The standby's keys are then inconsistent, so it returns to the state `Copying`.
  */
 function noteProgress(draft: Draft, { compactedRevision }: Replay): void {
   const { role, follower } = draft.replication;
@@ -87,7 +85,7 @@ function noteProgress(draft: Draft, { compactedRevision }: Replay): void {
   if (follower.problem !== null) draft.replication = { ...draft.replication, follower: { ...follower, problem: null } };
 }
 
-/** The first key whose event cannot follow its stored version, which proves that the two histories differ. */
+/** The first key whose event contradicts its stored version, which proves that the source has a different history. */
 function findForeign(draft: Draft, replay: Replay, replaced: readonly Buffer[]): Buffer | null {
   if (isLargeDelete(replay)) return null;
   // An etcd transaction may change a key twice.
@@ -110,7 +108,7 @@ function follows(draft: Draft, { kind, item }: KeyEvent): boolean {
 function repeat(draft: Draft, { kind, item }: KeyEvent): void {
   const { key, value, lease } = item;
   if (kind === 'Put') draft.put(key, value, draft.leases.get(lease) === null ? 0n : lease, item);
-  // The source may have compacted the version that it deletes.
+  // The key may be absent here, because the source may have compacted the put that created it.
   else if (draft.version(key) !== null) draft.delete(key);
 }
 

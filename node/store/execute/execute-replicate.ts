@@ -1,4 +1,4 @@
-/** Applies changes of the replication state, with their effects on users, leases and revisions. */
+/** Applies changes to a cluster's role as primary or standby, with their effects on users, leases and revisions. */
 import type { AuthState } from '../auth/state.ts';
 import { certificatesNeedRoot, withoutRootRequirement } from '../auth/token-key.ts';
 import { failed } from '../errors.ts';
@@ -23,7 +23,7 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
   if ('kind' in after) return after;
   if (change.kind === 'SetUsers') {
     if (auth.revision === change.previous) {
-      // Each copy has a new token key, so storing an unchanged copy would log out every client.
+      // Each copy of the users has a new key for signing tokens, which logs out every client. Skip an unchanged copy.
       if (!hasSameUsers(auth, change.auth)) draft.auth = keepingCertificatePolicy(auth, change.auth);
     } else if (auth.revision !== change.auth.revision) {
       return failed('revision_mismatch', `the auth revision is ${auth.revision}, not ${change.previous}`);
@@ -43,8 +43,8 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
 }
 
 /**
- * Executes `Follow`, the replication command of data format 5. It records only the source, so it leaves the cluster
- * `Unverified` or `Primary`.
+ * Executes `Follow`, the replication command of data format 5. It records only the source, so the resulting state is
+ * either `Unverified` or `Primary`.
  */
 export function executeFollow(draft: Draft, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
   const before = draft.replication;
@@ -84,8 +84,9 @@ function hasSameUsers(a: AuthState, b: AuthState): boolean {
 }
 
 /**
- * The source's auth state with this standby's certificate policy. A standby that enabled authentication under an
- * earlier release must keep accepting the certificate of its `quorate follow` process.
+ * Returns the source's auth state, but keeps this standby's rule for client certificates. If the standby enabled
+ * authentication under an earlier release, every certificate has administrative access (auth/token-key.ts). The
+ * `quorate follow` process may depend on that access.
  */
 function keepingCertificatePolicy(current: AuthState, copied: AuthState): AuthState {
   if (!current.isEnabled || certificatesNeedRoot(current)) return copied;

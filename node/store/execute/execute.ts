@@ -1,4 +1,7 @@
-/** Executes one committed entry on a draft. The same draft and entry give the same result on every member. */
+/**
+ * Executes one committed entry on a draft, the in-memory state of the batch in progress. The same draft and entry give
+ * the same result on every member.
+ */
 
 import { applyAuthChange } from '../auth/change.ts';
 import type { AuthState } from '../auth/state.ts';
@@ -73,14 +76,14 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null
   return result;
 }
 
-/** Replayed revisions have no author, because the source does not report one. */
+/** Revisions that a standby copies have no author, because the source cluster does not report one. */
 function authorshipOf({ user, command }: Proposal, draft: Draft): Authorship | null {
   if (user !== undefined) return command.kind === 'Replay' ? null : { user, wallMs: draft.wallMs };
   const isNoted = command.kind === 'LeaseExpire' && draft.cluster.format >= AUTHORS_FORMAT;
   return isNoted ? { user: null, wallMs: draft.wallMs } : null;
 }
 
-/** Rejects a command that was authorized at a different auth revision, whichever member authorized it. */
+/** Rejects a command if users or roles have changed since a member authorized it. */
 function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Failed | null {
   if (!auth.isEnabled || authRevision === auth.revision) return null;
   if (authRevision === undefined && isMemberCommand(command)) return null;

@@ -18,7 +18,7 @@ export type ResultWindow = { readonly generation: number; readonly answers: read
 
 const NONE: ResultCount = { keys: 0, sizeBytes: 0 };
 
-/** Advances the window to leader time `timeMs`, which must not precede the window. */
+/** Advances the window (the two retained periods) to `timeMs`, which must not be before the current period. */
 export function advanceWindow(window: ResultWindow, timeMs: number): ResultWindow {
   const generation = Math.floor(timeMs / RESULT_PERIOD_MS);
   const periods = generation - window.generation;
@@ -49,8 +49,8 @@ export function withAnswer(window: ResultWindow, sizeBytes: number): ResultWindo
  * Whether a failure is stored with its idempotency key. Failures that depend only on the request are not stored,
  * because a retry fails the same way.
  *
- * The message of a stored failure is replicated state, and its length counts toward `sizeBytes`. Rewording it requires a
- * new data format, or members of two versions would disagree on when the window is full.
+ * The message of a stored failure is replicated state, and its length counts toward `sizeBytes`. Rewording it requires
+ * a new data format, or members of two versions would disagree on when the limit is reached.
  */
 export function isDecidedByState(refusal: Failed): boolean {
   return refusal.code !== 'invalid_request' && refusal.code !== 'duplicate_key';

@@ -1,6 +1,6 @@
 /**
- * The stored idempotent results, including the changes of the batch in progress. Each is one row (RocksDB key-value
- * pair).
+ * The results stored under idempotency keys, including those of the batch in progress. Each result is one row (RocksDB
+ * key-value pair).
  */
 
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';

@@ -1,4 +1,4 @@
-/** Items in key order, sorted only when a range is requested. Most batches only add. */
+/** Finds items by key range. It sorts them only when a range is requested, which most batches never do. */
 import { includes } from '../key-range.ts';
 import type { Keys } from '../types.ts';
 

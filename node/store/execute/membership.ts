@@ -32,7 +32,8 @@ export function configurationOf(membership: Membership): VoterSets {
 }
 
 /**
- * @param expectedConfigIndex the config index that the proposer saw; the change fails if another was applied first
+ * @param expectedConfigIndex the config index that the proposer saw; the change fails if the membership has changed
+ * since
  * @param index the entry's index, which becomes the new config index
  * @returns the new membership and the `id` of the added or changed member, or 0 if several members changed
  */

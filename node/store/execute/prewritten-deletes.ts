@@ -43,7 +43,7 @@ export class PrewrittenDeletes {
     return this.#written && { key: this.#written.first, rangeEnd: keyAfter(this.#written.last) };
   }
 
-  /** Marks these sorted keys as deleted and returns their stored versions. */
+  /** Schedules these sorted keys for deletion with the batch, and returns their stored versions. */
   async find(keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const range = { key: keys[0]!, rangeEnd: keyAfter(keys.at(-1)!) };
     // Keys that are deleted together are usually contiguous, so one operation can delete their rows.
@@ -77,7 +77,7 @@ export class PrewrittenDeletes {
     return rows;
   }
 
-  /** The operations that belong in the batch itself. */
+  /** The operations that are written with the entry's batch. They delete the keys themselves. */
   operations(): EngineOperation[] {
     return [
       forgetPrewrittenRows,

@@ -5,8 +5,8 @@ import type { Command, DeleteRange, Put } from '../types.ts';
 type Write = Pick<Put, 'kind' | 'key'> | DeleteRange;
 
 /**
- * Every command kind that names keys must be handled here. A put that is missing from the result could be applied under
- * a pending range tombstone, which would then delete the new key too.
+ * Every command kind that names keys must be handled here. A large range delete removes its keys in the background
+ * (rows/range-tombstones.ts). If a put into that range were missing from the result, the new key would be removed too.
  */
 export function writesOf(command: Command): readonly Write[] {
   if (!namesKeys(command)) return [];

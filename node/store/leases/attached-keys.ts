@@ -1,18 +1,16 @@
 /**
  * Finds the keys of many leases in few engine round trips. Each attachment of a key to a lease is one row (RocksDB
- * key-value pair). The rows are sorted by lease, and a round trip costs as much as about 50 rows. A scan therefore
- * reads through the rows between the requested leases, and seeks only across large gaps.
+ * key-value pair). The rows are sorted by lease, and a round trip costs as much as about 50 rows. It is therefore
+ * cheaper to scan past the rows of a few other leases than to seek to each requested lease.
  */
 import type { EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { attachmentRange, keyOfAttachment, leaseOfKey } from '../rows/row-keys.ts';
 import type { LeaseId } from '../types.ts';
 
-/**
- * The number of leases per sweep (a sequence of scans). Several sweeps run concurrently, for leases that are far apart.
- */
+/** The number of leases that one sweep (a sequence of scans) reads. Sweeps run concurrently. */
 const LEASES_PER_SWEEP = 64;
-/** Enough for a sweep whose leases have one key each, interleaved with as many rows of other leases. */
+/** Completes a sweep in one scan if each lease has one key and half of the scanned rows belong to other leases. */
 const FIRST_PAGE_ROWS = 2 * LEASES_PER_SWEEP;
 const PAGE_ROWS = 1000;
 

@@ -21,7 +21,7 @@ type Running = {
   expiresAtMs: number;
   /** Whether an entry that expires the lease is in flight. */
   isExpiring: boolean;
-  /** Whether the log records, or may record, a remaining TTL below the granted TTL. */
+  /** Whether a checkpoint with less than the full TTL may be in the log. */
   isShortened: boolean;
   /** The number of full-TTL checkpoints in flight. While there are any, no checkpoint with a shorter TTL is created. */
   restoring: number;
@@ -43,7 +43,7 @@ export class LeaseClock {
   readonly #expiries = new Heap<Alarm>(isEarlier);
   /**
    * Leases whose alarm has fired, highest ID first. They are expired in ID order, because their keys are indexed by
-   * lease ID and adjacent leases cost one read. A lease can still be renewed until an entry includes it.
+   * lease ID and adjacent leases cost one read. Each can still be renewed until `due` returns it.
    */
   #over: Running[] = [];
   readonly #checkpoints = new Heap<Alarm>(isEarlier);
@@ -145,9 +145,7 @@ export class LeaseClock {
     return over.sort((a, b) => (a.id < b.id ? 1 : -1));
   }
 
-  /**
-   * Makes these leases due again, because their expiry entry had no effect. They can be renewed until the next entry.
-   */
+  /** Makes these leases due again after their expiry entry failed. They can be renewed until `due` returns them. */
   retryExpiry(leases: Iterable<Expiry>, nowMs: number): void {
     for (const { id } of leases) {
       const lease = this.#leases.get(id);
@@ -197,7 +195,7 @@ export class LeaseClock {
   }
 }
 
-/** Returns the checkpoint for a lease, or null if the log need not record less than the full TTL. */
+/** Returns the checkpoint for a lease, or null if the lease has its full TTL or a full-TTL checkpoint is in flight. */
 function checkpointOf(lease: Running, nowMs: number): LeaseCheckpoint | null {
   // Checkpoint an overdue lease too. Otherwise the next leader would restart its TTL.
   const remainingSeconds = Math.max(1, Math.ceil((lease.expiresAtMs - nowMs) / 1000));

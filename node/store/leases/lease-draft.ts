@@ -59,8 +59,8 @@ export class LeaseDraft {
   }
 
   /**
-   * The sorted keys of these leases as latin1 strings. There can be very many, and a buffer takes five times the
-   * memory.
+   * The sorted keys of these leases as latin1 strings. There can be very many keys, and buffers would take five times
+   * the memory.
    */
   async keyTextsOf(ids: readonly LeaseId[]): Promise<string[]> {
     const keyTexts: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * Caches the keys attached to each lease. With authentication enabled, every keep-alive needs them. They rarely change,
- * and reading them from the engine would cost more than the renewal itself.
+ * Caches the keys attached to each lease. With authentication enabled, every keep-alive checks the user's permission
+ * for these keys. They rarely change, and reading them from the engine would cost more than the renewal itself.
  */
 import type { LeaseId } from '../types.ts';
 

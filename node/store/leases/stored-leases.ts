@@ -17,8 +17,8 @@ export async function loadLeases(reader: EngineReader): Promise<Map<LeaseId, Lea
 }
 
 /**
- * The operations that reset every lease to its full TTL. The checkpoints come from the old cluster, which may have
- * renewed the leases since. Holders also need time to reconnect after a restore.
+ * The operations that reset every lease to its full TTL. The stored remaining TTLs may be too short, because the old
+ * cluster may have renewed the leases after it recorded them. Holders also need time to reconnect after a restore.
  */
 export async function renewAllLeases(reader: EngineReader): Promise<EngineOperation[]> {
   const leases = [...(await loadLeases(reader)).values()];

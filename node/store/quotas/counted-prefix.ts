@@ -27,7 +27,7 @@ export class CountedPrefix {
   /** The first key that is not counted yet, or null if all are counted. */
   #next: Buffer | null;
   #page: Page | null = null;
-  /** The remaining put allowance at a point in leader time. Negative after a burst above the limit. */
+  /** A token bucket: the puts allowed as of `atMs`, a log entry's timestamp. Negative after a burst above the limit. */
   #putsLeft: { readonly count: number; readonly atMs: number };
 
   constructor(limit: PrefixLimit, timeMs: number) {
@@ -55,8 +55,7 @@ export class CountedPrefix {
   }
 
   /**
-   * The number of puts allowed at the given leader time. A burst may use one second's allowance, and any excess delays
-   * later puts.
+   * The number of puts allowed at `timeMs`. A burst may use one second's allowance, and any excess delays later puts.
    */
   putsLeft(timeMs: number): number {
     const { writesPerSecond } = this.#limit;
@@ -79,7 +78,7 @@ export class CountedPrefix {
     else this.#page?.changes.push({ keyText, revision: item.modRevision, keys, bytes });
   }
 
-  /** Restarts the count after a large delete, whose keys are not listed. */
+  /** Restarts the count after a large delete, which does not report the keys that it deleted. */
   forget(): void {
     this.#keys = 0;
     this.#bytes = 0;

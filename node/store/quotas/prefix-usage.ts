@@ -57,14 +57,14 @@ export class PrefixUsage {
   }
 
   /**
-   * Counts up to `maxRows` more keys, and returns true if more remain. Calls must not overlap, and require that no
-   * range tombstone is pending.
+   * Counts up to `maxRows` more keys, and returns true if more remain. Calls must not overlap. Do not call this while a
+   * large delete is still removing its keys (rows/range-tombstones.ts).
    */
   async countStep(engine: Engine, writeBuffer: Pick<WriteBuffer, 'write'>, maxRows: number): Promise<boolean> {
     const prefix = this.#prefixes.find(({ usage }) => usage === null);
     const page = prefix?.beginPage() ?? null;
     if (prefix === undefined || page === null) return false;
-    // Write earlier changes, so that the engine read includes them. The page records later changes.
+    // Write buffered changes, so that the snapshot includes them. `page` collects the changes made after that.
     await writeBuffer.write();
     const snapshot = engine.snapshot();
     try {

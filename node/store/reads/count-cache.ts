@@ -1,7 +1,8 @@
 /**
- * Caches the key counts of recently counted ranges. Each page reports how many keys remain. Without the cache, a
- * paginated list would take quadratic time, and reading the first page would be as slow as reading the whole range. The
- * count at a given revision never changes. Counts for the newest revision are updated as keys are created and deleted.
+ * Caches the key counts of recently counted ranges. Each page of a range read reports how many keys remain. Without the
+ * cache, a paginated list would take quadratic time, and reading the first page would be as slow as reading the whole
+ * range. The count at a given revision never changes. Counts for the newest revision are updated as keys are created
+ * and deleted.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Keys } from '../types.ts';
@@ -13,7 +14,7 @@ const MAX_REMEMBERED = 1024;
  * of them.
  */
 const MAX_CURRENT = 16;
-/** The number of changes kept so that a count made at an earlier revision can be brought up to date. */
+/** How many key creations and deletions are kept, to bring a count from an earlier revision up to date. */
 const MAX_CHANGES = 2048;
 /** Limits the total key size of those changes, because a key can be as large as a request. */
 const MAX_CHANGED_BYTES = 1 << 20;

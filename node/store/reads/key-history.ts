@@ -14,7 +14,7 @@ import {
 import type { Authorship, KeyEvent } from '../types.ts';
 
 export type HistoryPage = {
-  /** Where the previous page ended, or null to start at the newest change. */
+  /** The position at which the previous page ended, or null to start at the newest change. */
   readonly from: Position | null;
   readonly limit: number;
   /** The page ends after the change that brings the size of its values to this many bytes. */
@@ -111,8 +111,8 @@ async function currentOf(reader: EngineReader, key: Buffer): Promise<Position | 
 }
 
 /**
- * Finds the last delete, at or below a revision, of a key that has not been put since. The index is needed because no
- * later event links to that delete.
+ * Finds a key's last delete at or before a revision at which the key did not exist. This needs the index, because a put
+ * that recreates a key does not point to the earlier delete.
  */
 async function lastDelete(reader: EngineReader, key: Buffer, revision: number): Promise<Position | null> {
   const [row] = await reader.scan(indexRangeOfKey(key, revision), { limit: 1 });

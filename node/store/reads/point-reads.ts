@@ -19,15 +19,15 @@ export type PointReadHooks = {
   /** Reads one key separately, when the batched read cannot serve it. */
   readAlone(range: Range): Promise<RangeResult>;
   /**
-   * Whether a range tombstone covers the version that was read. `modRevision` is that version's revision, and
-   * `revision` is the store's at the time of the read.
+   * Whether a large range delete has deleted the version that was read, although RocksDB still has it. `modRevision` is
+   * the version's revision, and `revision` is the store's revision at the time of the read.
    */
   isGone(key: Buffer, modRevision: number, revision: number): boolean;
   /** Receives each version that was read, as of applied index `index`. */
   found(key: Buffer, version: Version | null, index: number): void;
 };
 
-/** Two round trips run concurrently, so that one that waits for the disk does not block the others. */
+/** Two round trips run concurrently, so that a read that waits for the disk does not block all other reads. */
 const MAX_TRIPS = 2;
 const MAX_KEYS_PER_TRIP = 256;
 

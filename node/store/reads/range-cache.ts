@@ -80,8 +80,8 @@ export class RangeCache {
   }
 
   /**
-   * Caches the engine's contents from `from` to `to`. They must have been read after `filling` began, and every change
-   * applied by then must have been passed to `set`.
+   * Caches the keys from `from` to `to`. The caller must have read them from the engine after `beginFilling`, and must
+   * have passed every change that was applied before that read to `set`.
    *
    * @param versions the versions in the range, sorted by key
    */
@@ -212,7 +212,7 @@ function change(segment: Segment, keyText: string, version: Version | null): voi
     keys.splice(at, 0, keyText);
     versions.splice(at, 0, version);
   } else versions[at] = version;
-  // Repack, or one small surviving key would pin the buffer of all keys that were read with it.
+  // Repack when half of the segment is unused. Otherwise one surviving key could pin a large shared buffer.
   if (2 * segment.unusedBytes <= segment.sizeBytes) return;
   segment.versions = packVersions(versions);
   segment.sizeBytes -= segment.unusedBytes;

@@ -14,7 +14,7 @@ const PAGE_ROWS = 1000;
 export type ReadMemory = {
   readonly counts: CountCache;
   readonly ranges: RangeCache;
-  /** The changes made during this read. Recording must start no later than the point in time that is read. */
+  /** The changes made during this read. Recording must start before the engine snapshot is taken. */
   readonly filling: Filling;
 };
 

@@ -19,8 +19,8 @@ export type RevisionAt =
     };
 
 /**
- * The smallest difference that counts as the wall clock being set back. A clock that is being slewed also falls
- * slightly behind leader time.
+ * The smallest difference that counts as the wall clock being set back. Smaller differences occur when the clock is
+ * slewed, which makes it fall behind the monotonic timestamps of log entries.
  */
 const SMALLEST_STEP_MS = 1000;
 
@@ -46,7 +46,7 @@ export async function findRevisionAt(
   return { isKnown: true, revision: last.revision, wallMs: last.wallMs, firstRevision: first.revision };
 }
 
-/** Pairs each recorded time with the time that the clock had reached when the next one was recorded. */
+/** Pairs each recorded time with the wall-clock time until which it applies. */
 async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ time: RecordedTime; untilMs: number }> {
   let previous: RecordedTime | null = null;
   for await (const time of times) {
@@ -57,7 +57,8 @@ async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ ti
 }
 
 /**
- * The wall-clock time until which `time` applies. It is later than the next recorded time if the clock was set back.
+ * Normally the wall-clock time of `next`. If the clock was set back in between, it is the later time that the clock
+ * would have shown.
  */
 function shownUntilMs(time: RecordedTime, next: RecordedTime): number {
   const reachedMs = time.wallMs + next.timeMs - time.timeMs;

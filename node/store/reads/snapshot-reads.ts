@@ -1,6 +1,6 @@
 /**
- * Reads a point-in-time state concurrently with `apply`. The key counts and pending range tombstones are captured
- * together with the engine snapshot.
+ * Runs reads on an engine snapshot, concurrently with `Store.apply`. Two in-memory structures are captured with the
+ * snapshot: the key counts, and the range tombstones (deleted ranges whose keys the engine still has).
  */
 import type { Engine, KeyRange } from '../engine.ts';
 import type { Stored } from '../execute/draft.ts';
@@ -65,7 +65,10 @@ export class SnapshotReads {
     }
   }
 
-  /** Calls `visit` with the keys of these attachment rows, in chunks. An exception from `visit` stops the iteration. */
+  /**
+   * Calls `visit` with the keys in this part of the lease-to-key index, in chunks. An exception from `visit` stops the
+   * iteration.
+   */
   visitAttachedKeys(rows: KeyRange, visit: (keys: readonly Buffer[]) => void): Promise<void> {
     return this.read(0, async (_source, applied, { reader, tombstonedAt }) => {
       const tombstoned = tombstonedAt(applied.revision);

@@ -1,12 +1,12 @@
 /**
- * Stores the replication state. A state that data format 5 can express is stored under that format's RocksDB key, so
- * that earlier releases can read it.
+ * Stores the cluster's role as primary or standby. If data format 5 can express the state, it is stored in that format,
+ * so that earlier releases can read it.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { metaKey } from '../rows/row-keys.ts';
 import { NO_FOLLOWER, PRIMARY, type Replication } from './state.ts';
 
-/** Format 5: the ID of the source. */
+/** Format 5: the ID of the source cluster. */
 const SOURCE_ROW = metaKey('follow');
 /** Format 6: the whole state as JSON. */
 const STATE_ROW = metaKey('replication');

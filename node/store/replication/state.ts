@@ -1,11 +1,11 @@
 /**
- * A cluster's role in replication between clusters. In this directory, "follower" means the `quorate follow` process,
- * not a Raft follower. The state is replicated, so it survives follower crashes and leader changes. transitions.ts
- * defines how it changes.
+ * A cluster's role in replication between clusters. A standby cluster copies the writes of its source cluster. In this
+ * directory, "follower" means the `quorate follow` process that does the copying, not a Raft follower. The state is
+ * replicated, so it survives follower crashes and leader changes. transitions.ts defines how it changes.
  */
 import type { AuthState } from '../auth/state.ts';
 
-/** The standby matched its source at this revision, and had every write that the source made before this time. */
+/** At `revision`, the standby matched its source. It had every write that the source made before `wallMs`. */
 export type SyncPoint = { readonly revision: number; readonly wallMs: number };
 
 export type Promotion = {
@@ -17,8 +17,8 @@ export type Promotion = {
   /** True after a failover, which may have lost the source's last writes. */
   readonly isForced: boolean;
   /**
-   * The session epoch (see `FollowerStatus`) of the promotion. It identifies the fence that made the former source
-   * read-only.
+   * The session epoch (see `FollowerStatus`) of the promotion. It equals the `attempt` with which the former source was
+   * fenced (made read-only).
    */
   readonly epoch: number;
 };
@@ -33,10 +33,14 @@ export type Role =
   | ({ readonly state: 'Copying' } & Standby)
   /** The keys match the source's keys at the store's revision. */
   | ({ readonly state: 'Following' } & Standby)
-  /** A standby of data format 5, which recorded only the source. It may be incomplete, or a fenced former source. */
+  /**
+   * A standby of data format 5, which recorded only the source. Its copy may be incomplete, or it may be a former
+   * primary that was fenced.
+   */
   | ({ readonly state: 'Unverified' } & Standby)
   /**
-   * The source has a different history. `isComplete` means that the keys are a consistent state of the earlier history.
+   * The source's history no longer matches the standby's. If `isComplete`, the standby's keys are still a consistent
+   * state of the source's old history.
    */
   | ({ readonly state: 'Diverged'; readonly reason: string; readonly isComplete: boolean } & Standby)
   | { readonly state: 'Promoted'; readonly promotion: Promotion }
@@ -57,13 +61,16 @@ export type FollowerStatus = {
    * earlier sessions have no effect.
    */
   readonly epoch: number;
-  /** When the session last reported. Null if there has been none. */
+  /** When `quorate follow` last reported. Null if there has been no session. */
   readonly activeMs: number | null;
   /** The last error of `quorate follow`, until replication makes progress again. */
   readonly problem: string | null;
-  /** Identifies the source's server process whose history was last verified to contain this store's history. */
+  /** The server process of the source at the last check that the source's history contains this store's history. */
   readonly sourceProcess?: string;
-  /** The user's consent to overwrite keys that a restored source may have lost. It expires at the next sync. */
+  /**
+   * The user allows copying the source again, which overwrites keys that the source may have lost in a restore. Cleared
+   * when the standby next matches its source.
+   */
   readonly mayRecopy?: true;
 };
 
@@ -88,7 +95,7 @@ export type SessionChange = { readonly epoch: number } & (
   | { readonly kind: 'Diverge'; readonly reason: string }
   /** Replaces users and roles if they are still at auth revision `previous`. */
   | { readonly kind: 'SetUsers'; readonly previous: number; readonly auth: AuthState }
-  /** Stores base64 keys that a later `Replay` of this revision deletes. */
+  /** Sends the deleted keys (base64) of a large revision in advance. The revision's `Replay` command deletes them. */
   | { readonly kind: 'StageDeletes'; readonly revision: number; readonly keys: readonly string[] }
   /** Completes a switchover. The source is fenced at this revision. */
   | { readonly kind: 'Promote'; readonly revision: number }
@@ -103,7 +110,7 @@ export type ReplicationChange =
   | { readonly kind: 'AllowRecopy' }
   /** Promotes the standby without contacting its source. `source` is null for a cluster in state `AwaitingSource`. */
   | { readonly kind: 'FailOver'; readonly source: string | null; readonly incomplete: boolean }
-  /** Fences the cluster that receives it, which is the standby's source and must have the ID `cluster`. */
+  /** Makes the source read-only, so that the standby `successor` can take over. The source's ID must be `cluster`. */
   | { readonly kind: 'Fence'; readonly cluster: string; readonly successor: string; readonly attempt: number }
   /** Lifts the fence unless a later attempt has renewed it. */
   | { readonly kind: 'Unfence'; readonly successor: string; readonly attempt: number };

@@ -55,8 +55,8 @@ export function refuseSession(current: Replication, epoch: number): Failed | nul
 }
 
 /**
- * The state after the source is found to have a different history. This ends the session, so that no delayed request
- * undoes it.
+ * The state after the source is found to have a different history. It also ends the session, so that a delayed request
+ * from that session cannot make the standby resume.
  */
 export function diverged(current: Replication, reason: string): Replication {
   const { role, follower } = current;
@@ -102,8 +102,8 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
     case 'Diverge':
       return diverged(current, change.reason);
     case 'Resume':
-      // This may be a delayed duplicate, and the same session may have started a new copy since. That copy is not
-      // complete.
+      // Ignore a delayed duplicate that arrives after the same session has started a new copy. It would mark that
+      // incomplete copy as `Following`.
       if (role.state === 'Copying') return current;
       return {
         ...current,
@@ -129,7 +129,7 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
   }
 }
 
-/** Clears the error and the consent to a new copy, which applied to a state that the standby has left. */
+/** Clears the last error and the permission to copy again. Both are obsolete once the standby matches its source. */
 function settled({ mayRecopy: _, ...follower }: FollowerStatus): FollowerStatus {
   return { ...follower, problem: null };
 }
@@ -152,7 +152,8 @@ function failOver(current: Replication, change: Change<'FailOver'>, store: Store
   const epoch = current.follower.epoch + 1;
   const follower = { epoch, activeMs: null, problem: null };
   if (source === null) return { ...current, role: { state: 'Primary' }, follower };
-  // A fenced cluster's revisions are its own. Its successor may have used the same numbers for other writes.
+  // A fenced cluster has no known common revision with its successor, which may have used the same revision numbers for
+  // other writes.
   const lastRevision = role.state === 'Following' || role.state === 'Unverified' ? store.revision : null;
   const promotion = { source, lastRevision, authRevision: store.authRevision, isForced: true, epoch };
   return { ...current, role: { state: 'Promoted', promotion }, follower };

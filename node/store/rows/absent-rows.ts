@@ -1,8 +1,8 @@
 /**
  * A Bloom filter that identifies keys and idempotent results that certainly do not exist, so that the first put of a
- * key needs no engine read. A Bloom filter does not support removal. Once half of its rows (RocksDB key-value pairs)
- * are deleted, it is rebuilt from the remaining rows in small steps while the old filter keeps serving. It is built the
- * same way at startup.
+ * key needs no engine read. A Bloom filter does not support removal. Once half of the rows (RocksDB key-value pairs) in
+ * the filter are deleted, a new filter is built in small steps while the old one keeps serving. The first filter after
+ * startup is built the same way.
  */
 import type { Engine, KeyRange } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';

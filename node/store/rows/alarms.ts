@@ -1,6 +1,7 @@
 /**
- * The replicated alarms, each a sorted list of member IDs. All members reject writes from the same entry on.
- * - `corrupt`: the members whose keys differ from a quorum's. ID 0 marks a mismatch that no quorum can attribute.
+ * The replicated alarms, each a sorted list of member IDs. Because alarms go through the log, all members start
+ * rejecting writes at the same entry.
+ * - `corrupt`: the members whose keys differ from a quorum's. ID 0 means that members differ and no quorum agrees.
  * - `over-quota`: the members that reached their backend quota (etcd's NOSPACE).
  */
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -37,7 +38,10 @@ export function putAlarm(alarm: Alarm, members: readonly number[]): EngineOperat
   return { kind: 'Put', key, value: writer.finish() };
 }
 
-/** Returns the marks after a change and the members whose mark changed. Only current members can be marked. */
+/**
+ * Raises or clears an alarm for `members`, ignoring nonzero IDs that are not in the cluster. Returns the members that
+ * now have the alarm (`marks`), and those for which it changed.
+ */
 export function marked(
   present: readonly number[],
   members: readonly number[],
@@ -49,7 +53,7 @@ export function marked(
   return { marks, changed };
 }
 
-/** Drops the marks of removed members. Returns the same array if nothing changes. */
+/** Drops removed members from an alarm's list. Returns the same array if nothing changes. */
 export function amongMembers(marks: readonly number[], { members }: Membership): readonly number[] {
   const left = marks.filter((id) => id === 0 || members.some((member) => member.id === id));
   return left.length === marks.length ? marks : left;

@@ -10,7 +10,7 @@ import type { Keys } from '../types.ts';
 
 /** The keys from `from` up to the start of the next block. */
 export type KeyBlock = {
-  /** A latin1 separator, which need not be an existing key. It is empty for the first block. */
+  /** The block's lower bound as a latin1 string, which need not be an existing key. It is empty for the first block. */
   readonly from: string;
   readonly count: number;
   /** An inclusive upper bound on the block's keys, or null if unknown. */

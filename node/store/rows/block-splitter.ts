@@ -30,7 +30,7 @@ export class BlockSplitter {
   async step(maxRows: number): Promise<boolean> {
     const split = this.#blocks.beginSplit();
     if (split === null) return false;
-    // Write earlier changes, so that the engine read includes them. The split records later changes.
+    // Write buffered changes, so that the snapshot includes them. `split` collects the changes made after that.
     await this.#writeBuffer.write();
     const snapshot = this.#engine.snapshot();
     try {

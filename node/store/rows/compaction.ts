@@ -5,8 +5,8 @@
  *
  * Compaction keeps each key's current version at the compacted revision, all later events, and all events of the
  * compacted revision itself. The delete events of that revision are kept for watches that start there (etcd issues
- * 18089, 19179). The next compaction removes those deletes, which is why each scan starts at the previous target
- * revision.
+ * 18089, 19179). The next compaction removes those deletes, so each scan starts at the previous compacted revision, not
+ * after it.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -19,8 +19,8 @@ import { historyKey, indexKey, metaKey, positionOfHistory } from './row-keys.ts'
 import { decodeEvent, type Position } from './row-values.ts';
 
 /**
- * This member's compaction progress, stored in its own row. The target does not change during a scan, even across
- * restarts.
+ * This member's compaction progress, stored in its own row. `target` is the compacted revision that the current scan
+ * works toward. It does not change during the scan, even across restarts.
  */
 export type CompactionProgress = { readonly target: number; readonly next: Position; readonly isDone: boolean };
 

@@ -29,8 +29,8 @@ export class CurrentVersions {
   set(keyText: string, version: Version | null): void {
     this.#keys.set(keyText, version);
     this.ranges.set(keyText, version);
-    // Add the key even if this is not its first version, because a key that is created and overwritten in one batch is
-    // reported only once.
+    // Add the key to the filter even if this is not its first version. If one batch creates and overwrites a key, this
+    // method sees only the last version.
     if (version !== null) this.#absent.added(keyText);
   }
 }

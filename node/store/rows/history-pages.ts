@@ -17,7 +17,9 @@ export class HistoryPages {
     this.#reader = reader;
   }
 
-  /** Reads events from a position through `lastRevision`. `next` is where to continue, or null if none was left. */
+  /**
+   * Reads events from a position through `lastRevision`. `next` is where to continue, or null if no events were found.
+   */
   async read(
     from: Position,
     lastRevision: number,

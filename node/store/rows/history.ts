@@ -5,11 +5,14 @@ import { eventsOfKeys } from './key-events.ts';
 import { historyKey, positionOfHistory } from './row-keys.ts';
 import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
 
-/** A slice is decoded synchronously, which blocks the event loop. */
+/** Limited because decoding a slice blocks the event loop. */
 const SLICE_ROWS = 1000;
 const SLICE_BYTES = 1 << 20;
 
-/** Reports which events are still missing from history. Large deletes add theirs later (range-tombstones.ts). */
+/**
+ * Reports which events are still missing from history. A large delete writes its events in the background
+ * (range-tombstones.ts).
+ */
 export type Completeness = {
   /** Whether events of these keys are missing at or after this revision. */
   lacks(keys: Keys, revision: number): boolean;

@@ -1,6 +1,6 @@
 /**
  * Maintains key counts for the whole store in blocks of a few hundred consecutive keys, with one count per block. That
- * takes a few megabytes for ten million keys. The counts are always exact, regardless of block boundaries. A store
+ * takes a few megabytes for ten million keys. The counts are always exact; block sizes affect only speed. A store
  * without saved counts starts with a single block, and oversized blocks are split after their keys have been read
  * (block-splitter.ts).
  */
@@ -24,8 +24,8 @@ export type BlockSizes = {
 
 const SIZES: BlockSizes = { split: 128, full: 512, max: 2048 };
 /**
- * Limits the length of separators, because a key can be as large as a request. Keys with a longer common prefix stay in
- * one block.
+ * Limits the length of block boundaries, because a key can be as large as a request. Keys with a longer common prefix
+ * stay in one block.
  */
 const MAX_TEXT_BYTES = 1024;
 
@@ -43,7 +43,10 @@ export class KeyBlocks {
   readonly #sizes: BlockSizes;
   #blocks: KeyBlock[];
   #keyCount: number;
-  /** The shared view of the current blocks, or null if there is none. While it exists, blocks are copied on write. */
+  /**
+   * The snapshot that `counts` last returned, or null if the blocks have changed since. It shares `#blocks`, so the
+   * next change must copy the array.
+   */
   #counts: BlockCounts | null = null;
   /** The start keys of the blocks that were added, changed or removed since the last `takeChanged`. */
   #changed = new Set<string>();
@@ -77,9 +80,11 @@ export class KeyBlocks {
    * Subtracts all keys of a range. Call when the delete becomes visible to readers, after passing earlier events to
    * `change`.
    *
-   * All deletes of a batch must be counted with the same `counts`. If a block was split after one delete was counted,
-   * subtracting that delete merges the block again. A second delete that was counted after the split might cover one of
-   * the parts as a whole block. That part no longer exists after the merge, so its keys would stay counted.
+   * All deletes of a batch must be counted with the same `counts` snapshot. Otherwise this could happen:
+   * 1. Delete A is counted, and then a block that it touches is split.
+   * 2. Delete B is counted, and covers one of the new blocks entirely, so those keys are not in its `ends`.
+   * 3. Subtracting A merges the new blocks again.
+   * 4. B no longer covers a whole block there, so its keys are never subtracted.
    *
    * @param ends the keys of the range that `counts.within` did not count
    */
@@ -93,7 +98,7 @@ export class KeyBlocks {
     this.#split = null;
   }
 
-  /** Subtracts keys that need not be contiguous. Call at the same time as `clear`. */
+  /** Subtracts keys that need not be contiguous. Call when the delete becomes visible to readers. */
   remove(removal: RemovalCounts): void {
     this.#subtract(removal);
     this.#split = null;
@@ -150,7 +155,7 @@ export class KeyBlocks {
    * @param lastKey the last key of the block
    */
   endSplit(split: Split, revision: number, keys: readonly Buffer[], lastKey: Buffer): void {
-    // The block's bounds changed or a large delete removed keys in the meantime, so it will be split later.
+    // The block's bounds changed or a large delete removed keys during the read. A later call splits the block.
     if (this.#split !== split) return;
     this.#split = null;
     this.#tooLarge.delete(split.from);
@@ -186,11 +191,12 @@ export class KeyBlocks {
 
   #set(at: number, count: number, last: string | null): void {
     const { from } = this.#blocks[at]!;
-    // A member with corrupt rows may delete keys that were never counted. It must keep running so that the corruption
-    // is detected.
+    // Clamp at 0 instead of crashing. A member with corrupt data may delete keys that were never counted, and it must
+    // keep running so that the corruption is detected.
     this.#writable()[at] = { from, count: Math.max(0, count), last };
     this.#changed.add(from);
-    // If the keys cannot be split, retry only after many more have been added.
+    // A split fails if the keys share a very long prefix, so retry only each time the count reaches a multiple of the
+    // split size.
     if (count > this.#sizes.max && count % this.#sizes.split === 0) this.#tooLarge.add(from);
   }
 

@@ -15,9 +15,7 @@ import {
 } from './row-keys.ts';
 import { decodeCurrent, decodeEvent, decodeIndex, type Position, type StoredEvent } from './row-values.ts';
 
-/**
- * The maximum number of rows (RocksDB key-value pairs) to read from each of the current and index tables (row-keys.ts).
- */
+/** Limits each of two scans: of the keys' newest versions, and of their index entries (row-keys.ts). */
 const MAX_ROWS = 200;
 /** Kept small, because each event can have a value of the maximum size. */
 const MAX_EVENTS = 4;
@@ -27,7 +25,7 @@ const MAX_EVENTS = 4;
  * @returns the events in order, including all applied before the call; null if that would take more than a few rows
  */
 export async function eventsOfKeys(reader: EngineReader, keys: Keys, revision: number): Promise<StoredEvent[] | null> {
-  // If a key is deleted between the two reads, the second read finds its event.
+  // Read the newest versions before the index. If a key is deleted in between, the index has its delete event.
   const current = await currentRows(reader, keys);
   if (current.length > MAX_ROWS) return null;
   const newest = current.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
@@ -57,8 +55,8 @@ async function eventsBefore(
   revision: number,
 ): Promise<StoredEvent[] | null> {
   const events: StoredEvent[] = [];
-  // If a key was deleted between the two reads, its delete event points to the version that the first read already
-  // found.
+  // Avoid duplicates. If a key was deleted while `ends` was collected, `ends` has both the delete and the version that
+  // the delete points to.
   const isNew = (at: Position): boolean =>
     at.revision >= revision && !ends.some((end) => end.revision === at.revision && end.sub === at.sub);
   for (let open = ends.filter((at) => at.revision >= revision); open.length > 0; ) {

@@ -1,4 +1,4 @@
-/** Wraps a row source to hide the keys of some ranges. */
+/** Wraps a `RowSource`, from which range reads get their keys, to hide the keys of some ranges. */
 import type { EngineReader } from '../engine.ts';
 import type { KeyRanges } from '../key-ranges.ts';
 import type { Keys } from '../types.ts';

@@ -1,6 +1,6 @@
 /**
  * The store's metadata rows (RocksDB key-value pairs): one with the cluster's identity, and one with the applied index
- * and counters. The latter is written atomically with the data of every batch.
+ * and counters. The applied-index row is written atomically with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
 import { readAuth } from '../auth/state-codec.ts';
@@ -17,7 +17,7 @@ import { readAlarms } from './alarms.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
-/** The number and size of the idempotent results stored in one period of leader time. */
+/** The number and size of the idempotent results stored in one retention period (execute/idempotency.ts). */
 export type ResultCount = { readonly keys: number; readonly sizeBytes: number };
 
 export type Applied = {
@@ -28,7 +28,7 @@ export type Applied = {
   readonly timeMs: number;
   readonly keyCount: number;
   readonly leaseCount: number;
-  /** The period of leader time that `answers[0]` counts. `answers[1]` counts the previous period. */
+  /** The retention period that `answers[0]` counts. `answers[1]` counts the previous period. */
   readonly generation: number;
   readonly answers: readonly [ResultCount, ResultCount];
 };
@@ -52,8 +52,9 @@ export type Meta = {
 
 const VERSION = 1;
 /**
- * The row's version while a large delete is in progress. Earlier releases refuse this version. They would mistake
- * tombstoned rows for live keys (range-tombstones.ts) and would not roll back prewritten rows (prewritten-rows.ts).
+ * The version of the applied-index row while a large delete is in progress. Earlier releases refuse to open a store
+ * with this version, which is intended. They would treat deleted keys that still have rows as live
+ * (range-tombstones.ts). They would also not roll back a partly written delete (prewritten-rows.ts).
  */
 const VERSION_WHILE_DELETING = 2;
 const APPLIED = metaKey('applied');

@@ -1,6 +1,6 @@
 /**
  * Determines which rows (RocksDB key-value pairs) a batch needs, and fetches them from the engine in one round trip
- * before the batch executes.
+ * before the batch executes. They are loaded into the `Draft`, the batch's in-memory state.
  */
 
 import { namesKeys } from '../commands.ts';

@@ -3,11 +3,12 @@
  * Their delete events would not fit in memory, so the events are written to the engine in chunks while the entry
  * executes. Readers do not see them, because the store has not reached their revision.
  *
- * A crash before the entry is applied leaves these rows behind, with the keys' lease attachments already deleted. The
- * first chunk therefore writes a marker row with the affected key range, and the final batch deletes it. A store that
- * finds the marker on opening rolls back the chunks, and the entry is applied again from the log. Earlier releases lack
- * this rollback and would keep keys after their lease ends, so the metadata version stops them from opening such a
- * store (meta.ts).
+ * Each chunk also detaches its keys from their leases. A crash before the entry is applied must not leave these changes
+ * behind. The chunks therefore include a marker row with the affected key range, and the entry's own batch deletes the
+ * marker. A store that finds the marker at startup rolls back the chunks, and applies the entry again from the log.
+ *
+ * Earlier releases lack this rollback, and would keep the detached keys after their lease ends. A metadata version
+ * stops them from opening such a store (meta.ts).
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -52,7 +53,8 @@ export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   const reader = new ByteReader(row);
   const revision = reader.varint();
   const keys = { key: reader.bytes(), rangeEnd: keyAfter(reader.rest()) };
-  // Skip keys under earlier range tombstones, whose lease attachments may already be deleted.
+  // Skip keys that an earlier range delete has deleted but not yet removed. They may already be detached from their
+  // leases, and must not be attached again.
   const tombstoned = new KeyRanges((await readRangeTombstones(engine)).map((tombstone) => tombstone.keys));
   const current = new CurrentSource(engine, 0, [], null, tombstoned);
   for await (const page of current.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {

@@ -4,10 +4,11 @@
  * millions of keys. The keys' rows (their RocksDB key-value pairs) therefore stay in place and are converted to events
  * in small background steps.
  *
- * Each tombstone has a row that is written with its entry's batch and deleted by its last step, so the work resumes
- * after a restart. A key in the range needs its delete event before it can be put again. `splitAround` therefore
- * creates the events around that key early, which splits the tombstone in two. This is possible because delete events
- * are numbered in key order: a key's position in history follows from the number of keys before it.
+ * Each tombstone is stored in a row until its last step, so the work resumes after a restart.
+ *
+ * A key in the range needs its delete event before it can be put again. `splitAround` therefore creates the events
+ * around that key early, which splits the tombstone in two. This is possible because delete events are numbered in key
+ * order: a key's position in history follows from the number of keys before it.
  */
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -50,8 +51,8 @@ export type RangeTombstone = {
 };
 
 /**
- * The counts shared by all remaining parts of one range. They have their own row, because they are large and never
- * change.
+ * The key counts (block-counts.ts) that all parts of a split tombstone share. They have their own row, because they are
+ * large and never change.
  */
 type TombstoneCounts = { readonly first: Position; readonly counts: BlockCounts };
 
@@ -67,7 +68,7 @@ export class RangeTombstones {
   readonly #engine: Engine;
   readonly #writeBuffer: WriteBuffer;
   readonly #steps = new Mutex();
-  /** Sorted by the position of their events. */
+  /** The unfinished tombstones, sorted by the position of their events. */
   #open: readonly RangeTombstone[];
   #openKeys: KeyRanges;
   /** The recently deleted ranges, without their key counts, which can take megabytes. */
@@ -191,7 +192,7 @@ export class RangeTombstones {
     });
   }
 
-  /** Removes some keys, starting at `key`, from a tombstone. */
+  /** Splits a tombstone so that it no longer covers `key` and some neighboring keys. */
   async #split(at: number, key: Buffer, leastKeys: number): Promise<void> {
     const tombstone = this.#open[at]!;
     const { keys, first, next, nextSub, counts } = tombstone;
@@ -205,8 +206,8 @@ export class RangeTombstones {
     }
     const keysBefore = key.equals(next) ? 0 : await rows.count({ key: next, rangeEnd: key });
     const sub = nextSub + keysBefore;
-    // Convert more keys as the number of tombstones grows. This limits their number to about the square root of the key
-    // count.
+    // Convert more keys per split as the number of tombstones grows. This limits the number of tombstones to about the
+    // square root of the number of keys.
     const pageRows = Math.max(leastKeys, this.#open.length);
     const versions = await firstPage(rows, { key, rangeEnd: keys.rangeEnd }, pageRows);
     const before = sub > first.sub ? [{ ...tombstone, keys: { key: keys.key, rangeEnd: key } }] : [];
@@ -273,8 +274,8 @@ function keysOf(tombstones: readonly RangeTombstone[]): KeyRanges {
 }
 
 /**
- * The tombstone for the keys from `next` on. None is created if no rows remain, because it would have the same position
- * as the next tombstone.
+ * The tombstone for the keys from `next` on. None is created if no rows remain: tombstones are stored by the position
+ * of their first event, so an empty one would collide with the next.
  */
 async function leftOf(
   tombstone: RangeTombstone,
@@ -308,7 +309,7 @@ function eventsOf({ first, authorship }: RangeTombstone, versions: readonly Vers
   return operations;
 }
 
-/** A flag above the 32 bits of the event number. */
+/** A flag that is stored in the same integer as `nextSub`, above its 32 bits. */
 const HAS_AUTHOR = 2 ** 32;
 
 function putRangeTombstone({ keys, first, next, nextSub, authorship }: RangeTombstone): EngineOperation {

@@ -1,6 +1,9 @@
 import { type BlockCounts, blockAt } from './block-counts.ts';
 
-/** Counts how many keys a delete removes from each block (key-blocks.ts), without holding the keys in memory. */
+/**
+ * Counts how many keys a delete removes from each block of consecutive keys (key-blocks.ts), without holding the keys
+ * in memory.
+ */
 export class RemovalCounts {
   readonly parts: { readonly from: string; readonly to: string | null; count: number }[] = [];
   readonly #counts: BlockCounts;

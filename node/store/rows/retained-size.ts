@@ -1,7 +1,8 @@
 /**
  * The size that counts toward the backend quota: the key and value of every version that compaction has not erased.
  * etcd's database file holds the same versions with a larger overhead, so a store that fit its quota in etcd fits it
- * here. RocksDB's files do not have that property, because they hold small values twice and deleted rows for a while.
+ * here. The size of RocksDB's files would not guarantee that, because they hold small values twice and keep deleted
+ * data for a while.
  *
  * The size is not stored. A member counts its history once, in the background, and then tracks the changes.
  */
@@ -10,11 +11,11 @@ import { HistoryPages } from './history-pages.ts';
 import { historyKey, positionOfHistory } from './row-keys.ts';
 import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
 
-/** The size of an empty store, which stands for its metadata. */
+/** The nominal size of an empty store's metadata. */
 export const EMPTY_STORE_BYTES = 4096;
-/** What a version or a lease counts in addition to its key and value. */
+/** The fixed overhead that is counted for each version and each lease. */
 export const RECORD_BYTES = 32;
-/** Each row could have the maximum value size. */
+/** Kept small, because each event could have a value of the maximum size. */
 const ROWS_PER_LOOKUP = 32;
 
 export class RetainedSize {
@@ -41,7 +42,9 @@ export class RetainedSize {
     return this.#next !== null;
   }
 
-  /** Counts up to `maxRows` stored events, and returns true if more remain. Nothing may be erased until then. */
+  /**
+   * Counts up to `maxRows` stored events, and returns true if more remain. Compaction must wait until all are counted.
+   */
   async countStep(maxRows: number): Promise<boolean> {
     if (this.#next === null) return false;
     const { rows, next } = await this.#pages.read(this.#next, this.#openedAt, maxRows, false);
@@ -64,7 +67,7 @@ export class RetainedSize {
   }
 }
 
-/** Deletes count nothing, so that they never bring a store closer to its quota. */
+/** Delete events count as 0 bytes, so that they never bring a store closer to its quota. */
 function bytesOf({ kind, item }: StoredEvent): number {
   return kind === 'Put' ? RECORD_BYTES + item.key.length + item.value.length : 0;
 }

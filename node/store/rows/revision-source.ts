@@ -1,10 +1,10 @@
 /**
  * Reads the versions that were current at a past revision.
  *
- * Most keys have not changed since, so their newest version is the result. For other keys, the search starts at the
- * first indexed event after the revision. The index is sparse (`isIndexed`), so the version that this event replaced
- * may also be too new. The search then follows each event's pointer to the previous version. If the index has no event
- * after the revision, the search starts at the newest version.
+ * Most keys have not changed since, so their newest version is the result. For a key that has changed, the search walks
+ * back through history, in which each event points to the version that it replaced. A sparse index of events
+ * (indexed-events.ts) shortens the walk: it starts at the key's first indexed event after the revision. If there is no
+ * such event, it starts at the newest version.
  */
 import type { EngineReader, Row } from '../engine.ts';
 import { invariant } from '../errors.ts';
@@ -32,7 +32,10 @@ import {
   type Version,
 } from './row-values.ts';
 
-/** A key that existed at the revision. Either its version is known, or the search through history starts at `at`. */
+/**
+ * A trail is the search for one key that existed at the revision. If `version` is null, the search must walk back
+ * through history from `at`.
+ */
 type Trail = { readonly key: Buffer; readonly at: Position; readonly version: Version | null };
 
 const PAGE_ROWS = 1000;
@@ -197,7 +200,8 @@ export class RevisionSource implements RowSource {
     if (replaced !== null) {
       return replaced.createRevision > this.#revision ? null : { key, at: replaced.at, version: null };
     }
-    // This row was written when the index still had every event of the key.
+    // The first release wrote index rows without `replaced`, but it indexed every event. `earlier` is therefore the
+    // key's last event at or before the revision.
     if (earlier === null) return null;
     const { isDelete, sub } = decodeIndex(earlier.value);
     return isDelete ? null : { key, at: { revision: revisionOfIndex(earlier.key), sub }, version: null };

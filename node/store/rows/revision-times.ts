@@ -1,7 +1,7 @@
 /**
  * Maps revisions to the leader's wall-clock time, with one row (RocksDB key-value pair) per `NoteTime` command in log
- * order. Each row also stores leader time (the timestamp in log entries), so that the wall-clock time of the entries
- * after a snapshot can be derived from the snapshot.
+ * order. Each row also stores its entry's monotonic timestamp (`timeMs`). The wall-clock time of a later entry follows
+ * from the difference between the timestamps, even on a member that starts from a snapshot.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';

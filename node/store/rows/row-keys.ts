@@ -14,6 +14,8 @@
  *   s  staged deletes      s revision(8) key                  -> empty; see execute-follow.ts
  *   t  wall-clock times    t revision(8) entry index(8)       -> see revision-times.ts
  *
+ * Numbers in parentheses are sizes in bytes. `sub` numbers the events within a revision, and `~` inverts the bits.
+ *
  * Reading a current key is one get, reading a range is one scan, and a watch catches up with one scan of history. See
  * revision-source.ts for historical reads.
  */

@@ -80,7 +80,7 @@ export class CurrentSource implements RowSource {
   }
 }
 
-/** The values of `versions`. Values that are not inline in the current row are read from history. */
+/** The values of `versions`. Large values are stored only in history, and are read from there. */
 export async function loadValues(reader: EngineReader, versions: readonly Version[]): Promise<Buffer[]> {
   const absent = versions.filter(({ value }) => value === null);
   if (absent.length === 0) return versions.map(({ value }) => value!);

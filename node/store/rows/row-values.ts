@@ -15,13 +15,18 @@ import type { Authorship, KeyEvent, KeyValue, Lease, LeaseId } from '../types.ts
  */
 const MAX_INLINE_VALUE_BYTES = 512;
 
-/** Larger values are not cached, and a historical read does not load them when it only skips their events. */
+/**
+ * Larger values are not cached, and their events are always indexed, so that a historical read can skip them without
+ * loading them.
+ */
 export const MAX_KEPT_VALUE_BYTES = 1024;
 
 /** The position of an event in history. `sub` numbers the events within a revision. */
 export type Position = { readonly revision: number; readonly sub: number };
 
-/** One version of a key. `value` is null while it is only in history, at (`modRevision`, `sub`). */
+/**
+ * One version of a key. `value` is null if it has not been loaded from history, where it is at (`modRevision`, `sub`).
+ */
 export type Version = {
   readonly key: Buffer;
   readonly value: Buffer | null;

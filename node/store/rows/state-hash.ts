@@ -16,7 +16,7 @@ import { CurrentSource, loadValues } from './row-source.ts';
 import type { Position, Version } from './row-values.ts';
 
 const ALL_KEYS: Keys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-/** A page is hashed synchronously, which blocks the event loop. */
+/** Limited because hashing a page blocks the event loop. */
 const PAGE_ROWS = 256;
 /** The size of the values fetched at once. The last value may exceed it. */
 const STEP_BYTES = 1 << 20;

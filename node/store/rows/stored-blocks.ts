@@ -1,14 +1,14 @@
 /**
  * Persists the counts of `KeyBlocks` in the engine, so that they survive a restart.
  *
- * The counts are stored in rows (RocksDB key-value pairs) that form a log. A block is a run of consecutive keys with
- * one count. Each store write appends one row with the changed blocks and some unchanged ones, so that old rows can be
- * deleted once every block has been rewritten. One row per block would cost as much as the keys themselves, because
- * random inserts change hundreds of blocks per write.
+ * A block is a run of consecutive keys with one count. The counts are stored as a log of rows (RocksDB key-value
+ * pairs). Each store write appends one row with the changed blocks. The row also repeats some unchanged blocks, in
+ * rotation, so that older rows can be deleted after a full round. Storing one row per block would cost as much as
+ * writing the keys, because random inserts change hundreds of blocks per write.
  *
- * Row 0 is a copy of the applied-index row of the same write. Older releases and restores update the applied index but
- * not this copy. If the two rows differ, the counts are stale, so the store discards the counts and starts with a
- * single block. These rows therefore need no data format and can differ between members.
+ * Row 0 is a copy of the metadata row that holds the applied index (meta.ts). Older releases and restores update the
+ * original but not the copy. If the two differ, the counts are stale, so the store discards them and starts with a
+ * single block. Because stale counts are detected, these rows need no new data format and can differ between members.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
@@ -17,7 +17,7 @@ import { type BlockSizes, KeyBlocks } from './key-blocks.ts';
 import { type Applied, putApplied } from './meta.ts';
 import { blocksKey, blocksTable, numberOfBlocks } from './row-keys.ts';
 
-/** The minimum number of blocks that each row stores again, in addition to the changed blocks. */
+/** The minimum number of blocks that each row repeats, in addition to the changed blocks. */
 const AGAIN_PER_ROW = 64;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 1 << 20;
@@ -32,7 +32,9 @@ export class StoredBlocks {
   readonly blocks: KeyBlocks;
   /** Null while the engine has no valid count rows. */
   #list: List | null;
-  /** Every block that starts before `next` is stored in row `since` or a later row. */
+  /**
+   * The current round of repeating blocks. It began at row `since`, and has stored all blocks before the key `next`.
+   */
   #again: { readonly since: number; readonly next: string };
   /** The last completed write and the write that may be in progress. */
   #written: readonly Written[];

@@ -1,8 +1,8 @@
 /** A ring buffer of recent values, addressed by byte offset. */
 
 /**
- * Values share slabs, which are reused. Allocating and dropping buffers would trigger frequent old-generation
- * collections in V8.
+ * Values are packed into buffers (slabs) of this size, which are reused. Allocating and dropping buffers would trigger
+ * frequent old-generation collections in V8.
  */
 const SLAB_BYTES = 64 * 1024;
 

@@ -47,8 +47,8 @@ export class VersionCache {
     if (number === -1) {
       const old = this.#old.keys.find(keyText);
       if (old === -1) return undefined;
-      // Adding this key may swap the generations and clear `from`. Its version stays readable, because `clear` resets
-      // only the keys and not the version fields.
+      // Adding this key may swap the generations and clear `from`. The copy below still works, because `clear` resets
+      // only the key table and not the version fields.
       const from = this.#old;
       number = this.#numberOf(keyText);
       this.#young.copy(number, from, old);

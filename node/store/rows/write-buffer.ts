@@ -19,7 +19,7 @@ export type NewestVersion = { readonly keyText: string; readonly version: Versio
 
 /** The changes of one batch. */
 export type Changes = {
-  /** All writes except current rows, which are built from `versions` at write time. */
+  /** All writes except the rows of the keys' newest versions, which are built from `versions` at write time. */
   readonly operations: readonly EngineOperation[];
   /** The newest version of each changed key. */
   readonly versions: readonly NewestVersion[];
@@ -39,9 +39,9 @@ type Gathered = {
 export class WriteBuffer {
   /** A reader that sees every change applied before each call. */
   readonly reader: EngineReader;
-  /** Whether the engine has, or is about to have, tombstoned rows. See range-tombstones.ts. */
+  /** Whether the engine has, or is about to have, rows of keys that are already deleted. See range-tombstones.ts. */
   hasRangeTombstones = false;
-  /** Whether the engine has prewritten rows of the next batch. See prewritten-rows.ts. */
+  /** Whether some rows of the next batch are already in the engine. See prewritten-rows.ts. */
   #isAhead = false;
   readonly #engine: Engine;
   readonly #writes: Mutex;
@@ -129,7 +129,7 @@ export class WriteBuffer {
     return this.#writes.run(() => this.#engine.write(make(this.#written)));
   }
 
-  /** Prewrites rows of the next batch. The buffer must be empty. */
+  /** Writes rows of the next batch before that batch is applied. The buffer must be empty. */
   prewrite(operations: readonly EngineOperation[]): Promise<void> {
     return this.writeBeside((written) => {
       this.#isAhead = true;
@@ -138,8 +138,8 @@ export class WriteBuffer {
   }
 
   /**
-   * The applied-index row. Its version makes earlier releases refuse the store while it has rows that they would
-   * misread.
+   * Builds the row that holds the applied index. During a large delete, the row gets a version that earlier releases
+   * refuse to open, because they would misread the store.
    */
   putApplied(applied: Applied): EngineOperation {
     return putApplied(applied, this.hasRangeTombstones || this.#isAhead);

@@ -11,7 +11,7 @@ const SCANS_PER_SORT = 16;
 
 export class EventsByKey {
   readonly #events: readonly DraftEvent[];
-  /** The indexes of a prefix of the list, sorted by key. */
+  /** The indexes of the events that were in the list at the last sort, ordered by key. */
   #sorted: readonly number[] = [];
   /** The number of unsorted events that were scanned since the last sort. */
   #scanned = 0;

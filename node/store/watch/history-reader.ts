@@ -1,7 +1,7 @@
 /**
- * Reads history once for all lagging watches, starting at the position of the one that lags most, so that the cost does
- * not grow with the number of watches. A new watch joins the current scan if the reader has not passed its position,
- * and otherwise waits for the next scan. Each slice is one engine read, during which other work can run.
+ * Serves all lagging watches with one scan of history, so that the cost does not grow with their number. The scan
+ * starts at the watch that lags most. A new watch joins the current scan if the reader has not passed its position, and
+ * otherwise waits for the next scan. The scan reads in slices, and other work can run between them.
  *
  * key-lookups.ts serves watches that are far behind, and watch-hub.ts serves slightly lagging ones from memory. See
  * watcher.ts for the guarantees of every watch.
@@ -35,7 +35,7 @@ export class HistoryReader {
     this.#store = store;
   }
 
-  /** Reads history for this watch until it is synced or closed, or its queue is full. */
+  /** Reads history for this watch until the watch has caught up, is closed, or has a full queue. */
   add(watcher: Watcher): void {
     // A scan ends when its last watch leaves, so a watch must not join an empty group.
     if (!isBefore(watcher.position, this.#group.position) && this.#group.size > 0) this.#group.add(watcher);
@@ -87,7 +87,8 @@ export class HistoryReader {
       const { size } = group;
       group.position = { revision: item.modRevision, sub: sub + 1 };
       group.giveStored(events, false);
-      // The watches that lag most leave the group when their queues are full. The remaining watches may be far ahead.
+      // The watches that lag most leave the group when their queues are full. The remaining watches may be far ahead,
+      // so restart the scan at their position.
       if (group.size === 0 || (group.size < size && group.skipAhead())) return;
     }
     if (store.isHeld) return;

@@ -14,7 +14,7 @@ const MAX_LOOKUPS = 4;
 export class KeyLookups {
   readonly #store: ReadStore;
   readonly #tooMuch: (watcher: Watcher) => void;
-  /** Each group has at most one watch. */
+  /** The watches that wait for a lookup, each in a group of its own. */
   readonly #waiting = new Set<WatchGroup>();
   #lookups = 0;
 

@@ -1,4 +1,4 @@
-/** Looks up the previous versions for a batch of events. They can be large even if the events are small. */
+/** Looks up the previous versions for a batch of events. The versions can be large even if the events are small. */
 import type { History } from '../rows/history.ts';
 import type { WatchBatch } from '../types.ts';
 import type { QueuedBatch } from './queued-batch.ts';

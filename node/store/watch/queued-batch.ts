@@ -16,7 +16,7 @@ export type BatchLimits = { readonly events: number; readonly bytes: number };
 export type Absent = { readonly at: number; readonly position: Position };
 
 export class QueuedBatch {
-  /** The position from which a watch resumes if it has received everything before this batch. */
+  /** The position at which this batch starts. A watch that drops the batch resumes here. */
   readonly first: Position;
   batch: WatchBatch;
   sizeBytes = 0;

@@ -39,7 +39,7 @@ export class RecentEvents {
     return this.#old.firstRevision;
   }
 
-  /** @param revision the last revision that is complete with these events */
+  /** @param revision the store's revision after these events */
   add(events: readonly DraftEvent[], revision: number): void {
     const young = this.#young;
     for (const { event, keyText } of events) {

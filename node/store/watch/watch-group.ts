@@ -1,6 +1,6 @@
 /**
- * Watches that receive the same events at the same time: either the synced watches, or those that share a history scan.
- * Each watch collects its matching events of a revision and delivers them together.
+ * Watches that receive the same events at the same time: either the up-to-date watches, or those that share a history
+ * scan. Each watch collects its matching events of a revision and delivers them together.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Position, StoredEvent } from '../rows/row-values.ts';
@@ -41,7 +41,8 @@ export class WatchGroup implements Group {
   remove(watcher: Watcher): void {
     if (!this.#watchers.delete(watcher)) return;
     this.#index.remove(watcher);
-    // The watch may collect the same revision in another group before this group completes it.
+    // The watch may move to another group and collect the same revision there. This group must not deliver those events
+    // when it completes the revision.
     this.#gathering.delete(watcher);
     watcher.group = null;
   }

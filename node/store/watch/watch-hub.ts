@@ -32,7 +32,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   compactedRevision: number;
   /** The last revision that may have a large value. Any revision from before the store was opened may have one. */
   largeValueRevision: number;
-  /** Whether the engine behind `history` is about to be closed, so that the watches wait to be adopted. */
+  /** Whether a snapshot is about to replace the store. The watches then pause until the new store's hub adopts them. */
   isHeld = false;
   readonly #limits: WatchLimits;
   readonly #all = new Set<Watcher>();
@@ -44,8 +44,8 @@ export class WatchHub implements WatchedStore, ReadStore {
   /** The last revision with a large delete. */
   #tombstoneRevision = 0;
   /**
-   * Watches whose events are not in history yet. They wait here, so that they do not block a reader that serves other
-   * watches.
+   * Watches that need the events of a large delete, which are still being written to history. They wait here, so that
+   * they do not block a reader that serves other watches.
    */
   readonly #waiting = new WatchGroup(startOf(0));
   #isAwaitingHistory = false;
@@ -177,7 +177,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
   }
 
-  /** Delivers the last events to a group, and marks the watches that could queue them as synced. */
+  /** Delivers the remaining events to a group. Each watch whose queue has space for them becomes synced. */
   #finish(group: WatchGroup, events: readonly DraftEvent[]): void {
     group.give(events, true);
     for (const watcher of group.watchers) {
@@ -186,7 +186,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
   }
 
-  /** Delivers the last events to a single watch. Most reconnecting watches have missed none and need no group. */
+  /** Delivers the remaining events to a single watch. Most reconnecting watches have missed none and need no group. */
   #finishAlone(watcher: Watcher): void {
     const events = this.#recent.since(watcher.position, boundsOf(watcher.keys));
     if (events.length === 0) {

@@ -1,8 +1,8 @@
 /**
  * One watch: its position and a size-limited queue of undelivered batches. It receives events from its group, which is
- * either the synced group or one that reads history. When the queue is full, the watch leaves its group, and it rejoins
- * one after the consumer has drained the queue. Events are therefore never lost or duplicated, and a slow consumer
- * blocks no other watch.
+ * either the up-to-date (synced) watches or watches that share a scan of history. When the queue is full, the watch
+ * leaves its group, and it rejoins one after the consumer has drained the queue. Events are therefore never lost or
+ * duplicated, and a slow consumer blocks no other watch.
  */
 
 import { invariant } from '../errors.ts';
@@ -97,7 +97,7 @@ export class Watcher implements Watch {
   [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, undefined> {
     return batchesOf(this);
   }
-  /** Offers the only event of a revision to this watch, which queues it if it matches. */
+  /** Queues the only event of a revision, if the event matches this watch. */
   offer(event: DraftEvent, shared: SharedBatch): void {
     if (this.#wants(event.event)) this.#queueOrLeave(shared.of(event, this.#options.returnPrevious));
   }
