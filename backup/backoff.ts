@@ -28,7 +28,7 @@ export class Backoff {
 
   /**
    * Resolves when it is time to retry.
-   * @param minPauseMs the minimum pause, for attempts that put a heavy load on the other side
+   * @param minPauseMs the minimum pause; use it for attempts that put a heavy load on the server
    * @throws the error itself, if it must not be retried
    */
   async failed(error: unknown, minPauseMs = 0): Promise<void> {

@@ -102,9 +102,8 @@ function passwordOf(name: string, file: string | undefined): Promise<string> {
 }
 
 /**
- * Returns a function that rereads the certificates for each connection, because `backup follow` runs longer than a
- * certificate is valid. The files are also validated now, because a wrong file would later cause an error that looks
- * like an unreachable member.
+ * Returns a function that rereads the certificates for each connection, because `quorate backup follow` can outlive a
+ * certificate. The files are also validated up front, because a bad file would later look like an unreachable member.
  */
 async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together', 2);

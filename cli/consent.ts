@@ -9,7 +9,7 @@ export async function isConsentTyped(question: string, input: NodeJS.ReadableStr
     for await (const line of lines) return line.trim() === 'yes';
     return false;
   } finally {
-    // The loop leaves the terminal in reading mode, which would keep the process alive.
+    // Stop reading the input, which would otherwise keep the process alive.
     input.pause();
   }
 }

@@ -1,9 +1,16 @@
-/** The commands that only the image passes. This runs before the memory flags are set, so it imports almost nothing. */
+/**
+ * Resolves the command line of the container image. This module imports almost nothing, because it is loaded before the
+ * process re-executes itself with memory flags (see memory-flags.ts).
+ */
 import { basename, join } from 'node:path';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Replaces a path to `etcd` and the image's default command, `auto`, with the command that they stand for. */
+/**
+ * Rewrites the first argument:
+ * - A path such as `/usr/local/bin/etcd` becomes `etcd`.
+ * - `auto`, the image's default command, becomes `etcd` or `node`, depending on the environment.
+ */
 export function resolveCommand(
   args: readonly string[],
   env: Environment,
@@ -15,10 +22,11 @@ export function resolveCommand(
   return args;
 }
 
-/** Whether the variables configure an etcd, and nothing suggests that the container relies on `quorate node`. */
+/** Whether the environment has etcd's settings, and nothing suggests that `quorate node` is intended. */
 function isSetUpAsEtcd(env: Environment, exists: (path: string) => boolean): boolean {
   if (!env['ETCD_LISTEN_CLIENT_URLS'] && !env['ETCD_CONFIG_FILE']) return false;
-  // Bitnami's startup script enables authentication with this password. Without the script, the store would be open.
+  // In Bitnami's etcd image, a startup script enables authentication with this password. This image has no such script,
+  // so starting as etcd would leave the store unprotected.
   if (env['ETCD_ROOT_PASSWORD'] || env['ETCD_ROOT_PASSWORD_FILE']) return false;
   const nodeSetting =
     /^QUORATE_(?:CONFIG|NAME|JOIN|INITIAL_CLUSTER|BOOTSTRAP_EXPECT|(?:LISTEN|ADVERTISE|\w+_TLS)_\w+)$/;

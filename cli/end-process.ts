@@ -8,7 +8,7 @@ const GRACE_MS = 1_000;
 
 /**
  * Waits for the work, and then exits with `process.exitCode`. Output is always flushed first, however slow its reader.
- * If nothing keeps the process alive, it exits immediately.
+ * Handles that are still open then get `GRACE_MS` to close.
  * @param program the prefix of error messages
  */
 export async function endAfter(program: string, work: Promise<void>): Promise<void> {

@@ -12,13 +12,13 @@ export const memberNodeFlags: readonly string[] = [
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
-  // By default, glibc raises these two thresholds to match the largest allocation ever freed, which is a log segment.
-  // It then never returns that memory to the system, so set fixed values. Both exceed the default request size limit,
-  // so that copying a value does not map new pages each time.
+  // Pin these two thresholds. By default, glibc raises them to the largest allocation ever freed (here, a Raft log
+  // segment), and then stops returning memory to the system. Both values exceed the default request size limit, so that
+  // copying a value does not map new pages each time.
   MALLOC_MMAP_THRESHOLD_: String(2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
-  // Enable the compile cache before the first file loads. Node's type stripper takes 15 MiB, and is not loaded if all
-  // files are cached.
+  // Enable the compile cache before the first file loads. If all files are cached, Node does not load its TypeScript
+  // type stripper, which saves 15 MiB.
   NODE_COMPILE_CACHE: compileCacheDirectory,
 };
 
@@ -26,8 +26,8 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
 const operatorNodeFlags: readonly string[] = ['--max-semi-space-size=2', '--max-old-space-size=512'];
 
 /**
- * The size of V8's young generation. Where memory allows, an extra 20 MiB saves a fifth of the CPU time of puts from a
- * thousand clients.
+ * The size of V8's young generation. Where memory allows, the larger size is used: it costs 20 MiB, and saves a fifth
+ * of the CPU time per put with 1,000 clients.
  */
 function semiSpaceMiB(): number {
   return limitMiB() < 512 ? 4 : 16;
@@ -63,9 +63,9 @@ export function applyMemoryFlags(command: string | undefined): void {
 const MAX_HEAP_SHARE = 0.75;
 
 /**
- * Returns the flags that the process lacks. A heap size flag that is too large for the container counts as missing,
- * because the kernel would kill the member before V8 collects garbage. A flag becomes too large when a vertical
- * autoscaler lowers the pod's memory limit.
+ * Returns the flags that the process lacks. A heap limit that is too large for the container counts as missing, so that
+ * it is overridden. Otherwise the kernel would kill the member before V8 collects garbage. This can happen after a
+ * vertical autoscaler lowers the pod's memory limit.
  */
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
   const isTooMuch = (flag: string): boolean =>

@@ -21,8 +21,9 @@ export class AuthApi {
   }
 
   /**
-   * Changes a user or role. The call is not retried after an unknown outcome, because a repeat would fail as a
-   * duplicate. Its single attempt gets the whole call timeout, because password hashing can be slow on a busy member.
+   * Changes a user or role. The call is not retried after an unknown outcome, because the retry would fail if the first
+   * attempt had succeeded. Its single attempt gets the whole call timeout, because password hashing can be slow on a
+   * busy member.
    */
   async change(call: string, body: object): Promise<void> {
     await this.#post(call, { body, isRepeatable: false, attemptTimeoutMs: this.#changeTimeoutMs });

@@ -1,8 +1,8 @@
 /**
  * Bootstraps a cluster. Every listed member must be reachable, have no data and agree on the list; a majority is not
  * enough. All of them receive the same bootstrap record, which lists the initial members. The record is derived only
- * from the members' identities, so every attempt by any caller sends the same one. Once a member has accepted a record,
- * the remaining members receive that record.
+ * from the members' identities, so every attempt by any caller sends the same one. If some member has already accepted
+ * a record, that record is sent to the others.
  */
 
 import { abortSignal, callback, checkOptions, type Kinds } from './arguments.ts';

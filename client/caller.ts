@@ -29,9 +29,8 @@ export type Request = {
   /** The request body. An object is sent as JSON. */
   readonly body?: string | Uint8Array<ArrayBuffer> | object;
   /**
-   * Whether the request can be retried after an unknown outcome. This does not allow concurrent attempts (hedging): a
-   * watch, snapshot or log request would then open two streams. Only requests from `readRequest` would be safe to
-   * hedge.
+   * Whether the request can be retried after an unknown outcome. Attempts must still not overlap: hedging a watch,
+   * snapshot or log request would open two streams. Only plain reads (`readRequest`) could be hedged safely.
    */
   readonly isRepeatable: boolean;
   /**
@@ -50,7 +49,7 @@ export type Request = {
 export type CallerOptions = {
   readonly endpoints: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
-  /** The source of tokens, or null if the headers contain a fixed token or none is sent. */
+  /** The source of tokens. Null if the client sends no token, or a fixed one in `headers`. */
   readonly credentials: Credentials | null;
   readonly timeoutMs: number;
   /** The time after which a call fails if no member has responded at all. */
@@ -77,7 +76,10 @@ type Findings = { hasResponse: boolean; mayHaveHappened: boolean };
 /** `isLeaving`: the responding member is shutting down. */
 type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: boolean };
 
-/** The member gets a shorter timeout than the client, so that its more informative error arrives first. */
+/**
+ * The fraction of an attempt's timeout that the member gets. The member then times out before the client, and can
+ * return a more informative error.
+ */
 const MEMBERS_SHARE = 0.9;
 /** The timeout of a liveness probe, and how long its result is reused. */
 const ALIVE_MS = 3_000;
@@ -216,7 +218,7 @@ export class Caller {
         body: bodyOf(request),
         signal: controller.signal,
       });
-      // A stopping member sends this header while it still serves, so clients that move now see no errors.
+      // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
       if (response.ok) return { value: await read(response, endpoint), isLeaving };
       const body: unknown = await response.json().catch(() => null);

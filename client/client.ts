@@ -180,7 +180,7 @@ export class Client {
   }
 
   /**
-   * Returns the revision of the store at a point in time. It can miss up to ten seconds of writes before that time.
+   * Returns the revision of the store at a point in time. The result can be up to ten seconds older than that time.
    *
    * @param time a Date, or an RFC 3339 string such as `2026-12-18T14:05:00Z`
    * @throws {CompactedError} if the time is before the retained history; {QuorateError} `future_revision`
@@ -262,8 +262,8 @@ export class Client {
     let sentAtMs = performance.now();
     const granted = await this.grantLease(ttlSeconds, options);
     if (performance.now() - sentAtMs > granted.ttlSeconds * 500) {
-      // The lease may be about to expire: the first attempt may have granted it, and an outage then delayed the
-      // response. So renew it now.
+      // The call took more than half of the TTL. An early attempt may have granted the lease, which would then be about
+      // to expire, so renew it now.
       sentAtMs = performance.now();
       await this.keepAlive(granted.id, options);
     }
@@ -326,8 +326,8 @@ export class Client {
   /**
    * Adds a member as a learner. `joinCluster` performs all steps up to its promotion to voter.
    *
-   * @throws {QuorateError} `member_exists` if the name, address or incarnation is in use, `config_index_mismatch` if
-   *   the membership has changed since `expected_config_index`
+   * @throws {QuorateError} `member_exists` if the name, address or incarnation (data directory ID) is in use,
+   * `config_index_mismatch` if the membership has changed since `expected_config_index`
    */
   addMember(member: ApiAddMember, options: CallOptions = {}): Promise<ApiAddMemberAnswer> {
     return cluster.addMember(this.#caller, member, options);

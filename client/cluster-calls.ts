@@ -101,7 +101,9 @@ export async function stopTogether(caller: Caller, options: CallOptions): Promis
   await caller.json({ method: 'POST', path: '/v1/stop-together', isRepeatable: true }, options);
 }
 
-/** These requests have no idempotency key, so they are not retried after an unknown outcome: the program must decide. */
+/**
+ * These requests have no idempotency key, so they are not retried after an unknown outcome: the program must decide.
+ */
 function reconfigure<T>(
   caller: Caller,
   method: 'POST' | 'PUT' | 'DELETE',

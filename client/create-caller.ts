@@ -34,8 +34,8 @@ export function createCaller(options: ClientOptions): Caller {
   if (typeof token === 'function') return new Caller({ ...anonymous, credentials: tokensFrom(token) });
   if (token !== undefined) return new Caller({ ...anonymous, headers: { authorization: `Bearer ${token}` } });
   if (user === undefined) return new Caller(anonymous);
-  // A login tries the endpoints in the same order as other calls, so that one call does not wait for a hung member
-  // twice.
+  // A login tries the endpoints in the same order as other calls. Otherwise a call that has already skipped a hung
+  // member would wait for that member again during the login.
   const credentials = logIn(anonymous, () => caller.endpointsInTurn, user, password!);
   const caller: Caller = new Caller({ ...anonymous, credentials });
   return caller;

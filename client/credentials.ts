@@ -1,6 +1,6 @@
 /**
- * Manages the client's token. A token becomes invalid when its user changes, and can expire. When a member rejects it,
- * a new one is fetched once for all concurrent calls.
+ * Manages the client's token. A token can expire, and it becomes invalid when its user is modified. When a member
+ * rejects the token, all concurrent calls share one request for a new token.
  */
 import { checkArgument, text } from './arguments.ts';
 import { QuorateError } from './errors.ts';
@@ -39,8 +39,8 @@ export class Credentials {
       try {
         return await call(shown);
       } catch (error) {
-        // A call without a token is authorized by the client certificate. If the member denies it because the
-        // certificate is not an administrator's, a retry with a token may still succeed.
+        // Without a token, the member authorizes the call by the client certificate. If the certificate lacks the
+        // permission, a retry with a token may still succeed.
         const isOfCertificate = shown === null && error instanceof QuorateError && error.code === 'permission_denied';
         if (isAgain || !(isTokenRefused(error) || isOfCertificate)) throw error;
         this.#forget(token);

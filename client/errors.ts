@@ -82,7 +82,8 @@ export function errorFromResponse(status: number, body: unknown, url: string): Q
 const LAST_GRPC_CODE = 16;
 
 /**
- * Maps statuses of the etcd gateway to error codes. Only logins use this, so any other status means `unauthenticated`.
+ * Maps statuses of the etcd gateway to error codes. Only logins use this table, so any other status means
+ * `unauthenticated`.
  */
 const GATEWAY_CODES: Readonly<Record<number, QuorateErrorCode>> = {
   429: 'overloaded',

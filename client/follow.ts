@@ -40,7 +40,7 @@ export async function* follow(
   options: Followed,
 ): AsyncGenerator<KeyValue | null | ReadonlyMap<string, KeyValue>, void, void> {
   checkOptions(options, followOptions);
-  // Without a key, the range below would cover all keys.
+  // Reject an undefined key or prefix, which would select all keys.
   if ('key' in options) checkArgument('key', options.key, textOrBytes);
   else checkArgument('prefix', options.prefix, textOrBytes);
   for await (const items of states(store, options)) {
@@ -94,8 +94,8 @@ function successorOf(key: Bytes): Bytes {
 }
 
 /**
- * Returns the key as text, for use as a map key. The text of a binary key starts with an unpaired surrogate, so it
- * cannot collide with a text key.
+ * Returns the key as text, for use as a map key. A binary key is encoded in base64 and prefixed with an unpaired
+ * surrogate, so it cannot collide with a UTF-8 key.
  */
 function nameOf({ keyBytes }: KeyValue): string {
   const { key, key_base64 } = jsonField('key', keyBytes);

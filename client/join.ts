@@ -1,5 +1,5 @@
 /**
- * Joins a member without data to a running cluster: adds it as a learner, sends it the join record, waits for it to
+ * Joins a member without data to a running cluster: adds it as a learner, sends it its ID and peers, waits for it to
  * catch up, and promotes it. Each step is derived from the current state of the cluster and the member, so an
  * interrupted join can be restarted.
  */
@@ -148,8 +148,8 @@ export function nextJoinStep(
   if (cluster_id !== undefined)
     return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data directory`);
   const holder = cluster.members.find((member) => member.name === name || member.peer_address === peer_address);
-  // The incarnation is the random ID of a member's data directory. A member without one was added by address only
-  // (etcd's MemberAdd). The process that joins from that address claims the member ID.
+  // The incarnation is the random ID of a member's data directory. If it is empty, the member was added by address only
+  // (etcd's MemberAdd) and has not started yet. The `Add` step then gives that member's ID to the new process.
   if (holder === undefined || holder.incarnation === '') return { kind: 'Add' };
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;

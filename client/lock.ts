@@ -55,8 +55,8 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
  */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
   checkOptions(options, lockOptions);
-  // Check before joining the queue. A failed attempt could otherwise leave a queue entry behind, which would make the
-  // next attempt fail too.
+  // Check before joining the lock's queue of waiters. An attempt that joins and then gives up could leave its key
+  // behind, and that key would make the next attempt fail too.
   if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
   return joinQueue(client, name, options, isFirst);
 }
@@ -122,7 +122,7 @@ async function joinQueue(
   } finally {
     signal?.removeEventListener('abort', giveUp);
     lease.lost.removeEventListener('abort', losePlace);
-    // Otherwise the key would stay in the queue and block later waiters until the lease expires.
+    // Revoke the lease, or its key would stay in the queue and block later waiters until the lease expires.
     if (!isHeld) await lease.release().catch(() => undefined);
   }
 }

@@ -22,9 +22,9 @@ export type ClientOptions = {
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   /**
-   * The timeout of a call, including retries. The default and maximum is 60,000 ms, because members eventually forget
-   * an idempotency key and a later retry could write twice. If this option is not set, a call to which no member
-   * responds fails after 10,000 ms.
+   * The timeout of a call, including retries. The default and maximum is 60,000 ms. The maximum exists because members
+   * eventually forget an idempotency key, after which a retry could write twice. If this option is not set and no
+   * member responds at all, a call fails after only 10,000 ms.
    */
   readonly timeoutMs?: number | undefined;
   /**

@@ -11,7 +11,10 @@ import {
   writeOptions,
 } from './options.ts';
 
-/** Members forget an idempotency key after ten minutes. A later retry could overwrite what others have written since. */
+/**
+ * The maximum timeout of a write. Members forget an idempotency key after ten minutes, so a later retry could apply the
+ * write again and overwrite newer data.
+ */
 const LONGEST_WRITE_MS = 540_000;
 
 export function read<T>(

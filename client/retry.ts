@@ -66,9 +66,11 @@ export function isTransientError(error: QuorateError): boolean {
 }
 
 /**
- * Errors that prove that no attempt of a write was applied, because a member returns them only after checking the
- * idempotency key. Any other error says nothing about an earlier attempt whose response was lost. For example, the
- * earlier attempt may have succeeded and filled the disk, or it may have reached a member with different settings.
+ * Errors that prove that no attempt of a write was applied. A member returns them only after it has checked the
+ * idempotency key, which would have revealed an earlier success.
+ *
+ * Any other error says nothing about an earlier attempt whose response was lost. For example, a retry may get
+ * `no_space` because the earlier attempt filled the disk, or be rejected by a member with stricter settings.
  */
 const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'precondition_failed',
@@ -105,7 +107,7 @@ export function isInDoubt({ code }: QuorateError): boolean {
   return IN_DOUBT.has(code);
 }
 
-/** Returns the error for a write that failed with `cause` after an attempt that may have succeeded. */
+/** Returns the error to report when a retry failed with `cause`, but an earlier attempt may have been applied. */
 export function unknownAfter(cause: unknown): QuorateError {
   if (cause instanceof QuorateError && isInDoubt(cause)) return cause;
   const status = cause instanceof QuorateError ? cause.status : 0;

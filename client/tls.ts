@@ -36,6 +36,6 @@ function connectorOf(read: () => ClientTls): buildConnector.connector {
 
 function optionsOf(tls: ClientTls): Partial<ClientTls> & { readonly allowPartialTrustChain: true } {
   const given = Object.fromEntries(Object.entries(tls).filter(([, pem]) => pem !== undefined));
-  // Trusting an intermediate CA does not require its root.
+  // Accept an intermediate CA as a trust anchor, even without its root.
   return { ...given, allowPartialTrustChain: true };
 }

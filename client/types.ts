@@ -1,11 +1,11 @@
 /**
- * The types of the HTTP API that docs/reference/http-api.md describes. Revisions and indexes are JSON numbers below 2^53,
- * and lease IDs are decimal strings (int64). A key or value that is not UTF-8 is returned, and can be sent, as
+ * The types of the HTTP API that docs/reference/http-api.md describes. Revisions and indexes are JSON numbers below
+ * 2^53, and lease IDs are decimal strings (int64). A key or value that is not UTF-8 is returned, and can be sent, as
  * `key_base64` / `value_base64` instead of `key` / `value`.
  *
  * The request and response types of some paths (KEY is percent-encoded; `/` can be literal or `%2F`):
  *
- *   GET PUT DELETE /v1/kv/KEY    raw value; for keys that cannot be in a path (not UTF-8, `.`, `..`): /v1/kv?key_base64=
+ *   GET PUT DELETE /v1/kv/KEY    raw value; for keys unfit for a path (not UTF-8, `.`, `..`): /v1/kv?key_base64=
  *   GET /v1/kv, GET /v1/watch    accept prefix_base64, from_base64, key_base64 instead of prefix, from, key
  *   GET /v1/kv/KEY               returns the headers in `apiHeaders`
  *   POST /v1/leases              ApiLeaseGrant -> ApiLeaseAnswer
@@ -24,7 +24,7 @@
 
 /**
  * The headers of responses with raw bodies. `GET /v1/log` returns `clusterId`, and `GET /v1/kv/KEY` returns the others.
- * `revision` describes the store, and the rest describe the key.
+ * `revision` is the store's revision, not the key's.
  */
 export const apiHeaders = {
   revision: 'x-quorate-revision',
@@ -64,8 +64,8 @@ export type ApiRevisionAt = {
   /** When this revision was recorded. At most ten seconds of writes lie between it and the requested time. */
   time: string;
   /**
-   * Present only if the cluster's clock was set back and the time occurred more than once: the revision at its first
-   * occurrence.
+   * If the cluster's clock was set back, the requested time may have occurred more than once. This field is then the
+   * revision at the first occurrence, and is absent otherwise.
    */
   first_revision?: number;
 };
@@ -201,14 +201,13 @@ export type ApiStatus = {
   /** The highest data format that this member supports. */
   format: number;
   /**
-   * The data format that the cluster uses. It is raised once all members support a newer one, and older versions then
-   * refuse to run.
+   * The data format that the cluster uses. It is raised once all members support a newer format. Versions of Quorate
+   * without that format then refuse to run.
    */
   cluster_format?: number;
   state: ApiMemberState;
   /**
-   * Why the member is parked, which means that it is alive but does not participate in a cluster. `message` says what
-   * to do.
+   * Why the state is `Parked` (the member is alive, but does not participate in a cluster). `message` says what to do.
    */
   reason?: ParkedReason;
   message?: string;
@@ -217,8 +216,8 @@ export type ApiStatus = {
   /** The bootstrap record of the cluster, so that an interrupted bootstrap resumes with the same record. */
   founding?: ApiBootstrap;
   /**
-   * The configured initial members of a parked member, including itself, as sorted `NAME=CLIENT_URL` strings. All
-   * members must agree on them.
+   * The `--initial-cluster` of a parked member, as sorted `NAME=CLIENT_URL` strings that include the member itself. All
+   * members must have the same list.
    */
   initial_cluster?: string[];
   member_id?: number;
@@ -277,7 +276,10 @@ export type ApiBootstrap = {
   founders: ApiFounder[];
   /** A file that every initial member can read, or an HTTP(S) URL. Responses omit the URL's query. */
   snapshot_path?: string;
-  /** The SHA-256 of that file. Responses always include it; send the first member's response to the others. */
+  /**
+   * The SHA-256 of the snapshot. The first member returns it in its response. Send that response to the other members,
+   * so that they reject a different snapshot.
+   */
   snapshot_sha256?: string;
   /** Starts the cluster as an empty standby that refuses writes. Members must support data format 6. */
   standby?: true;
@@ -300,7 +302,8 @@ export type ApiRecover = { cluster_id: string; nonce: string };
  * The body of `POST /v1/follow`.
  * - `source`: the ID of the cluster to replicate, or null to stop replicating.
  * - `revision`: the request has no effect unless the store is at this revision. Null matches any revision.
- * - `may_lack`: if set, a cluster that stops replicating raises its revision by 10^12.
+ * - `may_lack`: set it if the source may be ahead. A cluster that stops replicating then raises its revision by 10^12,
+ *   so that no revision is reused.
  * - `auth`: replaces all users and roles. If `revision` is null, this applies only if the cluster already replicates
  *   this source.
  */
@@ -344,7 +347,7 @@ export type ApiReplication = {
   problem?: string;
   /** Identifies the source's server process whose history `quorate follow` last verified. */
   source_process?: string;
-  /** Present from `quorate follow --allow-recopy` until the standby is in sync again. */
+  /** Set by `quorate follow --allow-recopy`, and cleared when the standby is in sync again. */
   may_recopy?: true;
   /** The revision and the time at which the standby was last in sync with its source. */
   synced?: { revision: number; time: string };

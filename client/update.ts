@@ -44,5 +44,5 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
 
 const LONGEST_PAUSE_MS = 1_000;
 
-/** `lease_not_found` is also a conflict, because the expired lease has deleted the key. */
+/** Errors that mean a concurrent change. `lease_not_found` is one: the key's lease ended, which deleted the key. */
 const OVERTAKEN: ReadonlySet<string> = new Set(['precondition_failed', 'lease_not_found']);

@@ -120,7 +120,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
         return await this.#open();
       } catch (error) {
         if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
-        // With a short call timeout, the call may have failed without any backoff.
+        // Pause to avoid a busy loop: with a short timeout, the call may have failed without any backoff.
         await this.#pause();
       }
     }
@@ -155,7 +155,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
   async #take(event: ServerEvent): Promise<WatchBatch | null> {
     if (event.event === 'failure') {
       const error = errorFromResponse(0, JSON.parse(event.data), 'the watch');
-      // The next stream may succeed with a new token. If not, it reports the error.
+      // Reconnect if the token was rejected. Reconnecting gets a new token, and throws if that one is rejected too.
       if (!isTransientError(error) && !isTokenRefused(error)) throw error;
       return this.#pause();
     }
@@ -174,8 +174,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   /**
-   * Switches away from the member whose stream has ended, because it may be partitioned and still accept a new stream.
-   * The delay is random, so that the watchers of a failed member do not all reconnect at once.
+   * Switches away from the member whose stream has ended. That member may be partitioned from the cluster and yet
+   * accept a new stream. The delay is random, so that the watchers of a failed member do not all reconnect at once.
    */
   async #pause(): Promise<null> {
     this.#caller.leave(this.#endpoint);

@@ -1,4 +1,7 @@
-/** Records the user's consent to a new copy in the standby, where the running `quorate follow` finds it. */
+/**
+ * Records the user's consent to overwrite the standby cluster's keys with a new copy of its source. The consent is
+ * stored in the standby, where the running `quorate follow` process reads it.
+ */
 import { type ClusterAdmin, changeIfSupported, replicationOf } from './cluster.ts';
 import { FollowError } from './error.ts';
 

@@ -3,7 +3,7 @@ import type { Client } from '../client/client.ts';
 import { QuorateError } from '../client/errors.ts';
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../client/types.ts';
 
-/** What is needed to read a cluster's replication state and to fence it. */
+/** The calls that read a cluster's replication state and fence the cluster (stop its writes). */
 export type ClusterAdmin = Pick<Client, 'cluster' | 'followed' | 'followCluster' | 'changeReplication' | 'limits'>;
 
 export type Standby = ClusterAdmin & Pick<Client, 'replay' | 'leases' | 'pages' | 'get' | 'keysHash'>;

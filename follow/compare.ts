@@ -1,4 +1,7 @@
-/** Verifies that the standby and the source hold the same keys, with the same values, revisions, versions and leases. */
+/**
+ * Verifies that a standby cluster and its source cluster hold the same keys, with the same values, revisions, versions
+ * and leases.
+ */
 import { KeysDigest } from '../node/store/rows/state-hash.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';

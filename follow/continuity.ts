@@ -1,9 +1,10 @@
 /**
- * Proves that a source continued the standby's history, although it has compacted the revisions that would show it.
- * Without a proof, a key that only the standby has may be a write that the source lost in a restore.
+ * Checks that the source cluster was not restored from a backup, when the source has compacted the standby's revision
+ * and the two histories cannot be compared. A key that exists only on the standby is then ambiguous: the source may
+ * have deleted it, or lost it in a restore.
  *
- * Revisions, Raft terms and Raft indexes prove nothing: `etcdutl snapshot restore --bump-revision` raises the revision,
- * and the term and index of a restored cluster grow back.
+ * Revisions, Raft terms and Raft indexes cannot rule out a restore: `etcdutl snapshot restore --bump-revision` raises
+ * the revision, and the term and index of a restored cluster eventually pass their old values.
  */
 import { HistoriesDiffer } from './error.ts';
 import { type KeyPair, keyAfter, quoted } from './key-pairs.ts';
@@ -12,7 +13,7 @@ import type { SourceConnection } from './source.ts';
 
 /**
  * Identifies the server process behind a connection, or returns null if that is impossible. A restore needs a restart,
- * so a process whose history was verified once never loses that history.
+ * so a server that is still the same process has not been restored.
  */
 export async function processOf(connection: SourceConnection, clusterId: string): Promise<string | null> {
   const startTime = await connection.startTime();
@@ -20,8 +21,8 @@ export async function processOf(connection: SourceConnection, clusterId: string)
 }
 
 /**
- * Looks for the standby's most recently written key on the source. If the source still has that write, it once had all
- * the earlier ones, so it has deleted or overwritten the standby's other keys itself.
+ * Looks for the standby's most recently written key on the source. If the source still has that write, it also had all
+ * earlier writes. Any other difference then comes from a later delete or put on the source, not from a restore.
  */
 export class NewestWrite {
   #revision = 0;
@@ -36,7 +37,7 @@ export class NewestWrite {
   }
 
   /**
-   * Call it after adding all keys. True also if the standby has no keys to lose.
+   * Whether the source has the standby's newest write, or the standby is empty. Call this after adding all keys.
    * @throws HistoriesDiffer, SourceCompacted
    */
   async isOnSource({ connection, context, revision }: Session, sourceRevision: number): Promise<boolean> {

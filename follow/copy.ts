@@ -1,4 +1,6 @@
-/** Brings the standby up to date by replaying the uncompacted history in a snapshot of the source. */
+/**
+ * Brings a standby cluster up to date: downloads a snapshot of its source, and replays the history in that snapshot.
+ */
 import { deletionOf } from '../node/store/rows/row-values.ts';
 import type { LeaseId } from '../node/store/types.ts';
 import { NewestWrite } from './continuity.ts';
@@ -8,8 +10,9 @@ import type { Session } from './session.ts';
 import { vanishedKeys } from './vanished-keys.ts';
 
 /**
- * Copies the source to the standby. Leases without keys are copied by the next sync.
- * @param mayOverwrite whether the source is known to continue the standby's history, or the user has consented
+ * Copies the source to the standby. Leases without keys are copied later, by `syncLeases`.
+ * @param mayOverwrite true if the source is known not to have been restored from a backup, or the user has consented to
+ * overwriting the standby's keys
  * @throws HistoriesDiffer, SourceCompacted, ConsentRequired
  */
 export function copy(session: Session, mayOverwrite: boolean): Promise<void> {
@@ -24,14 +27,14 @@ export function copy(session: Session, mayOverwrite: boolean): Promise<void> {
     const writer = new RevisionWriter(session, async () => ttls, compactedRevision);
     if (!isFirst && revision < compactedRevision) {
       const newest = new NewestWrite();
-      // The source has compacted these deletes, so their real revisions are unknown. Apply them all in the standby's
-      // next revision.
+      // Delete the keys that the source no longer has. The source has compacted the delete events, so their real
+      // revisions are unknown. Apply them all in the standby's next revision.
       for await (const keys of vanishedKeys(context.standby, connection, revision, compactedRevision, (pair) =>
         newest.add(pair),
       )) {
         await writer.add(keys.map((key) => deletionOf(key, revision + 1)));
       }
-      // The deletes have no effect yet, because their revision is still open.
+      // It is still safe to stop here: the deletes take effect only when the writer completes their revision.
       if (!mayOverwrite && !(await newest.isOnSource(session, compactedRevision))) throw new ConsentRequired(revision);
     }
     await session.trustProcess();

@@ -29,7 +29,10 @@ export class SourceCompacted extends Error {
 /** The standby has data that is not part of the source's history. The message describes the difference. */
 export class HistoriesDiffer extends Error {}
 
-/** The source has compacted the standby's revision, and nothing proves that it has not been restored in the meantime. */
+/**
+ * A new copy needs the user's consent: the source has compacted the standby's revision, and may have been restored from
+ * a backup since then.
+ */
 export class ConsentRequired extends FollowError {
   readonly revision: number;
 

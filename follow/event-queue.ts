@@ -1,4 +1,7 @@
-/** Buffers the source's events while a request to the standby is in flight, so that the next request carries all of them. */
+/**
+ * Buffers the source's events while a request to the standby is in flight, so that the next request carries all of
+ * them.
+ */
 import type { KeyEvent } from '../node/store/types.ts';
 import type { SourceBatch } from './source.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Promotes a standby whose source is lost. A source that comes back does not know that it was replaced, and would
- * accept writes. The command therefore keeps trying to fence the source, which stops its writes.
+ * Promotes a standby cluster whose source cluster is lost. A source that comes back does not know that it was replaced,
+ * and would accept writes. The command therefore keeps trying to fence the source, which stops its writes.
  */
 import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
@@ -32,7 +32,10 @@ type Promoted = {
 
 const RETRY_MS = 1000;
 
-/** Can be run again after an interruption. Resolves when the source is fenced or the signal is aborted. */
+/**
+ * Runs the failover, and is safe to run again after an interruption. Resolves when the source is fenced or the signal
+ * is aborted.
+ */
 export async function failOver(options: FailoverOptions): Promise<void> {
   const { standby, source, onMessage } = options;
   const before = await standby.followed();
@@ -53,8 +56,8 @@ function promotedEarlier(followed: ApiFollowed): Promoted {
   const { promotion } = replicationOf(followed);
   if (promotion !== undefined)
     return { sourceId: promotion.source, lastRevision: promotion.last_revision, attempt: promotion.epoch };
-  // Data format 5 does not record a failover. The only evidence is that a failover raises the revision by
-  // `REVISION_GAP`.
+  // A cluster with the older data format 5 does not record a failover. The only evidence is the revision, which a
+  // failover raises by `REVISION_GAP`.
   if (followed.revision > REVISION_GAP) return { sourceId: null, lastRevision: null, attempt: 0 };
   throw new FollowError('the cluster is not a standby: it already accepts writes');
 }

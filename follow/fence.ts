@@ -1,6 +1,6 @@
 /**
- * A fence stops writes to the source while reads and watches continue. Each fence carries the number of its switchover
- * attempt, so that an aborted attempt cannot lift the fence of a later one.
+ * A fence stops writes to the source cluster, so that its standby can take over. Reads and watches continue. Each fence
+ * carries the number of its switchover attempt, so that an aborted attempt cannot lift the fence of a later one.
  */
 import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
 import { FollowError, isRefusal } from './error.ts';
@@ -18,11 +18,14 @@ export type FenceOptions = {
   readonly sourceId: string;
   /** The ID of the cluster that takes over. */
   readonly successor: string;
-  /** The number of the switchover attempt, which is the successor's epoch (see session.ts). */
+  /** The number of the switchover attempt, which is the sequence number of the successor's session (see session.ts). */
   readonly attempt: number;
 };
 
-/** A Quorate source becomes `Fenced`: it refuses writes and lease renewals, and it can follow its successor later. */
+/**
+ * Fences a Quorate source. The source then refuses writes and lease renewals, and can later become a standby of its
+ * successor.
+ */
 export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt }: FenceOptions): Fence {
   let raised: 'No' | 'WithAttempt' | 'Format5' = 'No';
   const raiseInFormat5 = async (): Promise<void> => {
@@ -38,15 +41,16 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
   };
   const unfence = async (): Promise<void> => {
     const after = (await changeIfSupported(admin, { kind: 'Unfence', successor, attempt })) ?? (await admin.followed());
-    // A format 5 fence shows as `Unverified`, and the user must lift it. The state `Fenced` is not an error here: it
-    // means that a later attempt has fenced the source, and that fence must stay.
+    // The source may still be fenced, for two reasons:
+    // - `Unverified`: the fence was raised in the older data format 5, and the user must lift it.
+    // - `Fenced`: a later attempt raised its own fence, which must stay. This is not an error.
     if (after.source === successor && replicationOf(after).state === 'Unverified') {
       throw new FollowError('an earlier switchover left a fence of data format 5, which is not lifted automatically');
     }
   };
   return {
     async raise() {
-      // Record the fence before sending the request, because a request with an unknown outcome must also be undone.
+      // Set this before sending the request, so that `lift` also undoes a request whose outcome is unknown.
       raised = 'WithAttempt';
       try {
         const fenced = await changeIfSupported(admin, { kind: 'Fence', cluster: sourceId, successor, attempt });
@@ -100,7 +104,7 @@ export function etcdFence(
     },
     async lift() {
       if (!isRaised) return;
-      // Use a new connection, because a failure of the session's connection may have caused the abort.
+      // Use a new connection, because the switchover may have been aborted when the old one failed.
       const fresh = await source.connect();
       try {
         for (const memberId of await fresh.corruptAlarms()) {

@@ -66,10 +66,13 @@ class Follower {
   /** The epoch (session number) that this process last requested. Null before its first session. */
   #epoch: number | null = null;
   #hasConnected = false;
-  /** Whether the cluster is known to be a standby. Errors are recorded only in a standby. */
+  /** Whether the target cluster is known to be a standby. Until then, `#report` does not store errors in it. */
   #isStandby = false;
   #lastProblem = '';
-  /** Why the last session could not copy. It is kept so that retries do not download a snapshot each. */
+  /**
+   * The error of the last copy that needed the user's consent. Retries throw it again, so that they do not each
+   * download a snapshot.
+   */
   #unproven: ConsentRequired | null = null;
 
   constructor(options: FollowOptions) {
@@ -112,7 +115,7 @@ class Follower {
       const sourceProcess = await processOf(connection, clusterId);
       if (this.#unproven?.revision === before.revision && !mayOverwrite(before, sourceProcess)) throw this.#unproven;
       this.#unproven = null;
-      // An etcd that is too old fails here, before the cluster becomes a standby.
+      // This call fails on an etcd older than 3.5. Make it now, before the target cluster becomes a standby.
       await connection.authStatus();
       const isSourceQuorate = await connection.isQuorate();
       await this.#inspectSource(connection, isSourceQuorate, before);
@@ -165,8 +168,8 @@ class Follower {
   }
 
   /**
-   * Warns about features that differ on the standby. If the standby is a former primary, verifies that following will
-   * not erase its writes.
+   * Warns about features that differ on the standby. If the standby used to be the primary (for a failback), also
+   * verifies that replication will not erase its writes.
    */
   async #inspectSource(connection: SourceConnection, isQuorate: boolean, own: ApiFollowed): Promise<void> {
     const { source, standby, warnings } = this.#context;
@@ -237,7 +240,7 @@ class Follower {
     if (state === 'Diverged') throw new HistoriesDiffer(reason);
     this.#options.onMessage(`the source has compacted revision ${revision}: copying what has changed since`);
     if (state === 'Fenced') {
-      // `#inspectSource` has verified that the successor has all writes of this former primary.
+      // This standby is a former primary, and `#inspectSource` has verified that the source has all of its writes.
       await session.trustProcess();
       await session.change({ kind: 'Resume' });
     }

@@ -16,7 +16,7 @@ import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import { type ReflectedCodec, reflected } from '../node/etcd/proto/reflected.ts';
 import { ProtoWriter } from '../node/etcd/proto/writer.ts';
 
-/** A server that does not fragment watch responses sends a revision in one message. */
+/** This limit is high because a server that does not fragment watch responses sends a whole revision at once. */
 const MAX_MESSAGE_BYTES = 1 << 30;
 /** The flow-control window. Node's default of 64 KiB would throttle a distant source. */
 const WINDOW_BYTES = 8 << 20;
@@ -57,7 +57,7 @@ export class GrpcConnection {
   #openStreams = 0;
 
   /**
-   * @param detectsSilence false waits for a stalled server instead of closing the connection, to measure the stall
+   * @param detectsSilence whether to close the connection when the server stalls. Pass false to measure a stall.
    * @throws GrpcError `Unavailable`
    */
   static async open(
@@ -100,7 +100,7 @@ export class GrpcConnection {
     return codecOf<Reply>(method.reply).decode(await this.callUndecoded(method, request, headers, timeoutMs));
   }
 
-  /** Like `call`, for a caller that does not read the response. It uses events, which cost less than `stream`. */
+  /** Like `call`, but returns the response undecoded. It uses event listeners, which are cheaper than `stream()`. */
   callUndecoded(method: Method, request: object, headers: Headers, timeoutMs: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const frame = frameOf(method.request, request);
@@ -152,7 +152,10 @@ export class GrpcConnection {
     };
   }
 
-  /** Makes a plain GET request on this connection. Returns null if the server rejects it. @throws GrpcError `Unavailable` */
+  /**
+   * Makes a plain GET request on this connection. Returns null if the server rejects it.
+   * @throws GrpcError `Unavailable`
+   */
   async get(path: string, timeoutMs: number): Promise<string | null> {
     const signal = AbortSignal.timeout(timeoutMs);
     const stream = this.#request({ ':method': 'GET', ':path': path });

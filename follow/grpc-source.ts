@@ -117,7 +117,10 @@ class MemberConnection implements SourceConnection {
     return { clusterId: header.cluster_id.toString(16).padStart(16, '0'), revision: Number(header.revision) };
   }
 
-  /** Quorate serves `/version` on every client connection. An etcd with `--listen-client-http-urls` rejects the request. */
+  /**
+   * Checks `/version`, which Quorate serves on every client connection. A rejected request therefore means etcd, which
+   * serves no HTTP on this port if it has `--listen-client-http-urls`.
+   */
   async isQuorate(): Promise<boolean> {
     const body = await this.#grpc
       .get('/version', TIMEOUT_MS)
@@ -243,7 +246,7 @@ class MemberConnection implements SourceConnection {
   }
 
   async #open<Reply extends object>(called: Method, headers: Headers = {}): Promise<Stream<object, Reply>> {
-    // A stream cannot be retried, so a unary call renews the token first.
+    // A stream cannot be retried, so first make a unary call, which renews the token if it has expired.
     await this.#call(RANGE, { key: ZERO, serializable: true });
     const token = await this.#loggedIn();
     try {

@@ -20,9 +20,9 @@ const FIRST_PAGE_KEYS = 16;
 const MAX_PAGE_KEYS = 5_000;
 
 /**
- * Yields the keys of both clusters in pairs. Each range request to the source ends at the last key of a page of the
- * standby. Open-ended ranges would take quadratic time, because etcd scans all keys in a range regardless of the limit.
- * etcd also blocks writes during that scan.
+ * Yields the keys of both clusters in pairs. It reads a page from the standby, and then only the same key range from
+ * the source. Open-ended ranges would take quadratic time, because etcd scans all keys in a range regardless of the
+ * limit. etcd also blocks writes during that scan.
  *
  * @throws SourceCompacted
  */

@@ -4,8 +4,8 @@ import type { Session } from './session.ts';
 import type { GrantedLease, SourceConnection } from './source.ts';
 
 /**
- * The TTL that the standby gives to a lease that had already ended on the source when it was looked up. The keys stay
- * attached to that lease, so after a failover they expire even if their deletion was never replicated.
+ * A placeholder TTL for a lease that ended on the source before its TTL could be read. The standby still attaches the
+ * keys to that lease. After a failover, they then expire even if their deletion was never replicated.
  */
 export const ENDED_LEASE_TTL_SECONDS = 1;
 const CONCURRENT_LOOKUPS = 64;

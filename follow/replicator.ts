@@ -95,11 +95,11 @@ export class Replicator {
   async hasSameUsers(): Promise<boolean> {
     const { context, connection, epoch, hasCopiedUsers } = this.session;
     const [standby, source] = await Promise.all([context.standby.followed(), connection.authStatus()]);
-    // Enabling authentication in etcd does not change the auth revision, so compare the flag too. Members without data
-    // format 6 do not report it.
+    // Enabling authentication in etcd does not change the auth revision, so also compare whether it is enabled. A
+    // standby older than data format 6 (null epoch) does not report that.
     const hasSameMode = epoch === null || (standby.auth_enabled ?? false) === source.isEnabled;
-    // A restored source can reach the same auth revision with other users, so the revision identifies the users only
-    // within one session. The initial revision is the exception, because it has no users.
+    // A source that was restored from a backup can reach the same auth revision with different users. Equal revisions
+    // therefore count only if this session has copied the users, or if the source has never had any.
     const isComparable = hasCopiedUsers || source.revision === NO_AUTH.revision;
     return isComparable && hasSameMode && standby.auth_revision === source.revision;
   }
@@ -107,8 +107,8 @@ export class Replicator {
   async #read(queue: EventQueue): Promise<void> {
     const { connection, signal, revision } = this.session;
     try {
-      // The watch starts at a revision that the standby already has. Before 3.5.18, etcd can drop a delete at the compacted revision
-      // without reporting the compaction to a watch that starts there (etcd issue 18089).
+      // Start the watch one revision early, at a revision that the standby already has. Before etcd 3.5.18, a watch
+      // that starts exactly at the compacted revision can silently miss a delete in that revision (etcd issue 18089).
       for await (const batch of connection.watch(revision, signal)) await queue.add(batch);
       queue.end(signal.reason);
     } catch (error) {

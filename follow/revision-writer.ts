@@ -1,6 +1,7 @@
 /**
- * Groups the source's events into revisions and sends them to the standby in requests of bounded size. The deletes of a
- * large revision are "staged": they are sent ahead in batches, and take effect together when the revision is complete.
+ * Groups the source cluster's events into revisions and sends them to the standby cluster in requests of bounded size.
+ * The deletes of a large revision are "staged": they are sent ahead in batches, and take effect together when the
+ * revision is complete.
  */
 import type { KeyEvent, LeaseId, Replay } from '../node/store/types.ts';
 import { ENDED_LEASE_TTL_SECONDS } from './leases.ts';
@@ -21,7 +22,7 @@ type OpenRevision = {
 };
 
 const REVISIONS_PER_REQUEST = 500;
-/** Counted for each event, so that short keys also fill a request. */
+/** Added to the size of each event, so that the size limit also bounds the number of short keys in a request. */
 const EVENT_OVERHEAD_BYTES = 32;
 
 export class RevisionWriter {
@@ -58,7 +59,8 @@ export class RevisionWriter {
   /** Sends everything. The last revision must be complete. */
   async flush(): Promise<void> {
     if (this.#open !== null) await this.#close(this.#open);
-    // Compaction may have removed all events of the last revisions.
+    // Compaction may have removed all events of the last revisions. Send an empty revision, so that the standby still
+    // reaches the compacted revision.
     if (this.#compactedRevision > this.#previous) await this.#close(openRevision(this.#compactedRevision));
     await this.#send();
   }

@@ -1,7 +1,7 @@
 /**
- * A session of `quorate follow`. It has one connection to the source and one epoch, which is the session's sequence
- * number on the standby. Any failure ends the session. The next session verifies the source's history again before it
- * replays anything.
+ * A session of `quorate follow`. It uses one connection to the source cluster. The standby cluster numbers its
+ * sessions, and that number is called the epoch. Any failure ends the session. The next session verifies the source's
+ * history again before it replays anything.
  */
 import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/types.ts';
 import { withoutRootRequirement } from '../node/store/auth/token-key.ts';
@@ -116,7 +116,10 @@ export class Session {
     }
   }
 
-  /** A revision without events. If `previous` equals `revision`, it changes only leases. */
+  /**
+   * Builds a `Replay` command, which applies one revision of the source to the standby, without any events. If
+   * `previous` equals `revision`, the command can change only leases.
+   */
   emptyReplay(revision: number, previous: number = revision, hasStagedDeletes = false): Replay {
     const { sourceId: source, epoch } = this;
     const session = epoch === null ? {} : { session: { epoch, hasStagedDeletes } };
@@ -136,8 +139,8 @@ export class Session {
   async replay(replays: readonly Replay[]): Promise<void> {
     this.signal.throwIfAborted();
     const { revision } = await this.context.standby.replay(encodeReplays(replays)).catch((error: unknown) => {
-      // Data format 5 cannot record that the standby has diverged, so a new session would fail on the same revision
-      // again. Report a permanent error instead.
+      // A standby with the older data format 5 cannot record that it has diverged, so a new session would fail on the
+      // same revision again. Report a permanent error instead.
       const isDiverged = this.epoch === null && isSessionOver(error) && error.code === 'revision_mismatch';
       throw isDiverged ? new FollowError(`the standby refused a revision of the source: ${error.message}`) : error;
     });
@@ -155,7 +158,7 @@ export class Session {
     else if (change.kind === 'Promote') await standby.followCluster({ source: null, revision: change.revision });
   }
 
-  /** Records that the history of the source's server process contains the standby's. */
+  /** Records in the standby that the source's current server process has the standby's whole history. */
   async trustProcess(): Promise<void> {
     if (this.sourceProcess !== null) await this.change({ kind: 'TrustProcess', process: this.sourceProcess });
   }
@@ -163,9 +166,9 @@ export class Session {
   async setUsers(auth: ApiUsers): Promise<void> {
     const { standby, warnings, source } = this.context;
     warnings.users(auth, source.usesClientCertificate);
-    // A prefix of the token key marks that a client certificate needs the root role for administrative calls. The
-    // format 5 command would store that prefix unchanged, and the certificate policy would then change when the members
-    // are upgraded. So remove the prefix.
+    // `tokenKey` can start with a marker that means "client certificates need the root role for administrative calls".
+    // A format 5 standby would store the marker unchanged, and its members would start enforcing it when they are
+    // upgraded. Remove the marker, so that an upgrade does not change who has access.
     const tokenKey = this.epoch === null ? withoutRootRequirement(auth.tokenKey) : auth.tokenKey;
     const previous = (await standby.followed()).auth_revision;
     await this.change({ kind: 'SetUsers', previous, auth: { ...auth, tokenKey } });
@@ -173,8 +176,8 @@ export class Session {
   }
 
   /**
-   * Shows the operator and other `quorate follow` processes that this session is alive, even during a long copy.
-   * Resolves when the session ends.
+   * Sends heartbeats to the standby, so that the operator and other `quorate follow` processes see that this session is
+   * alive, even during a long copy. Resolves when the session ends.
    */
   async sendHeartbeats(): Promise<void> {
     for (;;) {

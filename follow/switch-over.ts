@@ -1,6 +1,6 @@
 /**
- * A planned switchover: fence the source, replay its last revisions, and promote the standby. If a step before the
- * promotion fails, the fence is lifted.
+ * A planned switchover: fence the source cluster (stop its writes), replay its last revisions, and promote the standby
+ * cluster. If a step before the promotion fails, the fence is lifted.
  */
 import { replicationOf } from './cluster.ts';
 import { FollowError, isRefusal, isSessionOver } from './error.ts';
@@ -20,8 +20,8 @@ const CATCH_UP_TIMEOUT_MS = 10_000;
 export async function switchOver(replicator: Replicator, fence: Fence | null): Promise<Switched> {
   const { session } = replicator;
   const { clock, onMessage } = session.context;
-  // Refuse an empty source. In data format 5, a promoted cluster at revision 1 would look like one that has never been
-  // a standby.
+  // Refuse an empty source. The standby would be promoted at revision 1, and in the older data format 5 it would then
+  // look like a cluster that has never been a standby.
   if ((await replicator.catchUp()) === 1) throw new FollowError('the source is empty: there is nothing to take over');
   onMessage(`both clusters hold the same keys at revision ${await replicator.compare()}`);
   await replicator.sync();

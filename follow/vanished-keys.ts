@@ -1,4 +1,7 @@
-/** Finds keys whose deletion the source has compacted. Only their absence shows that they were deleted. */
+/**
+ * Finds keys that the source cluster has deleted, after compaction has removed the delete events. It compares the
+ * source's keys with those of the standby cluster.
+ */
 import type { Standby } from './cluster.ts';
 import { HistoriesDiffer } from './error.ts';
 import { type KeyPair, keyPairs, quoted } from './key-pairs.ts';

@@ -16,7 +16,8 @@ const RECENT_KEYS = 64;
 const RECENT_TIMEOUT_MS = 10_000;
 
 /**
- * Compares the most recent writes if the source still has them, which is cheap for a store of any size. Otherwise compares all keys.
+ * Compares the most recent writes if the source still has them, which is cheap for a store of any size. Otherwise
+ * compares all keys.
  *
  * @throws HistoriesDiffer, SourceCompacted
  */
@@ -25,7 +26,8 @@ export async function verifyHistory(session: Session): Promise<void> {
   // Comparing only recent writes is enough for a standby that was verified before. Any other standby may hold a mix of
   // histories, so all of its keys are compared.
   const recent = replicationOf(session.initial).state === 'Following' ? await recentPuts(session) : [];
-  // Older puts prove nothing about the later revisions, which a restored source may have filled with other deletes.
+  // The shortcut needs a put at the standby's latest revision. Otherwise the last revisions contain only deletes, and a
+  // restored source may have deleted different keys in them.
   if (!recent.some(({ modRevision }) => modRevision === revision)) return compareAt(session, revision);
   const check = async (item: KeyValue): Promise<void> => {
     const own = await session.context.standby.get(item.key, { revision });
@@ -36,14 +38,17 @@ export async function verifyHistory(session: Session): Promise<void> {
   await Promise.all(recent.map(check));
 }
 
-/** The source's latest puts that are still current at the standby's revision. Empty if its recent history is not available. */
+/**
+ * The source's last puts up to the standby's revision, omitting those that were overwritten or deleted by then. Empty
+ * if the source's recent history is not available.
+ */
 async function recentPuts(session: Session): Promise<readonly KeyValue[]> {
   const { connection, revision, context } = session;
   const first = revision - context.tuning.recentRevisions;
   if (first <= 1) return [];
   const puts = new Map<string, KeyValue>();
   const done = new AbortController();
-  // A revision may have no events, in which case the watch would wait for the next write.
+  // Time out, because the standby's revision may have no events, and the watch would then wait for the next write.
   void context.clock.sleep(RECENT_TIMEOUT_MS, done.signal).then(() => done.abort());
   try {
     for await (const { events, isContinued } of connection.watch(
@@ -90,14 +95,15 @@ export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: 
   const advice = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
   if (promotion?.source !== id) {
     // Without a record of the promotion, the only evidence of a failover is that it raised the source's revision by
-    // `REVISION_GAP`. Each unreplicated write narrows that gap by one, so the threshold is half of the gap.
+    // `REVISION_GAP`. This cluster's unreplicated writes make the difference smaller, so compare with half of the gap.
     if (sourceRevision - own.revision < REVISION_GAP / 2) return;
     throw new FollowError(
       `the source was promoted by a failover, so this cluster may have writes that exist nowhere else. ${advice}`,
     );
   }
-  // In data format 5, two cases have the same state: a fenced primary, and a standby that has already replayed
-  // revisions of its successor. Only the standby can have reached the successor's first own revision.
+  // `firstOwn` is the first revision that the source created after its promotion. A cluster that has reached it is
+  // already replicating the source. Only the revision shows this, because in data format 5 a fenced primary and a
+  // standby both have the state `Unverified`.
   const firstOwn = (promotion.last_revision ?? 0) + (promotion.forced ? REVISION_GAP : 1);
   if (replicationOf(own).state === 'Unverified' && own.revision >= firstOwn) return;
   if (promotion.last_revision !== own.revision) {

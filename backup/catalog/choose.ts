@@ -1,4 +1,4 @@
-/** Pure functions that select among a cluster's backups, which must be ordered by revision and time. */
+/** Pure functions that select among a cluster's backups. `records` must be ordered by revision and time. */
 import { BackupError } from '../error.ts';
 import type { BackupRecord } from './record.ts';
 

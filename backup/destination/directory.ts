@@ -19,12 +19,13 @@ const LEFT_BEHIND_MS = 3_600_000;
 export class DirectoryDestination implements Destination {
   readonly #root: string;
   /**
-   * When each directory was last scanned for abandoned files. Scanning the directory of the archived log is expensive.
+   * When each directory was last scanned for abandoned files. Scans are rate-limited, because the directory of the
+   * archived log is expensive to scan.
    */
   readonly #scannedAtMs = new Map<string, number>();
   /**
-   * The directories seen so far. A directory disappears while its volume is unmounted. Recreating it would write data
-   * under the mount point, where the data is hidden once the volume is mounted again.
+   * The directories seen so far. If one disappears, its volume may be unmounted, so the directory is not recreated.
+   * Data written under the bare mount point would be hidden once the volume is mounted again.
    */
   readonly #found = new Set<string>();
 
@@ -145,7 +146,8 @@ async function publish(file: string, path: string): Promise<void> {
     }
     if (!isError(error, ...UNSUPPORTED)) throw error;
   }
-  // Object names are unique, so no other process creates this path between the check and the rename.
+  // Without hard links, fall back to a rename. Object names are unique, so no other process creates this path between
+  // the check and the rename.
   if (existsSync(path)) throw new ObjectExists(path);
   await rename(file, path);
 }

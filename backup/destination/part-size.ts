@@ -3,15 +3,15 @@ import { totalmem } from 'node:os';
 const MIB = 1 << 20;
 const MIN_PART_BYTES = 16 * MIB;
 /**
- * S3 allows 10,000 parts, and Azure allows more. This limit and `PREFERRED_PARTS` leave a margin, because the object
- * size is an estimate.
+ * S3 allows 10,000 parts, and Azure allows more. `MAX_PARTS` and `PREFERRED_PARTS` stay below the stores' limits,
+ * because the object size is an estimate.
  */
 const MAX_PARTS = 9_000;
 /** Scaleway allows only 1,000 parts. */
 const PREFERRED_PARTS = 900;
 /**
- * The memory that an upload needs, as a multiple of the part size. It holds the part's chunks, the part itself, and
- * earlier parts that await garbage collection.
+ * The memory that an upload needs, as a multiple of the part size. An upload holds the current part twice (as chunks
+ * and concatenated), plus earlier parts that await garbage collection.
  */
 const MEMORY_PER_PART = 8;
 const MAX_PREFERRED_BYTES = 1024 * MIB;

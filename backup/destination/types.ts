@@ -20,7 +20,10 @@ export interface Destination {
   remove(name: string): Promise<void>;
 }
 
-/** How to handle an outage during the transfer of an object. Restarting a large transfer could cost hours. */
+/**
+ * How to retry requests during the transfer of an object. Without retries, a brief outage would restart a transfer that
+ * can take hours.
+ */
 export type RetryPolicy = {
   /** How long to keep retrying; 0 leaves retries to the caller. */
   readonly retryForMs: number;

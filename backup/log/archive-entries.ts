@@ -2,7 +2,7 @@
 import type { Entry } from '../../node/raft/types.ts';
 
 /**
- * A member sends a batch, possibly empty, at least every 5 s. With this buffering time added, every entry is archived
+ * How long entries are buffered. A member sends a batch, possibly empty, at least every 5 s, so every entry is archived
  * within 10 s.
  */
 const GATHER_MS = 4000;

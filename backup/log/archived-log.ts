@@ -49,8 +49,8 @@ export class ArchivedLog {
   }
 
   /**
-   * Returns the earliest index after which the archive has no gap up to `index`. The archive always lags a little, so
-   * missing entries at its end do not count as a gap.
+   * Finds the gapless run of archived entries that ends at `index`, and returns the index just before that run. The
+   * archive always lags a little, so missing entries at its end do not count as a gap.
    */
   async contiguousAfter(index: number): Promise<number> {
     const spans = await this.spans();

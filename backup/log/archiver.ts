@@ -85,15 +85,15 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
   const baseBackup = new BaseBackup({
     take: () => {
       // A backup can take an hour. Clear the previous failure now, so that this process reports ready during the
-      // backup. Otherwise a supervisor could kill every attempt before it finishes.
+      // backup. Otherwise a supervisor that restarts unready processes could kill every attempt.
       options.onProblem?.('backup', null);
       return takeBackup();
     },
     backoff: backoffFor('backup', 'base backups have been failing', 'base backups work again'),
     onMessage,
   });
-  // Keep reading the log during the backup. Otherwise busy members would truncate the next entry before it is archived,
-  // which would cause another gap.
+  // Take the backup in the background, and keep reading the log. Otherwise busy members would truncate entries before
+  // they are archived, which would cause another gap.
   const beginBackup = (after: number): void => {
     baseBackup.cover(after).catch((error: unknown) => {
       if (!signal.aborted) failing.abort(error);
@@ -116,7 +116,8 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
  * permissions, are retried because they can be fixed while this process runs.
  */
 function isRetryable(error: unknown): boolean {
-  // A standby cluster rejects snapshot requests with the error code `follower`, but only until its copy is complete.
+  // The code `follower` is temporary too: a standby cluster rejects snapshot requests with it until the standby has a
+  // complete copy of its source.
   if (error instanceof QuorateError) return isTransientError(error) || error.code === 'follower';
   return !(error instanceof PermanentError || error instanceof NewerFormat);
 }
@@ -137,14 +138,14 @@ async function archiveFromMember(
   const ending = new AbortController();
   const positions = last < newest ? [last, newest] : [last];
   const log = await openLog(client, positions, AbortSignal.any([signal, ending.signal]));
-  // The same endpoints may now belong to another cluster.
+  // The endpoints may have been taken over by another cluster since the cluster ID was read above.
   if (log.clusterId !== clusterId) return ending.abort();
   onMessage(`archiving the log of cluster ${clusterId} after entry ${log.after}`);
   const restorable = lastAfter(spans, newest);
   if (restorable < log.after) {
     onMessage(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
-    // Any backup after the gap is enough, so require only the index at which the gap ends. If the backup had to contain
-    // the latest archived entry, each reconnect during the backup would raise that index and trigger another backup.
+    // The backup only has to reach the end of the gap in the archive. If it had to reach the latest archived entry,
+    // each reconnect during the backup would raise the target and trigger another backup.
     beginBackup(firstBefore(spans, log.after) - 1);
   }
   await archiveEntries(readLogChunks(log.chunks), {

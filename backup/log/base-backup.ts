@@ -19,8 +19,8 @@ export class BaseBackup {
   }
 
   /**
-   * Resolves once a backup contains the entry at `index`, or immediately if another call is already waiting for a
-   * backup.
+   * Takes backups until one contains the entry at `index`. If another call is already taking a backup, this call only
+   * raises the target index and resolves immediately.
    * @throws permanent errors
    */
   async cover(index: number): Promise<void> {
@@ -34,8 +34,7 @@ export class BaseBackup {
         const backup = await take();
         backoff.succeeded();
         onMessage(`base backup ${backup.id} is complete`);
-        // The backup may come from a member that lags behind the one that sends the log. If the backup is too old, take
-        // another one.
+        // The backup may come from a lagging member and end before the wanted index. In that case, take another one.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {
         // The failed attempt may have made a member send its whole store, so pause for at least as long as the attempt

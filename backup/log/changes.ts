@@ -1,6 +1,6 @@
 /**
- * Uses the archived log to find who changed the selected keys, and when. It replays the log offline onto the preceding
- * backup and reads the resulting history, which is never compacted.
+ * Uses the archived log to find who changed the selected keys, and when. It loads the preceding backup into a temporary
+ * store, replays the log, and reads that store's history, which is never compacted.
  */
 import { join } from 'node:path';
 import type { KeyChange } from '../../client/history.ts';
@@ -31,7 +31,7 @@ export type ChangesOptions = {
   readonly scratchDirectory: string;
   /** Receives the changes in order, in batches. */
   readonly visit: (changes: readonly KeyChange[]) => void;
-  /** Called with each backup at which the history resumes after a gap. */
+  /** Called after each gap in the archived log, with the backup at which the history resumes. */
   readonly unknownBefore: (record: BackupRecord) => void;
 };
 

@@ -2,9 +2,8 @@
  * Pure functions that map a wall-clock time to a log position.
  *
  * Log entries do not carry the wall-clock time. They carry the "leader time", from a clock that pauses while there is
- * no leader. A "note" is a `NoteTime` entry, which pairs a leader time with the leader's wall-clock time. To derive an
- * entry's wall-clock time, these functions use the next note of the same leader. If no such note follows, they use the
- * previous note.
+ * no leader. A "note" is a `NoteTime` entry, which pairs a leader time with the leader's wall-clock time. An entry's
+ * wall-clock time is derived from the next note in the same term, or else from the previous note.
  */
 import type { CommittedEntry } from '../../node/store/types.ts';
 
@@ -12,8 +11,8 @@ import type { CommittedEntry } from '../../node/store/types.ts';
 export type Note = { readonly timeMs: number; readonly wallMs: number };
 
 /**
- * A position in the log. The entries up to `index` come before it. A later entry also comes before it if the entry's
- * leader time is less than `timeMs`.
+ * A position in the log: just before the first entry that has an index above `index` and a leader time of at least
+ * `timeMs`.
  */
 export type Position = { readonly index: number; readonly timeMs: number };
 
@@ -37,7 +36,7 @@ const SMALLEST_STEP_MS = 1000;
  * Finds the log positions that correspond to `wallMs`.
  * @param entries the entries that follow a backup taken before `wallMs`
  * @param before the last note in that backup
- * @param through the index at which to stop looking for another occurrence of `wallMs`, once the first is found
+ * @param through the log index up to which the search continues after a match, in case `wallMs` occurred again
  */
 export async function findPositions(
   entries: AsyncIterable<readonly CommittedEntry[]>,

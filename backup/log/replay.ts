@@ -1,6 +1,6 @@
 /**
- * Replays archived entries into an offline store, which reproduces the members' states exactly. No clock runs, so a
- * lease expires only through an entry.
+ * Replays archived entries into an offline store, which reproduces the members' states exactly. The store has no
+ * timers, so only a log entry can expire a lease.
  */
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { NewerFormat } from '../../node/storage/errors.ts';
@@ -36,8 +36,8 @@ export async function replay(
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
     for (let from = 0; from < wanted.length && store.revision < last; ) {
-      // An entry normally adds at most one revision, so a batch of this size cannot pass the target. `mayLeap` detects
-      // the exceptions.
+      // Limit the batch to the number of revisions left before the target. An entry normally adds at most one revision,
+      // so the batch cannot overshoot. `mayLeap` detects the exceptions.
       const next = wanted.slice(from, from + Math.min(BATCH_ENTRIES, last - store.revision));
       const leap = next.findIndex(mayLeap);
       from += (await store.apply(leap === -1 ? next : next.slice(0, leap + 1))).length;
@@ -45,7 +45,8 @@ export async function replay(
     }
     if (end !== -1 || store.revision >= last) break;
   }
-  // Finish large deletes, so that deleted keys are no longer in the storage engine when its contents are copied.
+  // Large range deletes run in the background. Wait for them, so that a copy of the storage engine does not contain the
+  // deleted keys.
   await store.settle();
   await store.writeBack();
   store.close();
@@ -53,8 +54,8 @@ export async function replay(
 }
 
 /**
- * Whether the entry jumps past the target revision. A standby cluster skips the revisions that its source had
- * compacted.
+ * Whether the entry jumps past the target revision. This can happen in the log of a standby cluster, which skips the
+ * revisions that its source cluster had already compacted.
  */
 function leadsBeyond({ proposal }: CommittedEntry, last: number): boolean {
   return proposal?.command.kind === 'Replay' && proposal.command.revision > last;

@@ -72,8 +72,8 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
         );
       }
       if (isOfTime || Number.isFinite(to)) {
-        // Clients have seen revisions after the restored one. Raise the revision above them, so that none is reused.
-        // The upper bound assumes that each log entry after the newest backup adds at most one revision.
+        // Clients have seen revisions after the restored one. Bump the revision above them, so that none is reused. To
+        // estimate the highest one, count one revision for each log entry after the newest backup.
         await engine.write(await raisedRevision(engine, newest.revision + Math.max(0, last - newest.index)));
       }
       await writeSnapshot(engine, file, record.size_bytes);

@@ -11,7 +11,7 @@ export function chainAfter(spans: readonly Span[], index: number): readonly Span
   let furthest: Span | null = null;
   for (const span of sorted) {
     if (span.first > last + 1) {
-      // This span starts too late to continue from `last`, so take the earlier span that reaches furthest.
+      // This span starts after `last + 1`. First extend the chain with the earlier span that reaches furthest.
       if (furthest === null || span.first > furthest.last + 1) break;
       chain.push(furthest);
       last = furthest.last;

@@ -1,5 +1,5 @@
 /**
- * The result of a backup for the program that requested it. It must fit into a container's termination message, which
+ * The result of a backup, as written to `--report-file`. It must fit into a container's termination message, which
  * holds 4 KiB.
  */
 import type { Catalog } from '../catalog/catalog.ts';

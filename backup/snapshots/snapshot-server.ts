@@ -13,8 +13,8 @@ import { type ArchiveKeys, KeyMissing } from '../archive/encryption.ts';
 import { BackupError } from '../error.ts';
 
 /**
- * The response header that describes the restore. The client needs it because the serving pod and its log are deleted
- * afterward.
+ * The response header that describes the restore. The description is sent to the client because the serving pod, and
+ * with it the pod's log, is deleted afterward.
  */
 const ABOUT = 'quorate-restored';
 
@@ -28,7 +28,7 @@ export async function serveSnapshot(file: string, token: string, port: number, a
   const server = createServer((request, response) => {
     if (request.url === '/readyz') return void response.end();
     response.setHeader(ABOUT, about);
-    // The client detects a truncated object and retries.
+    // On an error, just close the connection. The client detects the truncated download and retries.
     pipeline(pack(createReadStream(file), keys), response).catch(() => response.destroy());
   });
   server.listen(port);

@@ -30,7 +30,7 @@ export type TakeOptions = {
   readonly onStep: (step: string) => void;
 };
 
-/** A snapshot that has been downloaded and packed into a local file. */
+/** A snapshot that has been downloaded and packed (compressed and optionally encrypted) into a local file. */
 type Received = {
   readonly header: SnapshotHeader;
   readonly takenAt: Date;
@@ -59,7 +59,8 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
       await catalog.add(record);
       return record;
     } catch (error) {
-      // A snapshot without a record is not a backup. If it cannot be removed now, a later `prune` removes it.
+      // Remove the unverified snapshot. If that fails, a later `prune` removes it, and without a metadata record it
+      // does not count as a backup.
       await catalog.remove(id).catch(() => undefined);
       throw error;
     }

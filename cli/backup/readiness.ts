@@ -4,7 +4,10 @@ import { createServer, type Server } from 'node:http';
 import type { ArchiverTask } from '../../backup/log/archiver.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 
-/** Members send data every 5 s, and the archiver switches members after a longer silence. */
+/**
+ * The archiver is not ready after this long without progress. This leaves it time to switch away from a silent member.
+ * A healthy member sends data every 5 s.
+ */
 const PROGRESS_WITHIN_MS = 30_000;
 
 export class FollowReadiness {

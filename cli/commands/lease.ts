@@ -85,7 +85,7 @@ async function keepAlive(id: string, options: ConnectionOptions & { once?: true 
     for (const end of [interruption(), lease.lost]) end.addEventListener('abort', () => resolve(), { once: true });
   });
   if (lease.lost.aborted) throw new UserError((lease.lost.reason as Error).message);
-  // The lease stays until its TTL ends. `lease revoke` ends it immediately.
+  // This only stops the renewals, because `revokeLease` above is a no-op. The lease stays until its TTL ends.
   await lease.release();
 }
 

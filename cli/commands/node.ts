@@ -22,15 +22,16 @@ async function run(_: unknown, command: Command): Promise<void> {
   stopWithParent();
   process.exitCode = await endWhileLoading(async () => {
     const { runMember } = await import('../../node/main.ts');
-    // Node writes its compile cache only on a normal exit. After a kill, the next start would compile everything again.
+    // Write the compile cache now. Node does so only on a normal exit, so after a kill the next start would compile
+    // everything again.
     flushCompileCache();
     return () => runMember(settingsGiven(command), process.env);
   });
 }
 
 /**
- * Stops this member when its parent exits. Members that outlived `quorate up` would keep its ports and directories in
- * use.
+ * Stops this member when its parent exits. Members that outlived `quorate up` would keep the cluster's ports and
+ * directories in use.
  */
 function stopWithParent(): void {
   if (process.send === undefined) return;

@@ -295,8 +295,8 @@ async function print(options: SaveOptions): Promise<void> {
   if (process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect it to a file or a pipe', 2);
   const client = await connect(options);
-  // Keep a failing exit code until everything is written. Otherwise a closed pipe would count as success, as it does
-  // for other commands.
+  // When the reader closes the pipe, the process exits with the current exit code (see end-process.ts). Keep that code
+  // at 1 until everything is written, so that a truncated snapshot does not count as success.
   process.exitCode = 1;
   const { chunks } = await client.snapshot(wantedOf(options));
   for await (const chunk of chunks) if (!process.stdout.write(chunk)) await once(process.stdout, 'drain');

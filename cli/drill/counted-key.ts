@@ -1,7 +1,7 @@
 /**
- * Tracks one key of a drill. The key's writer writes the values 1, 2, 3 and so on, and starts a write only after the
- * previous one is acknowledged. The value must therefore equal the key's version, so comparing the two detects a lost
- * or duplicated write in constant memory.
+ * Tracks one key of `quorate drill`, a consistency test under faults. The key's writer writes the values 1, 2, 3 and so
+ * on, and starts a write only after the previous one is acknowledged. The value must therefore equal the key's version,
+ * so comparing the two detects a lost or duplicated write in constant memory.
  */
 
 export type Found = { readonly value: string; readonly version: number };

@@ -61,7 +61,7 @@ export async function drill(given: DrillOptions): Promise<Report> {
   const onRetry = ({ message }: QuorateError): void => gaps.noteError(message);
   const clientOptions = { ...given.clientOptions, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, onRetry };
   const client = createClient(clientOptions);
-  // The drill does not measure outages yet, so this client does not need the short `ATTEMPT_TIMEOUT_MS`.
+  // The health check uses its own client with the default attempt timeout, because it does not measure outages.
   const cluster = await waitUntilHealthy(createClient({ ...given.clientOptions, onRetry: undefined }), {
     forMs: given.clientOptions.timeoutMs ?? HEALTHY_WITHIN_MS,
     interrupted: given.interrupted,

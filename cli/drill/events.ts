@@ -27,13 +27,13 @@ export type Report = {
   /** The numbers of acknowledged writes and of completed reads. */
   readonly writes: number;
   readonly reads: number;
-  /** The longest gap and the gaps that the cluster caused (see `isNotable`), longest first. */
+  /** The gaps that the cluster caused (see `isSignificant`), plus the longest gap of any cause. Longest first. */
   readonly gaps: readonly Gap[];
   /** The quorum's hash of all keys; absent if the drill ended early. */
   readonly keys?: { readonly revision: number; readonly hash: string };
 };
 
-/** Formats an event as text. Events that are only for programs have no lines. */
+/** Formats an event as text. Returns no lines for events that appear only in the JSON output. */
 export function linesOf(event: DrillEvent): readonly string[] {
   switch (event.kind) {
     case 'Waiting':

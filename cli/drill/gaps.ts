@@ -53,13 +53,13 @@ export class Gaps {
   #reportedErrors = 0;
   readonly #errors = new Set<string>();
 
-  /** The longest gap and the gaps that the cluster caused (see `isNotable`), longest first. */
+  /** The gaps that the cluster caused (see `isSignificant`), plus the longest gap of any cause. Longest first. */
   get longest(): readonly Gap[] {
     return this.#kept;
   }
 
   /**
-   * Records that this process is running.
+   * Detects stalls of this process: a call that comes late adds its delay to the stall time.
    * @param nowMs the monotonic time, here and in the methods below
    */
   look(nowMs: number): void {
@@ -91,8 +91,8 @@ export class Gaps {
    * @returns the gap that ends now, if it is long enough to report
    */
   end(nowMs: number, timeMs: number): Gap | null {
-    // After a stall, responses may be processed before the timer calls `look`. Call it here, so that the stall is
-    // recorded.
+    // After a stall, a response may be processed before the timer fires. Call `look` here, so that the stall counts
+    // toward this gap.
     this.look(nowMs);
     const gap = this.#until(nowMs, timeMs);
     this.#endedMs = nowMs;

@@ -1,4 +1,4 @@
-/** Waits until a drill can start. Results from an unhealthy cluster would be meaningless. */
+/** Waits until `quorate drill` can start. Results from an unhealthy cluster would be meaningless. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { isTransientError } from '../../client/retry.ts';

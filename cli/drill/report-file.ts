@@ -1,4 +1,4 @@
-/** The report file of a drill. */
+/** The report file of `quorate drill`. */
 import { writeFile } from 'node:fs/promises';
 import type { Report } from './events.ts';
 

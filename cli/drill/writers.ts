@@ -1,4 +1,4 @@
-/** The writers and readers of a drill: one pair per key, each starting at a different member. */
+/** The writers and readers of `quorate drill`: one pair per key, each starting at a different member. */
 import { type Client, createClient } from '../../client/client.ts';
 import type { HeldLease } from '../../client/lease.ts';
 import type { ClientOptions } from '../../client/options.ts';
@@ -6,7 +6,8 @@ import { waitMs } from '../../client/wait.ts';
 import type { CountedKey } from './counted-key.ts';
 
 /**
- * Pauses between writes and between reads: long enough to keep the load light, and short enough to detect every gap.
+ * Pauses between writes and between reads: long enough to keep the load light, and short enough to detect brief
+ * outages.
  */
 const WRITE_PAUSE_MS = 15;
 const READ_PAUSE_MS = 40;
@@ -74,7 +75,8 @@ export async function checkedRead(
   const wrong = check(found);
   signal.throwIfAborted();
   if (wrong === null) return;
-  // The lease may have expired unnoticed, because renewal timers pause while the machine is suspended.
+  // A missing key is no violation if its lease has expired, in which case this lookup throws. The lease can expire
+  // unnoticed, because renewal timers pause while the machine is suspended.
   if (found === null) await client.lease(lease, { signal });
   throw new Violation(wrong);
 }

@@ -43,7 +43,10 @@ const keys: ReadonlyMap<string, FlagName> = new Map([
   ...nestedKeys,
 ]);
 
-/** etcd also reads these undocumented keys, which are the names of its Go fields. They can restrict access. */
+/**
+ * Undocumented keys that etcd also reads (the names of its Go fields), and their documented equivalents. These keys can
+ * restrict access, so they are refused rather than ignored.
+ */
 const GO_FIELDS: ReadonlyMap<string, string> = new Map([
   ['clienttlsinfo', 'client-transport-security and client-crl-file'],
   ['peertlsinfo', 'peer-transport-security and peer-crl-file'],
@@ -59,7 +62,7 @@ export function readConfigFile(file: string, readFile: (file: string) => string)
   const given: Given[] = [];
   const warnings: Warning[] = [];
   for (const [key, value] of entriesOf(file, parseFile(file, readFile))) {
-    // An empty member list must not fall back to the default, which would bootstrap a separate cluster.
+    // An empty value means the default, except for `initial-cluster`, whose default would bootstrap a separate cluster.
     if (value === null || (value === '' && key !== 'initial-cluster')) continue;
     const where = `${file}: ${key}`;
     if (key === 'client-transport-security.allowed-cn') {
@@ -106,7 +109,7 @@ function flagText(name: FlagName, value: unknown, where: string): string {
   if (type === duration && /^-?\d+$/.test(value)) return `${value}ns`;
   if (type === bool && /^(?:y|yes|on)$/i.test(value)) return 'true';
   if (type === bool && /^(?:n|no|off)$/i.test(value)) return 'false';
-  // A block scalar ends with a line break.
+  // Remove the line break that ends a YAML block scalar.
   return value.trimEnd();
 }
 

@@ -2,7 +2,9 @@
 import { parseDuration } from '../../node/config/duration.ts';
 
 export type FlagType<T> = {
-  /** The value's placeholder in the help; null for a flag that takes a value only after `=`. */
+  /**
+   * The value's placeholder in the help; null for a flag that, like a boolean, takes a value only as `--flag=value`.
+   */
   readonly placeholder: string | null;
   /** Completes the sentence "must be …". */
   readonly allowed: string;
@@ -74,7 +76,7 @@ export const urls: FlagType<readonly string[]> = {
   allowed: 'a comma-separated list of URLs with a port and no path, such as http://10.0.0.1:2379',
   parse: (value) => {
     const parsed = value === '' ? [] : value.split(',').map(parseUrl);
-    // etcd sorts its URLs, which decides the one that comes first.
+    // Sort the URLs as etcd does, so that both pick the same first URL.
     return parsed.every((url) => url !== undefined) ? [...new Set(parsed)].sort() : undefined;
   },
 };

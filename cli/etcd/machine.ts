@@ -15,7 +15,10 @@ function hasData(directory: string): boolean {
   );
 }
 
-/** The identity file is no evidence, because a member writes it before it has a cluster. */
+/**
+ * Whether the directory has a member's state. The `identity` file does not count, because a member writes it before
+ * joining a cluster.
+ */
 function hasState(directory: string): boolean {
   try {
     return readdirSync(directory).some((name) => name.startsWith('state-'));

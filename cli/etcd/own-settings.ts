@@ -1,4 +1,4 @@
-/** The `QUORATE_*` variables under `quorate etcd`. They set only what etcd has no flag for. */
+/** The `QUORATE_*` variables that `quorate etcd` accepts: only those for settings that have no etcd flag. */
 import type { Config } from '../../node/config/config.ts';
 import { type Environment, parseConfig } from '../../node/config/parse-config.ts';
 import { aboutSetting, type SettingName, settingVariables, variableOf } from '../../node/config/settings.ts';
@@ -28,12 +28,12 @@ const ownSettings: readonly SettingName[] = [
 export const ownVariables: readonly string[] = ownSettings.map((name) => variableOf(aboutSetting(name).flag));
 
 /**
- * Quorate's default configuration, with those variables applied.
+ * Quorate's default configuration, with the variables in `ownVariables` applied.
  *
  * @throws UserError or ConfigError. Other settings are refused rather than ignored, because some restrict access.
  */
 export function baseConfig(env: Environment): Config {
-  // The image sets QUORATE_DATA_DIR for `quorate node`.
+  // Ignore QUORATE_DATA_DIR, which the container image always sets for `quorate node`.
   const { QUORATE_DATA_DIR: _, ...variables } = env;
   const others = settingVariables.filter((variable) => variables[variable] && !ownVariables.includes(variable));
   if (others.length > 0) {

@@ -1,6 +1,7 @@
 /**
  * systemd's notification protocol, for units with `Type=notify`. By default, systemd accepts a notification only from
- * the unit's main process, so `systemd-notify` would not do. Node.js has no Unix datagram sockets, so this calls libc.
+ * the unit's main process, so running `systemd-notify` would not work. Node.js has no Unix datagram sockets, so this
+ * module calls libc.
  */
 import { endianness } from 'node:os';
 
@@ -41,7 +42,7 @@ function socketAddress(socket: string): Buffer {
   return Buffer.concat([Buffer.from(endianness() === 'LE' ? [AF_UNIX, 0] : [0, AF_UNIX]), path]);
 }
 
-/** Loads the module without its warning that it is experimental, which would be the only log line that is not JSON. */
+/** Loads `node:ffi` and suppresses its ExperimentalWarning, which would be the only log line that is not JSON. */
 async function loadFfi(): Promise<typeof import('node:ffi')> {
   const listeners = process.listeners('warning');
   process.removeAllListeners('warning');

@@ -1,4 +1,4 @@
-/** Translates `--initial-cluster` and its companions. */
+/** Translates the `--initial-cluster*` flags. */
 import { isIP } from 'node:net';
 import type { InitialPeer, PeerBootstrap } from '../../node/config/membership.ts';
 import { parseUrl } from './flag-types.ts';
@@ -12,7 +12,7 @@ export function translateBootstrap(flags: Flags, self: Self): PeerBootstrap {
   const members = flags.given.has('initial-cluster')
     ? initialMembers(flags)
     : [{ name: self.name, peerUrls: self.peerUrls }];
-  // A member with data ignores the list, so one that has become stale must not prevent a restart.
+  // A member with data ignores `--initial-cluster`, so a stale value must not prevent a restart.
   if (!self.hasData) verify(flags, members, self);
   const { 'initial-cluster-state': state, 'initial-cluster-token': token } = flags.values;
   return { kind: 'Peers', state, members, token };
@@ -58,7 +58,10 @@ function verify(flags: Flags, members: readonly InitialPeer[], self: Self): void
   }
 }
 
-/** etcd compares URLs by their resolved addresses, so a host name can match any host. */
+/**
+ * Whether two URLs may be equal. etcd compares resolved addresses. This function resolves nothing, so it lets a host
+ * name match any host.
+ */
 function mayBeSame(a: string, b: string): boolean {
   const schemeAndPort = (url: string): string => url.replace(/\/\/.*:/, '');
   const hasName = [a, b].some((url) => isIP(hostOf(url)) === 0);

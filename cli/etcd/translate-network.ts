@@ -33,7 +33,7 @@ export function translateNetwork(flags: Flags, dataDir: string, defaultHost: str
   const client = tlsFor(flags, 'client', clientFlags, dataDir);
   const peer = tlsFor(flags, 'peer', ['listen-peer-urls'], dataDir);
   if (peer.tls === null && peerUrls.some(hasTls)) {
-    // Members dial with TLS only if they listen with it, so this would silently send plaintext.
+    // Members dial with TLS only if they listen with it, so this configuration would silently send plaintext.
     throw flags.invalid(
       'initial-advertise-peer-urls',
       `uses https, so ${flags.where('listen-peer-urls')} must use https too`,

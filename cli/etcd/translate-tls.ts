@@ -58,7 +58,7 @@ export function translateTls(
       selfSigned: { hosts, validityYears: validityYears(flags) },
     }),
     caFile: values[names.ca] || null,
-    // As in etcd, a CA alone makes certificates mandatory, and generated certificates make them optional.
+    // As in etcd, setting a CA is enough to require client certificates. With auto-TLS, they are never required.
     requireClientCert: own !== null && (values[names.auth] || values[names.ca] !== ''),
     flags: {
       cert: flags.where(names.cert),

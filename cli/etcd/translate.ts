@@ -26,7 +26,7 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
   const base = baseConfig(env);
   const name = values.name || 'default';
   const dataDir = values['data-dir'] || `${name}.etcd`;
-  // The image sets this variable.
+  // This variable indicates Quorate's container image, which always sets it.
   if (env['QUORATE_DATA_DIR']) rejectMovedDirectory(flags, dataDir, machine);
   const network = translateNetwork(flags, dataDir, machine.defaultHost);
   const forceNewCluster = values['force-new-cluster'];
@@ -58,7 +58,10 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
 /** The working directories of etcd's images. */
 const ETCD_WORKING_DIRECTORIES = ['/var/lib/etcd', '/'];
 
-/** A relative path leads elsewhere in Quorate's image, where the member would start empty beside etcd's data. */
+/**
+ * Quorate's image has a different working directory than etcd's images, so a relative `--data-dir` resolves to a
+ * different path. Fail if the member would start empty while the data is at etcd's path.
+ */
 function rejectMovedDirectory(flags: Flags, dataDir: string, { hasData }: Machine): void {
   if (isAbsolute(dataDir) || hasData(dataDir)) return;
   const found = ETCD_WORKING_DIRECTORIES.map((directory) => join(directory, dataDir)).find(hasData);
@@ -72,7 +75,7 @@ function rejectMovedDirectory(flags: Flags, dataDir: string, { hasData }: Machin
 const MIN_HEARTBEAT_MS = 5;
 const MAX_ELECTION_MS = 50_000;
 const MIN_PROGRESS_MS = 100;
-/** Node.js fires a longer timer immediately. */
+/** The maximum timer delay. Node.js fires a timer with a longer delay immediately. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 function timing(flags: Flags): Pick<Config, 'heartbeatIntervalMs' | 'electionTimeoutMs' | 'watchProgressIntervalMs'> {
@@ -100,7 +103,7 @@ function limits({ values, given }: Flags, base: Config): Partial<Config> {
   const maxRequestBytes = Math.min(values['max-request-bytes'], CAPS['max-request-bytes']);
   return {
     maxRequestBytes,
-    // Each of these must hold the largest request.
+    // Each of these three limits must be at least the maximum request size.
     maxProposalBytesInFlight: Math.max(base.maxProposalBytesInFlight, maxRequestBytes),
     maxUncommittedBytes: Math.max(base.maxUncommittedBytes, maxRequestBytes),
     maxInflightBytes: Math.max(base.maxInflightBytes, maxRequestBytes),

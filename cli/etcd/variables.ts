@@ -12,7 +12,7 @@ function etcdVariableOf(spelling: string): string {
  * An empty variable counts as unset. An unknown one is only a warning, because Kubernetes sets variables such as
  * ETCD_PORT for a Service named etcd.
  *
- * @throws UserError if a value is invalid, or if a flag sets the same thing, which etcd treats as a conflict too
+ * @throws UserError if a value is invalid, or if a flag and a variable set the same option, which etcd also rejects
  */
 export function readVariables(env: Environment, commandLine: readonly Given[]): Source {
   const known = new Map([...spellings].map(([spelling, name]) => [etcdVariableOf(spelling), name]));

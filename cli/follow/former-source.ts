@@ -1,6 +1,9 @@
-/** What the user needs to know about the former source after a switchover. */
+/** The advice that `quorate follow` prints after a switchover, about the cluster that was replaced (the source). */
 
-/** The kind of former source. `LeftAlone` means that it was not fenced, because the user passed `--frozen`. */
+/**
+ * The kind of former source. `LeftAlone` means that its writes were not blocked (fenced), because the user passed
+ * `--frozen`.
+ */
 export type FormerSource = 'Etcd' | 'Quorate' | 'LeftAlone';
 
 export function formerSource(kind: FormerSource, source: readonly string[], cluster: readonly string[]): string {

@@ -36,8 +36,8 @@ export async function* changesBetween(
 }
 
 /**
- * Yields the changes that free space before those that need space. In this order, usage never exceeds both the present
- * usage and the past usage. A quota that allows the result therefore also allows every step.
+ * Yields the changes that free space before those that need space. Usage then first falls and afterward rises to its
+ * final value, so a quota that allows the final state also allows every step.
  * @param changes a function that returns the changes; it is called twice
  */
 export async function* shrinkingFirst(changes: () => AsyncIterable<Change>): AsyncGenerator<Change, void, void> {

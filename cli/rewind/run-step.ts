@@ -1,4 +1,4 @@
-/** Runs one step (one transaction) of a rewind, unless one of the step's keys has changed since the preview. */
+/** Runs one step (one transaction) of `quorate rewind`, unless one of its keys has changed since the preview. */
 import { toText } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';

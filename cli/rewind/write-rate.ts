@@ -1,4 +1,4 @@
-/** Finds the quota on the write rate that a rewind has to respect. */
+/** Finds the quota on the write rate that `quorate rewind` has to respect. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 

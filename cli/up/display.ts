@@ -29,8 +29,8 @@ export class LiveDisplay implements Display {
   #drawn: readonly string[] = [];
 
   /**
-   * @param columns a function that returns the terminal width, which lines must not exceed because a wrapped line
-   * cannot be redrawn
+   * @param columns a function that returns the terminal width. Lines are cut to that width, because a wrapped line
+   * cannot be redrawn.
    */
   constructor(write: (text: string) => void, columns: () => number) {
     this.#write = write;

@@ -17,8 +17,8 @@ export type Plan = { readonly memberCount: number; readonly firstPort: number };
 
 export const HOST = '127.0.0.1';
 /**
- * Advice for a user who wants other ports. It also mentions restoring again, because a user who had restored a snapshot
- * would get an empty cluster by only changing the directory.
+ * Advice for a user who wants other ports. The directory may have been restored from a snapshot, so the advice also
+ * says how to keep that data.
  */
 export const OTHER_PORTS_REMEDY =
   'To use other ports, start an empty cluster with another --data-dir, or restore the snapshot again with --port';

@@ -22,8 +22,8 @@ export async function up(options: UpOptions): Promise<number> {
   if (etcdProblem !== null) throw new UserError(etcdProblem);
   const plan = decidePlan(options, recorded, dataDir);
   const members = plannedMembers(plan);
-  // Members without `cluster.json` mean that a restore by an earlier version of Quorate was interrupted. Refuse to
-  // start, because some members would be empty.
+  // If member directories exist without `cluster.json`, an earlier version of Quorate was interrupted while restoring a
+  // snapshot. Refuse to start, because some members would be empty.
   if (recorded === null && members.some(({ directory }) => existsSync(join(dataDir, directory, 'identity')))) {
     throw new UserError(
       `${dataDir} has members and no cluster.json, as a restore leaves it that was broken off: remove it and restore again, or choose another --data-dir`,
@@ -66,8 +66,8 @@ async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
 const LOOK_FOR_PARENT_MS = 500;
 
 /**
- * Stops the cluster when the parent process exits. This is used only under npm, because npm forwards no signal when it
- * is killed, and the shell that npm starts swallows signals. Without npm, a cluster in the background should outlive
+ * Stops the cluster when the parent process exits. This is needed under npm: a killed npm forwards no signal, and the
+ * shell that npm starts swallows signals. It is not used otherwise, because a cluster in the background should outlive
  * its shell.
  */
 function stopWithParent(cluster: LocalCluster): void {

@@ -82,7 +82,7 @@ export class AzureDestination implements Destination {
     const openAt = async (at: number): Promise<AsyncIterable<Uint8Array>> => {
       if (at > 0 && at === whole?.contentLength) return Readable.from([]);
       try {
-        // The blob may have been replaced since the first request.
+        // Resume only if the ETag is unchanged, because the blob may have been replaced since the first request.
         const conditions = whole?.etag === undefined ? {} : { conditions: { ifMatch: whole.etag } };
         const timeout = new IdleTimeout(address, this.#idleTimeoutMs);
         const answer = await timeout.wait(

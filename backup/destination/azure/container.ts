@@ -1,4 +1,7 @@
-/** Finds the account and credentials as Azure's own tools do: from environment variables, or else from an identity. */
+/**
+ * Finds the account and credentials as Azure's own tools do: from environment variables, or else from a managed or
+ * workload identity.
+ */
 import { BlobServiceClient, type ContainerClient, StorageSharedKeyCredential } from '@azure/storage-blob';
 import { PermanentError } from '../../error.ts';
 

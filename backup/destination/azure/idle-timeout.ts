@@ -1,4 +1,6 @@
-/** A client-side timeout for Azure requests. The SDK has none: its `tryTimeoutInMs` is only a parameter for the server. */
+/**
+ * A client-side timeout for Azure requests. The SDK has none: its `tryTimeoutInMs` is only a parameter for the server.
+ */
 import { Readable } from 'node:stream';
 import { StoreUnavailable } from '../types.ts';
 
@@ -53,7 +55,9 @@ export class IdleTimeout {
     return { [Symbol.asyncIterator]: () => iterator };
   }
 
-  /** A request body that restarts the timer whenever the connection accepts data, so that a slow upload is not aborted. */
+  /**
+   * A request body that restarts the timer whenever the connection accepts data, so that a slow upload is not aborted.
+   */
   upload(content: Buffer): () => Readable {
     return () => Readable.from(this.#slices(content), { objectMode: false });
   }

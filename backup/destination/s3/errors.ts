@@ -28,8 +28,8 @@ export function codeOf(error: unknown): string {
 /** Whether a retry may succeed. */
 function isRetryable(error: Error, code: string): boolean {
   const { httpStatusCode: status } = (error as { $metadata?: { httpStatusCode?: number } }).$metadata ?? {};
-  // No status means a network error. A 409 is a concurrent request for the same object, and `RequestTimeout` comes with
-  // a 400.
+  // No status means a network error. Status 409 means a concurrent request for the same object. `RequestTimeout` is
+  // temporary although its status is 400.
   if (status === undefined || status === 409 || status === 429 || code === 'RequestTimeout') return true;
   return status >= 500 && code !== 'NotImplemented';
 }

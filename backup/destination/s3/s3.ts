@@ -79,7 +79,7 @@ export class S3Destination implements Destination {
       }
       if (at === whole.ContentLength) return Readable.from([]);
       try {
-        // The object may have been replaced since the first request.
+        // Resume only if the ETag is unchanged, because the object may have been replaced since the first request.
         const rest = { Range: `bytes=${at}-`, IfMatch: whole.ETag };
         return this.#bodyOf(await this.#client.send(new GetObjectCommand({ ...object, ...rest })), object);
       } catch (error) {

@@ -27,7 +27,7 @@ const UPLOAD_TAG = 'quorate-maker';
 export class S3Uploader {
   readonly #client: S3Client;
   readonly #retryPolicy: RetryPolicy;
-  /** Backblaze B2, Alibaba OSS and others reject conditional writes. */
+  /** False once the store has rejected a conditional write, as Backblaze B2, Alibaba OSS and others do. */
   #supportsConditions = true;
 
   constructor(client: S3Client, retryPolicy: RetryPolicy) {
