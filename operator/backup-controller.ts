@@ -1,6 +1,6 @@
 /**
- * Performs the backup decisions for each RaftCluster. It has its own queue, so an unavailable bucket never delays work
- * on the members.
+ * Carries out the steps that `decideBackups` returns for each RaftCluster. This controller has its own work queue, so
+ * an unavailable bucket never delays work on the members.
  */
 import { type Fence, fenceOf } from './actions/fence.ts';
 import { isRefusal } from './actions/refusal.ts';
@@ -58,7 +58,7 @@ const KIND_MISSING =
   'roles of this version, then restart the operator';
 /** The requeue delay after a concurrent change. */
 const STALE_VIEW_MS = 1000;
-/** The polling interval while the log is not being archived, because pods send no notifications. */
+/** The polling interval while log archiving is not working. No watch event reports that the archiver has recovered. */
 const LOG_AGAIN_MS = 10_000;
 
 export class BackupController {
@@ -218,7 +218,7 @@ export class BackupController {
     this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
   }
 
-  /** Explains a Job name conflict; null if the Job belongs to this run but is not in the cache yet. */
+  /** Explains a Job name conflict; null if the Job belongs to this RaftBackup but is not in the cache yet. */
   async #whyTaken(
     { namespace, name }: ObjectName,
     run: string,

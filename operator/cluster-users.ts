@@ -50,7 +50,7 @@ export class ClusterUsers {
     log.write('info', 'user_step', { namespace, user: owner, kind: change.kind });
     this.#hasChanged = true;
     const isCredential = change.kind === 'AddUser' || change.kind === 'SetPassword';
-    // A request that fails may still have taken effect.
+    // Forget the verified password before the change, because a request that fails may still have taken effect.
     if (isCredential || change.kind === 'DeleteUser') verified.delete(change.user);
     await users.change(change);
     if (isCredential && change.password !== null)

@@ -1,4 +1,7 @@
-/** Tracks backups whose Jobs the API server refuses to create. No Kubernetes object records this. */
+/**
+ * Tracks backups whose Jobs the API server refuses to create. No Kubernetes object records the refusal. A run is the
+ * UID of a RaftBackup.
+ */
 import type { RefusedJob } from './observe/types.ts';
 
 export class RefusedJobs {

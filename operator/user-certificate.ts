@@ -1,4 +1,4 @@
-/** Issues the client certificate of a RaftUser, and checks that all members restrict it to that user. */
+/** Issues the client certificate of a RaftUser, and checks that all members support such certificates. */
 import type { RaftCluster } from './api/types.ts';
 import { type CaSecret, freshClientCertificate } from './certificates/rotation.ts';
 import type { Members } from './members/types.ts';

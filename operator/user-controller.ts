@@ -4,8 +4,8 @@
  *
  * Revocation runs first. It runs whenever the members respond, even if the RaftCluster is paused or being deleted.
  *
- * RaftUsers have no finalizer, so that a namespace can always be deleted. The controller instead finds the users of
- * deleted RaftUsers by their names in the Quorate cluster.
+ * RaftUsers have no finalizer, so that a namespace can always be deleted. Instead, the controller recognizes by name
+ * the Quorate users that a deleted RaftUser has left behind.
  */
 import { QuorateError } from '../client/errors.ts';
 import { type Fence, fenceOf } from './actions/fence.ts';
@@ -70,7 +70,10 @@ type ClusterMemory = {
    */
   readonly identity: string;
   readonly verified: VerifiedPasswords;
-  /** Whether the cluster had neither RaftUsers nor leftover users. If so, the members need not be queried again. */
+  /**
+   * Whether the last reconciliation found neither RaftUsers nor users left behind by deleted ones. If so, the members
+   * need not be queried again.
+   */
   isUnused: boolean;
 };
 
@@ -80,10 +83,10 @@ const STALE_VIEW_MS = 1000;
 const FAILED_MS = 15_000;
 /** The polling interval for user-supplied password Secrets, which the operator does not watch. */
 const PASSWORD_POLL_MS = 30_000;
-/** The polling interval for users that were changed directly in the cluster. */
+/** The resync interval, which detects users that were changed directly in the Quorate cluster. */
 const RESYNC_MS = 600_000;
 
-/** One reconciliation. It isolates failures, so that one RaftUser never blocks another, and tracks when to run again. */
+/** One reconciliation. It keeps the failure of one RaftUser from blocking others, and tracks when to run again. */
 class Reconciliation {
   readonly key: string;
   readonly fence: Fence;
@@ -100,7 +103,10 @@ class Reconciliation {
     this.againAfterMs = Math.min(this.againAfterMs, delayMs);
   }
 
-  /** Runs a task. `Stale` means that an object changed concurrently, which is not worth reporting. */
+  /**
+   * Runs a task and returns its result, or the Ready condition for its failure. Returns `Stale` if an object changed
+   * concurrently, which is not worth reporting.
+   */
   async attempt<T>(task: () => Promise<T>): Promise<T | Readiness | 'Stale'> {
     try {
       return await task();
@@ -231,7 +237,7 @@ export class UserController {
     await this.#removeOrphans(run, context, allowed, blocker === null ? fullRemoval : loginRemoval);
     await forEachUser((reconciler) => reconciler.revoke());
     // While authentication is disabled, an old password grants no extra access, so replacing it can wait until the
-    // cluster is unblocked.
+    // cluster is no longer paused or otherwise blocked.
     if (blocker === null || clusterUsers.stored.isAuthEnabled) {
       await this.#syncRootPassword(run, context);
       await forEachUser((reconciler) => reconciler.syncPassword());
@@ -252,7 +258,7 @@ export class UserController {
     }
   }
 
-  /** Removes RaftUsers that were deleted or whose namespace is no longer allowed. */
+  /** Removes the Quorate users of RaftUsers that were deleted or whose namespace is no longer allowed. */
   async #removeOrphans(
     run: Reconciliation,
     { cluster, clusterUsers }: UserContext,
@@ -270,7 +276,9 @@ export class UserController {
     }
   }
 
-  /** Asks the API server, because the cache may not have a new RaftUser yet. */
+  /**
+   * Whether the RaftUser exists and is allowed. Asks the API server, because the cache may not have a new RaftUser yet.
+   */
   async #isActive(key: string, cluster: RaftCluster, id: string): Promise<boolean> {
     const { api, namespace: watched } = this.#parts;
     const name = parseUserId(id, cluster.metadata.namespace);

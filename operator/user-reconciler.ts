@@ -1,4 +1,7 @@
-/** Reconciles one RaftUser: observes its state, and executes the steps that `users/next-steps.ts` plans. */
+/**
+ * Reconciles one RaftUser: observes its state, and executes the steps that `users/next-steps.ts` plans. A login is a
+ * user in the Quorate cluster that was issued to the RaftUser.
+ */
 import { QuorateError } from '../client/errors.ts';
 import type { Fence } from './actions/fence.ts';
 import { caSecret, labels, operatorName, userSecret } from './api/names.ts';
@@ -139,7 +142,10 @@ export class UserReconciler {
     };
   }
 
-  /** The Secret, if this RaftUser owns it or can adopt it. A Secret restored from manifests has the operator's labels but no owner. */
+  /**
+   * The Secret, if this RaftUser owns it or can adopt it. Adoption is for a Secret that was restored from manifests,
+   * which has the operator's labels but no owner.
+   */
   #usableSecret(): UserSecret | null {
     if (this.#secret === null) return null;
     const { cluster } = this.#context;
@@ -181,7 +187,8 @@ export class UserReconciler {
     if (unsupported !== null) return unsupported;
     if (spec.passwordSecretRef !== undefined && this.#suppliedPassword === null)
       return { reason: 'PasswordMissing', message: missingPassword('spec.passwordSecretRef', spec.passwordSecretRef) };
-    // Check member support only before the first certificate, so that an unavailable member cannot block renewals.
+    // Check that all members support user certificates only before the first certificate, so that an unavailable member
+    // cannot block renewals.
     if (spec.authentication === 'Password' || clusterUsers.stored.users.has(firstLogin(id, uid))) return null;
     const member = await memberWithoutUserAuth(cluster, members);
     if (member === null) return null;
@@ -267,7 +274,10 @@ export class UserReconciler {
   }
 }
 
-/** Null if the Secret or the key is missing or empty. User-supplied Secrets lack the operator's label, so no cache holds them. */
+/**
+ * Reads a password from a user-supplied Secret; null if the Secret or the key is missing or empty. No cache holds these
+ * Secrets, because they lack the operator's label.
+ */
 export async function readPassword(
   api: KubeApi,
   namespace: string,

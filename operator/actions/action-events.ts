@@ -2,12 +2,10 @@
 import { sentence } from '../api/sentence.ts';
 import type { Action, ActionEvent, Plan } from '../decide/types.ts';
 
-/**
- * The subject and reason of an action. Events include them because users check the events first when a pod disappears.
- */
+/** The subject and reason of an action. Events include both, so that users can see why a pod disappeared. */
 type Why = Pick<Plan, 'subject' | 'reason'>;
 
-/** The event for a completed action. Every action has one: a missing case does not compile. */
+/** The event for a completed action. */
 export function doneEvent(action: Action, plan: Why): ActionEvent {
   const { type = 'Normal', reason, done } = describe(action, plan);
   return { type, reason, message: sentence(done) };

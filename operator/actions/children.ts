@@ -21,7 +21,10 @@ export type ChildWrite = {
   /** The desired object or, for a deletion, the live object. */
   readonly object: KubeObject & { readonly metadata: ObjectMeta & { readonly name: string } };
   readonly live: Stored<KubeObject> | null;
-  /** Paths of the fields that differ from the desired state, for messages. Excludes fields that must be removed. */
+  /**
+   * Paths of the fields that differ from the desired state, for messages. Fields that the write only removes are not
+   * listed.
+   */
   readonly fields: readonly string[];
 };
 
@@ -36,7 +39,7 @@ export type Live = (kind: Kind<KubeObject>, name: string) => Stored<KubeObject> 
 /**
  * Returns the pending writes in order; empty if the objects are up to date. Pure.
  *
- * @param owned the RaftCluster's objects of the kinds that are pruned when no longer desired
+ * @param owned the RaftCluster's existing objects that are deleted unless they are in `wanted`
  */
 export function childWrites(
   wanted: readonly ChildObject[],
@@ -88,7 +91,9 @@ export function mutatedFields({ write, stored }: KeptChild): readonly string[] {
   return differingFields(write.kind, stored, write.object);
 }
 
-/** Whether an admission webhook reverted the write. */
+/**
+ * Whether a write that should undo an external change left the object unchanged, because a webhook redid the change.
+ */
 export function hadNoEffect({ write, stored }: KeptChild): boolean {
   return write.verb === 'PutBack' && contentOf(write, write.live!) === contentOf(write, stored);
 }
@@ -110,8 +115,8 @@ async function refuseForeign(kind: Kind<KubeObject>, object: ChildWrite['object'
   const owner = controllerOf(present.metadata);
   const isLabelled = present.metadata.labels?.[labels.cluster] === wanted?.[labels.cluster];
   if (owner === undefined ? isLabelled : owner.uid === ownerReferences[0]?.uid) return;
-  // Report the conflict instead of waiting for the old object to be deleted. Deletion can hang, as with a Service whose
-  // load balancer is never removed.
+  // The object is left over from a deleted RaftCluster. Report that instead of waiting for garbage collection. Deletion
+  // can hang, as with a Service whose load balancer is never removed.
   if (isLabelled && owner?.kind === ownerReferences[0]?.kind) {
     throw new NameTaken(`${kind.kind} ${name} still belongs to a deleted RaftCluster`);
   }

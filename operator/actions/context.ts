@@ -7,7 +7,7 @@ export type ActionContext = { readonly api: KubeApi; readonly members: Members; 
 
 export type Outcome =
   | { readonly kind: 'Done' }
-  /** The action was based on a stale view. */
+  /** The action was based on an outdated observation of the cluster. */
   | { readonly kind: 'Superseded'; readonly why: string }
   /** A PodDisruptionBudget or a member does not allow the action right now. */
   | { readonly kind: 'Refused'; readonly why: string };

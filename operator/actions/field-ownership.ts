@@ -1,7 +1,7 @@
 /**
- * Allows server-side apply to remove fields that were created by POST. Those fields are owned by the operator's Update
- * entry in `managedFields`, so an apply would never remove them. This module converts the entry to Apply, like
- * client-go's csaupgrade.
+ * Allows server-side apply to remove fields that were created by POST. `managedFields` lists those fields under the
+ * operator's Update entry, but an apply removes only fields of the Apply entry. This module converts the Update entry
+ * to Apply, like client-go's csaupgrade.
  */
 import { operatorName } from '../api/names.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../kube/types.ts';

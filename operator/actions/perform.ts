@@ -1,6 +1,6 @@
 /**
- * Performs one action with its preconditions. If the action is based on a stale view, the API server or the member
- * rejects it. Such a rejection is not an error: the next reconciliation observes the cluster again.
+ * Performs one action with its preconditions. If the action is based on an outdated observation, the API server or the
+ * member rejects it. Such a rejection is not an error: the next reconciliation observes the cluster again.
  */
 
 import { QuorateError } from '../../client/errors.ts';
@@ -153,9 +153,9 @@ async function attempt(
       return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
       await shieldWhereAllowed(action.toShield, observed, context);
-      // The StatefulSets are deleted with their owner, the RaftCluster, so first tell the members that all of them are
-      // stopping. Skip this if the pods are orphaned and keep running: when a drain later stops one of them, that
-      // member must still wait until the others have a quorum.
+      // Kubernetes deletes the StatefulSets with the RaftCluster, so first tell the members that all of them are
+      // stopping. Orphaned pods keep running and are not notified. If a drain stops an orphaned member later, that
+      // member must still delay its shutdown until the others have a quorum without it.
       if (!action.podsStay) await letStop(running(observed), context);
       return setFinalizers(observed, context, (present) => present.filter(isOther));
   }
@@ -163,8 +163,8 @@ async function attempt(
 
 /**
  * Notifies the members that all of them are about to stop. A member normally delays its shutdown while the quorum
- * depends on it, so the last members would wait for the others to return. This is best effort: a member that misses the
- * notification waits only for a bounded time.
+ * depends on it, so without the notification the last members would wait for the others to return. This is best effort:
+ * a member that misses the notification waits only for a bounded time.
  */
 async function letStop(slots: readonly string[], { members, fence }: ActionContext): Promise<void> {
   fence.check('let the members stop together');
@@ -176,8 +176,8 @@ function running({ slots }: Observed): readonly string[] {
 }
 
 /**
- * Sends the same bootstrap record to all initial members; the request is idempotent. The first member reports which
- * snapshot it read, and the others must read the same one.
+ * Sends the same bootstrap record (cluster ID and initial members) to all initial members. The request is idempotent.
+ * In a restore, the first member reports the checksum of the snapshot, and the other members must match that checksum.
  */
 async function bootstrap(
   action: Extract<Action, { kind: 'Bootstrap' }>,

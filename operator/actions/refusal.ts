@@ -7,9 +7,9 @@ import { NameTaken } from './children.ts';
 import { objectOf, type ResourceWrite } from './resource-writes.ts';
 
 /**
- * Converts a failure to a refusal, which is a failure that affects only this object. Returns null for other failures: a
- * stale view, uncertain leadership or an unavailable API server. After those, the reconciliation ends, because the next
- * write would fail too.
+ * Converts a failure to a refusal, which is a failure that affects only this object. Returns null for other failures:
+ * an outdated observation, a leader lease that may have expired, or an unavailable API server. After those, the
+ * reconciliation ends, because the next write would fail too.
  */
 export function refusalOf(write: ResourceWrite, error: unknown): RefusedWrite | null {
   const advice = adviceOn(error);

@@ -34,7 +34,8 @@ export function mutatedEvent(writes: readonly ChildWrite[]): ActionEvent {
 }
 
 /**
- * The event for a leader change. It contains only the name, so repeated changes aggregate into one event per member.
+ * The event for a leader change. The message contains only the leader's name, so repeated changes aggregate into one
+ * event per member.
  */
 export function leaderEvent(leader: string): ActionEvent {
   return normal('LeaderChanged', `${leader} is the leader`);
@@ -65,7 +66,7 @@ const eventBuilders: {
 } = {
   Issue: (writes) => normal('SecretsIssued', `Issued ${listed(writes.flatMap(secretsOf))}`),
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
-  // Omit updates to the leader Service: they follow an election, which is reported as LeaderChanged.
+  // Omit updates to the leader Service: elections cause them, and the LeaderChanged event already reports elections.
   Change: (writes) => {
     const reportable = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);
     return reportable.length === 0 ? null : normal('ObjectsChanged', `Updated ${listed(reportable.map(withFields))}`);

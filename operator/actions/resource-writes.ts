@@ -1,6 +1,6 @@
 /**
- * The writes that a reconciliation makes in addition to its action: Secrets, child objects, and the pod labels that the
- * PodDisruptionBudget selects. The writes are independent, so a refused one does not block the others.
+ * The writes that a reconciliation makes in addition to its one main action: Secrets, child objects, and the pod labels
+ * that the PodDisruptionBudget selects. The writes are independent, so a refused one does not block the others.
  */
 
 import { labels } from '../api/names.ts';
@@ -85,7 +85,7 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
 
 const tasks = { Create: 'create', Change: 'change', PutBack: 'revert', Delete: 'delete' } as const;
 
-/** A fingerprint of the desired content. When it changes, an earlier refusal no longer applies. */
+/** A fingerprint of the desired content. When it changes, an earlier rejection of the write no longer applies. */
 export function contentOf(write: ResourceWrite): string {
   switch (write.verb) {
     case 'Issue':

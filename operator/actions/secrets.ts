@@ -115,7 +115,8 @@ export async function writeSecrets(
   );
   // Apply `spec.secretTemplate` in a separate write, so that an invalid label never blocks a renewal.
   if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, present.values(), api, fence);
-  // Write the CA first: if it were lost after the certificate was written, the certificate could not be renewed.
+  // Write the CA first. Otherwise a crash between the two writes would lose the CA of a certificate that is in use, and
+  // the certificate could not be renewed.
   if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
   if (isCertificateChanged) {
     await write(cluster, tlsSecret(name, group), 'kubernetes.io/tls', certificate, read, api, fence);
@@ -123,8 +124,8 @@ export async function writeSecrets(
 }
 
 /**
- * Whether the Secret was orphaned along with the pods of a deleted RaftCluster. Without a new owner it would never be
- * garbage collected.
+ * Whether the Secret was orphaned when its RaftCluster was deleted with `--cascade=orphan`. Without a new owner, the
+ * Secret would never be garbage collected.
  */
 function isReleased(secret: Stored<Secret> | null): boolean {
   return (
@@ -231,7 +232,7 @@ async function write(
     return;
   }
   const { uid, resourceVersion } = present.metadata;
-  // Remove obsolete keys, such as `next.key` after that CA has become the signer.
+  // Remove obsolete keys, such as `next.key` at the end of a CA rotation.
   const gone = Object.keys(present.data ?? {}).filter((key) => !(key in data));
   const patch = { data: { ...data, ...Object.fromEntries(gone.map((key) => [key, null])) } };
   await api.patch(secretKind, { namespace: cluster.metadata.namespace, name }, patch, {

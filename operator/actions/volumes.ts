@@ -17,7 +17,7 @@ export async function markVolume(
 ): Promise<undefined> {
   const marks = {
     [annotations.incarnation]: action.incarnation,
-    // Null removes an annotation that describes data which the volume held before it was wiped.
+    // A null value removes the annotation, which would otherwise describe data from before the volume was wiped.
     [annotations.clusterId]: action.clusterId,
     [annotations.memberId]: action.memberId === null ? null : String(action.memberId),
     [annotations.restoredFrom]: action.restoredFrom,
@@ -31,8 +31,8 @@ export async function markVolume(
 }
 
 /**
- * Deletes a volume after rechecking that it still holds this incarnation (data directory ID) and that no current member
- * uses that incarnation.
+ * Deletes a volume after rechecking that it still holds `action.incarnation` (the ID of a data directory), and that no
+ * current member has that incarnation.
  */
 export async function deleteVolume(
   action: Of<'DeleteVolume'>,
@@ -95,7 +95,7 @@ export async function shieldVolumes(
 }
 
 /**
- * Protects volumes from Argo CD, skipping those for which the API server or an admission policy forbids the change.
+ * Annotates volumes so that Argo CD does not prune them. Skips a volume if the API server forbids the change.
  * @throws KubeError for any other failure. The caller must retry, because Argo CD could delete an unprotected volume.
  */
 export async function shieldWhereAllowed(

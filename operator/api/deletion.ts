@@ -19,6 +19,6 @@ export function isHeldBack({ metadata, spec }: Deletable): boolean {
   return metadata.deletionTimestamp !== undefined && spec.deletionProtection === true;
 }
 
-/** The blocker that the plan shows while deletion protection blocks a deletion. */
+/** The message in `status.plan.blockers` while deletion protection blocks a deletion. */
 export const heldBack =
   'the RaftCluster was deleted but has deletion protection: set spec.deletionProtection to false to finish the deletion';

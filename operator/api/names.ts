@@ -1,8 +1,8 @@
 /** The names, labels and annotations of the objects that the operator creates for a RaftCluster. */
 
 /**
- * The StatefulSets of a RaftCluster. `Voters` is named NAME; `Readers` is named NAME-read, and its members stay
- * learners. An ordinal never changes its role.
+ * The StatefulSets of a RaftCluster. `Voters` is named NAME. `Readers` is named NAME-read and runs the read replicas,
+ * which stay learners. A member never moves from one set to the other.
  */
 export type SetName = 'Voters' | 'Readers';
 
@@ -54,7 +54,7 @@ export const annotations = {
    * source adopts these volumes.
    */
   restoredFrom: 'quorate.dev/restored-from',
-  /** On initial members' pods: the snapshot to restore. On the pod that restores a backup archive: that archive. */
+  /** On the pods of the initial members: the snapshot to restore. On a restore pod: the backup archive to restore. */
   snapshot: 'quorate.dev/snapshot',
   /** On RaftBackups: their scheduled time. */
   backupDue: 'quorate.dev/backup-due',
@@ -62,15 +62,15 @@ export const annotations = {
   kubectlRestartedAt: 'kubectl.kubernetes.io/restartedAt',
   /** On pods: the value of `spec.restartedAt`. A change to that field makes the pods outdated. */
   restartedAt: 'quorate.dev/restarted-at',
-  /** On generated Secrets: the label and annotation keys that come from a `secretTemplate`. */
+  /** On generated Secrets: the keys of the labels and annotations that were copied from a `secretTemplate`. */
   templateKeys: 'quorate.dev/template-keys',
 } as const;
 
 /**
- * On volumes: annotations that keep Argo CD from deleting them. Argo CD assigns any ownerless object with the
- * `instance` label to the Application that the label names. The volumes are not in Git, so Argo CD would prune them
- * once the StatefulSet is gone. Other tools are not affected: they track objects in their own inventory (Flux, Helm) or
- * with their own labels.
+ * On volumes: annotations that keep Argo CD from deleting them. If an object has no owner, Argo CD treats it as part of
+ * the Application that its `instance` label names. The volumes are not in Git, so Argo CD would prune them once the
+ * StatefulSet is gone. Other tools are not affected: they track objects in their own inventory (Flux, Helm) or with
+ * their own labels.
  */
 export const argoCdProtection = {
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
@@ -110,7 +110,7 @@ export const peerService = (cluster: string): string => `${cluster}-peers`;
 export const clientService = (cluster: string): string => cluster;
 export const leaderService = (cluster: string): string => `${cluster}-leader`;
 export const readService = (cluster: string): string => `${cluster}-read`;
-/** The Deployment that restores an archive for the initial members. */
+/** The Deployment that turns a backup archive into the snapshot that the initial members start from. */
 export const restorer = (cluster: string): string => `${cluster}-restore`;
 /** The name of a cluster's PodMonitor, PrometheusRule and GrafanaDashboard. */
 export const monitor = (cluster: string): string => cluster;

@@ -2,8 +2,8 @@
 import { wholeSentence } from './sentence.ts';
 
 /**
- * An object that the operator cannot write because of an admission webhook, a quota, RBAC or a missing CRD. Members and
- * volumes are not covered by this type. Work that does not depend on the object continues.
+ * An object that the operator cannot write because of an admission webhook, a quota, RBAC or a missing CRD. Actions on
+ * members and volumes do not use this type. Work that does not depend on the object continues.
  */
 export type RefusedWrite = {
   /** Kind and name of the object. */
@@ -16,7 +16,7 @@ export type RefusedWrite = {
   readonly advice: string;
 };
 
-/** The refusal as a blocker of the plan. */
+/** The refusal as an entry of `status.plan.blockers`. */
 export function refusalText({ kind, name, task, words }: RefusedWrite): string {
   return `could not ${task} ${kind} ${name}: ${words}`;
 }

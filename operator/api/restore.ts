@@ -11,7 +11,7 @@ export const fetchedSnapshot: string = `${restoreDirectory}/snapshot`;
 /** The container that runs `quorate snapshot fetch URL`. */
 export const fetchContainer = 'quorate-restore';
 
-/** The `snapshot_path` of the bootstrap record; null for a cluster that starts empty. */
+/** The `snapshot_path` that the initial members receive at bootstrap; null for a cluster that starts empty. */
 export function snapshotPath(cluster: RaftCluster): string | null {
   const restore = cluster.spec.bootstrap?.restore;
   if (restore?.volume !== undefined && restore.goOn !== true) return `${restoreDirectory}/${restore.volume.path}`;
@@ -19,7 +19,8 @@ export function snapshotPath(cluster: RaftCluster): string | null {
 }
 
 /**
- * The initial members' snapshot, as named in their pod annotation; null for a cluster that starts empty.
+ * The source of the snapshot, as written in the pod annotation of the initial members; null for a cluster that starts
+ * empty.
  *
  * @param restoredUrl the URL of the snapshot restored from an archive
  */
@@ -31,7 +32,7 @@ export function snapshotSource({ spec }: Pick<RaftCluster, 'spec'>, restoredUrl:
     : `${restore.volume.claimName}/${restore.volume.path}`;
 }
 
-/** The archive to restore; null after bootstrap or if the cluster has no archive source. */
+/** The backup archive to restore; null after bootstrap or if the spec names no archive. */
 export function archiveToRestore({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): ArchiveToRestore | null {
   return status.hasFormed === true ? null : (spec.bootstrap?.restore?.archive ?? null);
 }

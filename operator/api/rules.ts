@@ -21,8 +21,8 @@ export function rules(...list: readonly Rule[]): Record<string, unknown> {
 }
 
 /**
- * Extensions for the `.meta()` of an array. They key its elements by these fields, so that several field managers can
- * each apply their own elements.
+ * Extensions for the `.meta()` of an array. They make the array a list map with these key fields, so that several field
+ * managers can each apply their own elements.
  */
 export function listMap(...keys: readonly string[]): Record<string, unknown> {
   return { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': keys };

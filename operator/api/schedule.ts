@@ -4,9 +4,9 @@ import { Cron } from 'croner';
 export type Schedule = { readonly schedule: string; readonly timeZone: string };
 
 /**
- * The result is `Never` for a schedule that never fires, such as February 31, or a time zone that this Node version
- * does not know. The CRD accepts both. Throwing an error instead would abort every reconciliation and leave the cluster
- * unmanaged.
+ * The next scheduled time. It is `Never` for a schedule that never fires, such as February 31, and for a time zone that
+ * this Node version does not know. The CRD accepts both. Throwing an error instead would abort every reconciliation and
+ * leave the cluster unmanaged.
  */
 export type NextTime =
   | { readonly kind: 'At'; readonly timeMs: number }

@@ -167,9 +167,9 @@ export const raftClusterRules: Record<string, unknown> = rules(
       'RaftCluster',
   },
   {
-    // `bootstrap` may change until the initial members are recorded. Once the cluster is bootstrapped, the field may be
-    // removed. If it stayed, recreating the RaftCluster after an accident would restore the old data again. A standby's
-    // `follow` may change at any time.
+    // `bootstrap` may change until the initial members are recorded. After bootstrap, the user may remove the field, so
+    // that recreating the RaftCluster after an accident does not restore the old data again. A standby's `follow` may
+    // change at any time.
     rule: 'has(self.spec.bootstrap) == has(oldSelf.spec.bootstrap) && (!has(self.spec.bootstrap) || self.spec.bootstrap == oldSelf.spec.bootstrap || (has(self.spec.bootstrap.follow) && has(oldSelf.spec.bootstrap.follow))) || (has(self.status.hasFormed) && self.status.hasFormed ? !has(self.spec.bootstrap) : !has(self.status.founding))',
     message:
       'bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster ' +

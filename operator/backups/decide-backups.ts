@@ -3,7 +3,7 @@
  * which run starts next, which status to report and which objects to delete. Pure. It is separate from `decide`, so
  * backups and member maintenance never block each other.
  *
- * Object names are deterministic, so repeating a step or running it on a stale view is harmless.
+ * Object names are deterministic, so repeating a step or basing it on a stale cache is harmless.
  */
 import type { RaftBackupStatus } from '../api/backup.ts';
 import { isLeaving } from '../api/deletion.ts';
@@ -41,11 +41,11 @@ export type BackupPlan = {
 };
 
 /**
- * The interval for polling a running Job and for retrying a refused Job. Polling is needed because a pod's status does
- * not show why it is waiting.
+ * The interval for polling a running Job and for retrying a refused Job. Polling is needed because only Kubernetes
+ * events, which the operator does not watch, show why a pod is waiting.
  */
 const RUNNING_MS = 10_000;
-/** The maximum single wait, because the wall clock may be adjusted. */
+/** The maximum requeue delay. It is limited because the wall clock may be adjusted during a long wait. */
 const LONGEST_WAIT_MS = 60_000;
 
 /** @param runs the runs that refer to this RaftCluster */
@@ -110,7 +110,7 @@ function blockerOf(cluster: RaftCluster): string | null {
   return isCopying ? `RaftCluster ${name} is a standby without a complete copy of its source` : null;
 }
 
-/** NAME-20261223-0300: the scheduled minute in UTC. */
+/** The name of a scheduled RaftBackup, such as NAME-20261223-0300. The suffix is the scheduled minute in UTC. */
 function nameOf({ metadata }: RaftCluster, dueMs: number): string {
   const [date = '', time = ''] = new Date(dueMs).toISOString().split('T');
   return `${metadata.name}-${date.replaceAll('-', '')}-${time.slice(0, 5).replace(':', '')}`;
@@ -136,7 +136,7 @@ const CLOCKS_DIFFER_MS = 3_600_000;
 
 /**
  * The time of the next scheduled backup. The first one is due immediately, so that a misconfigured bucket is noticed at
- * once. Any number of missed backups results in one run.
+ * once. If several scheduled times were missed, only one backup runs.
  */
 function dueTimeMs({ spec }: RaftCluster, runs: readonly BackupRun[], nowMs: number): number | null {
   if (spec.backup?.schedule === undefined) return null;

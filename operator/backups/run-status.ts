@@ -1,4 +1,4 @@
-/** Derives the status of a backup run from its Job: waiting, running, verified or failed, and why. */
+/** Derives the status of a backup run (a RaftBackup) from its Job: waiting, running, verified or failed, and why. */
 import type { RaftBackupStatus } from '../api/backup.ts';
 import { wholeSentence } from '../api/sentence.ts';
 import type { BackupJob, BackupRun } from '../observe/types.ts';
@@ -8,7 +8,7 @@ export type EvaluatedRun = BackupRun & { readonly next: RaftBackupStatus };
 
 /** How long a run may wait for the API server to accept its Job, or for its pod to get a node, an image or a Secret. */
 const START_LIMIT_MS = 15 * 60_000;
-/** Within this time a pod either starts or has events that explain why not. */
+/** The time after which a pod that has not started is reported as a problem, even if the cause is unknown. */
 const QUIET_START_MS = 60_000;
 
 type Reason = 'Waiting' | 'Running' | 'Proved' | 'Failed';
@@ -81,7 +81,7 @@ export function problemOf(
   nowMs: number,
 ): string | null {
   if (!hasStarted && waitingFor !== null) return `the backup pod cannot start: ${waitingFor}`;
-  // Only events report a volume that cannot be mounted, such as one for a missing Secret.
+  // If a volume cannot be mounted, for example because a Secret is missing, only the pod's events show it.
   if (!hasStarted && nowMs - startingSinceMs > QUIET_START_MS)
     return 'the backup pod has not started yet: check its events';
   return terminationMessage === null ? null : `retrying after: ${terminationMessage}`;

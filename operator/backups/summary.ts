@@ -12,7 +12,7 @@ import { type EvaluatedRun, isOver, problemOf } from './run-status.ts';
  */
 const TIMEOUT_MS = 60_000;
 
-/** @param before the previous summary, which remains valid if all RaftBackups are deleted */
+/** @param before the previous summary. It is returned unchanged if no RaftBackup exists. */
 export function summaryOf(runs: readonly EvaluatedRun[], before: BackupStatus, nowMs: number): BackupStatus {
   if (runs.length === 0) return before;
   const oldestFirst = runs.toSorted((a, b) => a.createdMs - b.createdMs);

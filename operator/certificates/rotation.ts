@@ -158,8 +158,8 @@ async function issued(step: Exclude<CaStep, { kind: 'Keep' }>, commonName: strin
 function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: string): CaStep {
   const keep = (ca: CaSecret): CaStep => ({ kind: 'Keep', ca });
   if (current === null || !isUsable(current['ca.crt'], current['ca.key'], nowMs)) {
-    // Keep trusting all current CAs. Members still use certificates from those CAs and would otherwise reject each
-    // other.
+    // The CA is missing or unusable, so issue a new one. Keep the CAs that the members trust now in the bundle: members
+    // still use certificates from those CAs and would otherwise reject each other.
     return { kind: 'First', former: formerOf(trustedByMembers, nowMs) };
   }
   const kept = { 'ca.crt': current['ca.crt'], 'ca.key': current['ca.key'], ...formerOf(current['former.crt'], nowMs) };
@@ -167,9 +167,8 @@ function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: strin
   if (nextCertificate !== undefined && nextKey !== undefined && isUsable(nextCertificate, nextKey, nowMs)) {
     const next = { 'next.crt': nextCertificate, 'next.key': nextKey };
     if (!trustedByMembers.includes(nextCertificate)) return keep({ ...kept, ...next });
-    // The wait starts when the operator first sees the new CA in the members' Secret, not when the CA was issued. The
-    // operator may have crashed after issuing the CA and before adding it to that Secret. During that downtime, however
-    // long, no member trusted the new CA.
+    // The wait starts when the operator first sees the new CA in the members' Secret, not when the CA was issued. If
+    // the operator crashed between issuing the CA and adding it to that Secret, the downtime must not count.
     const trustedSince = current['next.trusted-since'] ?? new Date(nowMs).toISOString();
     if (nowMs - Date.parse(trustedSince) < TRUST_FIRST_MS) {
       return keep({ ...kept, ...next, 'next.trusted-since': trustedSince });

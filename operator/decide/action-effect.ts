@@ -1,6 +1,6 @@
 /**
- * The effect of a successful action. `kubectl quorate plan` applies it to an observation, and the test model (testing/)
- * applies it to its world, so both share one definition of each action. Pure.
+ * The effect of a successful action. `kubectl quorate plan` and the test model (testing/) both simulate actions, and
+ * this module gives them one shared definition. Pure.
  */
 import type { ApiBootstrap, ApiJoin, ApiMember } from '../../client/types.ts';
 import type { SetName } from '../api/names.ts';
@@ -16,8 +16,8 @@ export type Effect =
   /** The RaftCluster is deleted, unless it has another finalizer. */
   | { readonly kind: 'ClusterGone' }
   /**
-   * The bootstrap record defines a cluster with these members. The members in `slots` have accepted the record, and
-   * they bootstrap the cluster once they form a quorum.
+   * The pods named in `slots` have accepted the bootstrap record, which defines a cluster of `members`. They bootstrap
+   * the cluster once they form a quorum.
    */
   | {
       readonly kind: 'Formed';
@@ -30,18 +30,18 @@ export type Effect =
       readonly kind: 'MembersChanged';
       readonly after: (members: readonly ApiMember[], newId: number) => readonly ApiMember[];
     }
-  /** The member in this slot (pod name) has joined the cluster and receives the leader's data. */
+  /** The member in the pod `slot` has joined the cluster and receives the leader's data. */
   | { readonly kind: 'Joined'; readonly slot: string; readonly record: ApiJoin }
   | { readonly kind: 'LeaderChanged'; readonly to: number }
   | { readonly kind: 'AuthenticationSet'; readonly isEnabled: boolean }
-  /** The member in this slot continues with its current data as the only member of a cluster with this ID. */
+  /** The member in the pod `slot` keeps its data and becomes the only member of a cluster with this ID. */
   | { readonly kind: 'QuorumRecovered'; readonly slot: string; readonly clusterId: string }
   | { readonly kind: 'VolumesChanged'; readonly names: readonly string[]; readonly fields: Partial<VolumeView> }
   | { readonly kind: 'SetScaled'; readonly set: SetName; readonly replicas: number; readonly start: number }
   | { readonly kind: 'PodStopped'; readonly name: string }
   /** The pod becomes unready, but its member keeps running. */
   | { readonly kind: 'LeftServices'; readonly name: string }
-  /** The effect is outside the operator's control. */
+  /** The effect cannot be predicted, because it is outside the operator's control. */
   | { readonly kind: 'Open' };
 
 /** @param cluster the RaftCluster that the action applies to */

@@ -25,7 +25,7 @@ function addVoter(view: ConfiguredView): Outcome {
   return addFirst(view, instancesOf(view, 'Voters'));
 }
 
-/** Adds the next read replica. It waits for a replica that is still joining, but not for a lost one. */
+/** Adds the next read replica. A replica that is still joining delays the next one, but a lost replica does not. */
 function addReader(view: ConfiguredView): Outcome {
   const isJoining = ({ member, status, isMember }: Instance): boolean =>
     member !== null && isMember && status !== null && status.state !== 'Member';

@@ -1,6 +1,6 @@
 /**
  * Records the cluster ID as soon as a pod or volume reveals it. This happens in three cases:
- * - The first initial member has accepted the bootstrap record.
+ * - The first initial member has accepted the bootstrap record (the initial configuration).
  * - The status was lost.
  * - A deleted RaftCluster of the same name left volumes.
  *
@@ -32,8 +32,8 @@ export const adopt: Rule = (view) => {
 };
 
 /**
- * Treats volumes with data but no pods as hibernated members. These members start before the cluster scales to the
- * requested size.
+ * If volumes have data but no pods run, records the cluster as hibernated. The members on those volumes then start
+ * before the cluster scales to the requested size.
  */
 function sleeping(view: ClusterView): Pick<RaftClusterStatus, 'hibernation'> {
   if ((view.sets.Voters?.replicas ?? 0) > 0) return {};

@@ -23,8 +23,8 @@ export const authentication: Rule<ConfiguredView> = (view) => {
 /**
  * Why `spec.authentication` cannot be applied yet; null if it can. Every member must support the setting first. A
  * member of an older version rejects the operator's token once authentication is enabled, so the operator could not
- * disable authentication again. A member that is down causes no delay if it will start with an image that is known to
- * support authentication.
+ * disable authentication again. A member that is down counts as supporting the setting if its next image is known to
+ * support it.
  */
 export function authenticationDelay(view: ClusterView): string | null {
   const members = view.instances.filter(({ isMember }) => isMember);

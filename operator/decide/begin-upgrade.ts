@@ -57,9 +57,8 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
 }
 
 /**
- * Why the desired image is applied without waiting for a window or for other clusters; null if it must wait. In these
- * cases, waiting would do harm: another cluster that is unhealthy could keep this cluster's members down, or delay the
- * rollback from a bad image.
+ * The reason to apply the desired image without waiting for a window or for other clusters; null if there is none. In
+ * these cases, waiting for another, unhealthy cluster could keep this cluster's members down or delay a rollback.
  */
 function whyAtOnce(view: ClusterView): string | null {
   const { spec, status } = view;
@@ -106,8 +105,10 @@ function isReadyAndHealthy({ isHealthy, pod }: Instance): boolean {
 }
 
 /**
- * Whether `status.image` may be the reason why this member is down, so that the operator's image may fix it. This is
- * the case if the pod has that image, and either the pod fails to start or other pods still run another image.
+ * Whether `status.image` may be the reason why this member is down. That is the case if the member's pod has that image
+ * and one of these conditions holds:
+ * - The pod fails to start.
+ * - Other pods still run another image.
  */
 function isBrokenByCurrentImage(view: ClusterView, instance: Instance): boolean {
   const { pod } = instance;
@@ -117,8 +118,8 @@ function isBrokenByCurrentImage(view: ClusterView, instance: Instance): boolean 
 
 /**
  * Whether the pod was created with an image other than `status.image`. Pods of earlier operator versions do not record
- * the requested image, and a webhook may have rewritten the container's image. For those pods, the template hash
- * identifies the image.
+ * the requested image, and a webhook may have rewritten the container's image. A different image therefore counts only
+ * if the template hash differs too.
  */
 function runsOtherImage({ status, observed }: ClusterView, { pod, set }: Instance): boolean {
   if (pod === null || pod.image === null || pod.image === status.image) return false;

@@ -27,8 +27,8 @@ export function skippable<View extends ClusterView>(rule: Rule<View>): Rule<View
 }
 
 /**
- * Replaces a blocked action with the rule's next choice. If the rule has no other choice, returns a note, which reports
- * the blocker and lets later rules run.
+ * Replaces a blocked action with the rule's next alternative. If there is no alternative, returns a `Note` outcome,
+ * which reports the blocker and lets later rules run.
  */
 export function unlessBlocked(view: ClusterView, outcome: Outcome): Outcome {
   const { blocked } = view.observed;

@@ -4,7 +4,8 @@
  * they accept it.
  *
  * The record is never replaced: a delayed request with the old record could still arrive and create a second cluster.
- * If an initial member is lost before it accepts the record, the others bootstrap, and that member is then replaced.
+ * If an initial member is lost before it accepts the record, the others bootstrap, and the operator then replaces the
+ * lost member.
  *
  * When restoring, each initial member reads the snapshot itself. The first one reports the snapshot's SHA-256, and the
  * others must match it. Otherwise a file that changed between the reads would make the members diverge permanently.
@@ -58,7 +59,7 @@ export const finishBootstrap: Rule = (view) => {
   const late = founding.founders.filter((initialMember) => {
     const instance = instanceNamed(view, initialMember.name);
     if (instance === null || !isEmpty(instance) || instance.incarnation !== initialMember.incarnation) return false;
-    // The pod was recreated without the snapshot, so the `heal` rule replaces the member.
+    // The pod was recreated without the snapshot and cannot restore it. The `heal` rule replaces this member.
     if (founding.snapshot_path !== undefined && instance.pod?.snapshot == null) return false;
     return view.configuration === null || instance.isMember;
   });
@@ -94,9 +95,9 @@ function recordInitialMembers(view: ClusterView): Outcome {
     ...(founders.length < size ? [`${size - founders.length} of ${size} pods do not exist yet`] : []),
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
-  // Replace any pod that has the wrong snapshot: the spec may name another snapshot by now, and two restores of one
-  // archive can differ. The rules for outdated pods do not catch this case. The template hash excludes the snapshot, so
-  // that removing the snapshot after bootstrap restarts no pods.
+  // Replace any pod that was created for another snapshot. This happens if the spec has changed, or if the archive was
+  // restored a second time, possibly with a different result. Such a pod does not count as outdated, because the
+  // template hash excludes the snapshot (so that removing `spec.bootstrap` later restarts no pods).
   const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
     return action(
@@ -169,8 +170,8 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
 
 /**
  * Asks one initial member to read the snapshot before the others. The same member is asked every time, even while it is
- * unavailable. It may have read the snapshot after an earlier request, and a different member could now read different
- * data.
+ * unavailable. That member may already have read the snapshot for an earlier request. If the file has changed since,
+ * another member would read different data.
  */
 function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: readonly ApiFounder[]): Outcome {
   const first = record.founders.find(({ name, incarnation }) => {
@@ -229,8 +230,8 @@ function newBootstrapRecord(
     incarnation: incarnation ?? '',
   }));
   const snapshot_path = snapshotPath(cluster);
-  // An older image would reject the `standby` field, so it is omitted for those. Without the field, the cluster accepts
-  // writes until the `quorate follow` process has connected to it.
+  // Omit the `standby` field if a member runs an older image, which would reject it. Without the field, the cluster
+  // accepts writes until the `quorate follow` process has connected to it.
   const isStandby =
     cluster.spec.bootstrap?.follow !== undefined &&
     instances.every(({ status }) => (status?.format ?? 0) >= STANDBY_FORMAT);

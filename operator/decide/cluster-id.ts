@@ -24,7 +24,7 @@ export const checkClusterId: Rule = (view) => {
 
 export type Claim = { readonly holder: string; readonly clusterId: string };
 
-/** The cluster IDs found in pods and volumes, except those that are terminating or retained for the user. */
+/** The cluster IDs found in pods and volumes, except those that are terminating or were retained after a scale-down. */
 export function clusterIdClaims({ instances }: ClusterView): readonly Claim[] {
   return instances.flatMap(({ name, status, volume }) => {
     if (volume?.isReleased === true) return [];

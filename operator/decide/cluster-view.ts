@@ -1,7 +1,7 @@
 /**
- * Interprets one observation: which member is the leader, which volume holds which member's data, which pods are
- * outdated, and which members participate. The rules and the status share this view, so users see what the operator
- * acts on. The view keeps no state between reconciliations.
+ * Builds the `ClusterView`, which interprets one observation of the cluster: which member is the leader, which volume
+ * holds which member's data, which pods are outdated, and which members participate. The rules and the status share
+ * this view, so users see what the operator acts on. The view keeps no state between reconciliations.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import { parsePodName, podHost, ports, type SetName } from '../api/names.ts';
@@ -68,8 +68,8 @@ export type ClusterView = {
   readonly configuration: ApiCluster | null;
   readonly voters: readonly ApiMember[];
   /**
-   * The leader according to the members with the latest term. It may be unreachable or about to stop. Until another
-   * member is elected, only this member can transfer leadership and report the followers' progress.
+   * The leader according to the members with the latest term. It is set even if the leader is unreachable or about to
+   * stop, because no other member can transfer leadership or report the followers' progress.
    */
   readonly leader: Instance | null;
 };
@@ -222,7 +222,10 @@ export function pendingVoters(view: ClusterView): readonly Instance[] {
   return instancesOf(view, 'Voters').filter(({ member }) => member?.role === 'Learner');
 }
 
-/** The bootstrap record. If a recreated RaftCluster adopted existing volumes, the record comes from the members. */
+/**
+ * The bootstrap record (the initial configuration). If the status has none, because a recreated RaftCluster adopted
+ * existing volumes, the record comes from the members.
+ */
 export function bootstrapRecordOf({ status, instances }: ClusterView): ClusterView['status']['founding'] {
   const reportedRecord = instances.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status
     ?.founding;
@@ -274,7 +277,7 @@ function instanceOf(slot: Observed['slots'][number]): BareInstance {
   return { set, ordinal, name, peerAddress, pod, volume, answer, status, error, warning, isOpening, incarnation };
 }
 
-/** Instances for members whose pod, volume and ordinal no longer exist. */
+/** Instances for members of the Raft configuration that have no slot: no pod, no volume and no StatefulSet ordinal. */
 function instancesWithoutSlot({ cluster, configuration, slots }: Observed): readonly BareInstance[] {
   const { name, namespace } = cluster.metadata;
   return (configuration?.members ?? []).flatMap((member) => {

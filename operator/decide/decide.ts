@@ -1,6 +1,6 @@
 /**
  * Computes the decision of one reconciliation. The rules run in order, and the first one that acts or waits wins. Pure:
- * the same view always yields the same decision, so an operator that crashes at any point resumes its work.
+ * the decision depends only on the observed state, so a restarted operator resumes its work after a crash.
  */
 import { type ClusterView, isConfigured } from './cluster-view.ts';
 import { desiredStateOf } from './desired-state.ts';

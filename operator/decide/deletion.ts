@@ -29,8 +29,8 @@ export const deletion: Rule = (view) => {
       const reason = 'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its pods';
       return action({ kind: 'StopCascade' }, metadata.name, reason);
     }
-    // Kubernetes is removing the children's owner references one by one. Write no child object, because the write would
-    // restore that object's reference.
+    // Kubernetes is removing the children's owner references one by one. Do not write any child object, because the
+    // write would restore its owner reference.
     if (metadata.finalizers.includes(orphanFinalizer)) {
       return wait("Kubernetes is orphaning the cluster's resources, as the deletion requested", [], {
         mayApply: false,
@@ -72,7 +72,8 @@ function letStop({ observed }: ClusterView): Outcome | null {
 }
 
 /**
- * Deletes the volumes after the pods have stopped. If a pod restarted, its volume would be recreated and never deleted.
+ * Deletes the volumes after the pods have stopped. Otherwise the StatefulSet could recreate a volume for a restarting
+ * pod, and that volume would never be deleted.
  */
 function deleteVolumes(view: ClusterView): Outcome {
   const { cluster, sets, instances } = view;
@@ -99,8 +100,8 @@ function deleteVolumes(view: ClusterView): Outcome {
 }
 
 /**
- * Removes the finalizer. Kubernetes then deletes the StatefulSet, unless the deletion orphans the pods. The StatefulSet
- * is left in place until then, because Argo CD could prune the retained volumes once it is gone.
+ * Removes the finalizer. Kubernetes then deletes the StatefulSet, unless the deletion orphans the pods. The operator
+ * does not delete the StatefulSet earlier, because Argo CD could then prune the retained volumes.
  */
 function releaseResources(view: ClusterView, reason: string, podsStay = false): Outcome {
   const toShield = unshieldedVolumes(view).map(ref);

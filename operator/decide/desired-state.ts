@@ -45,8 +45,8 @@ function roleLabels({ instances, configuration }: ClusterView): DesiredState['ro
 }
 
 /**
- * The initial size of a StatefulSet. If it was deleted while its pods kept running, the new one must be large enough
- * not to stop any member.
+ * The initial size of a StatefulSet. If the previous StatefulSet was deleted while its pods kept running, the new one
+ * must include all of those pods, or it would stop members.
  */
 function replicasOf(view: ClusterView, set: SetName): number {
   const { status, spec, target } = view;

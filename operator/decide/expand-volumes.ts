@@ -30,7 +30,7 @@ export const chooseLargerSize: Rule = (view) => {
 
 /**
  * Expands volumes immediately: more space may revive members with full disks, and new members join only after their
- * volumes have expanded. `growthOf` schedules automatic expansion and explains to users why it is delayed.
+ * volumes have expanded. Only the choice of a larger size can be delayed; see `growthOf`.
  */
 export const growVolumes: Rule = (view) =>
   firstOf(
@@ -63,7 +63,7 @@ export const growVolumes: Rule = (view) =>
 /**
  * Lowers a claim's request after a failed expansion, which Kubernetes would otherwise retry forever. Kubernetes accepts
  * a lower request that still exceeds the volume's capacity. Kubernetes versions before 1.32 reject any lower request,
- * so this action can fail permanently, and no other rule may depend on it.
+ * so this action can fail permanently. No other rule may depend on its success.
  */
 export const takeBackGrowth: Rule = (view) =>
   firstOf(

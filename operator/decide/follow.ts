@@ -26,8 +26,8 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
     }
     return externalBlocker(stateOf(asked.mode, clusterID, name), LATER_MS);
   }
-  // The leader reports no source cluster, which normally means that the switchover is complete. At revision 1 it does
-  // not: such a leader is new and has not applied its predecessor's entries yet.
+  // The leader reports no source cluster, which normally means that the switchover is complete. Revision 1 is the
+  // exception: that leader was just elected and has not applied the previous leader's entries yet.
   if (known?.state === 'Following' && revision > 1) {
     const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
     return record({ follow: { ...known, state: 'TakenOver' } }, 'Normal', 'TakenOver', message, name);

@@ -22,7 +22,7 @@ import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts'
 import { nodeFencingAdvice } from './stuck-pods.ts';
 
 const HOUR_MS = 3_600_000;
-/** A container in a crash loop terminates at least this often: the kubelet backs off for up to five minutes. */
+/** The maximum interval between terminations in a crash loop. The kubelet backs off for up to five minutes. */
 const OOM_LOOP_MS = 600_000;
 
 export const heal: Rule<ConfiguredView> = (view) => {
@@ -98,8 +98,8 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
 }
 
 /**
- * Whether this initial member can no longer restore the snapshot, because its pod was recreated without the snapshot
- * before the member accepted the bootstrap record.
+ * Whether this initial member can no longer restore the bootstrap snapshot. That happens if its pod was recreated
+ * without the snapshot before the member was bootstrapped.
  */
 function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
   const founding = bootstrapRecordOf(view);
@@ -159,7 +159,7 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
 /**
  * Assesses a member whose pod cannot be scheduled. The member keeps its volume if the pod is waiting for capacity or
  * the disk can be attached to another node. It needs a new volume if the disk was local to a node that is gone. A
- * missing Node object may return with the disk, so the node must first be gone for `notReadyAfterSeconds`.
+ * deleted node can register again with its disk intact, so the node must first be gone for `notReadyAfterSeconds`.
  */
 function assessUnscheduled(view: ClusterView, instance: Instance, unavailable: string): Verdict {
   const { name, volume } = instance;
@@ -181,7 +181,7 @@ function assessUnscheduled(view: ClusterView, instance: Instance, unavailable: s
   return { kind: 'Replace', why: `${unavailable}, and its disk was local to node ${disk.node}, which is gone` };
 }
 
-/** Whether a new pod with an empty volume would have the same problem. */
+/** Whether the container is waiting for a reason that a new volume would not fix, such as an image pull error. */
 function isImageError(waitingReason: string | null): boolean {
   return waitingReason !== null && waitingReason !== 'CrashLoopBackOff';
 }

@@ -20,8 +20,8 @@ function stopAllPods(view: ClusterView): Outcome {
   const { name } = cluster.metadata;
   if (status.hibernation === undefined) {
     if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
-    // Right after a quorum recovery, the StatefulSet runs only the survivor's ordinal, which need not be 0. Count the
-    // ordinals from 0, so that the survivor starts again.
+    // Right after a quorum recovery, the StatefulSet runs only the survivor's ordinal, which need not be 0. Record the
+    // size as if the ordinals started at 0, so that the survivor is included when the cluster resumes.
     const { start, replicas } = sets.Voters;
     const hibernation = { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
     const message = `Stopping ${replicas} members; their volumes are retained`;
@@ -43,14 +43,15 @@ function wake(view: ClusterView): Outcome {
   const { hibernation } = status;
   if (hibernation === undefined) return skip;
   if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
-  // More volumes may have appeared, because users who restore a cluster bind them one at a time.
+  // More volumes may have appeared since the sizes were recorded: a user who restores a cluster from its volumes binds
+  // them one at a time.
   const sizes = {
     Voters: Math.max(hibernation.replicas, endOfData(view, 'Voters')),
     Readers: Math.max(hibernation.readReplicas, endOfData(view, 'Readers')),
   };
   const scaled = scaleBoth(view, sizes, 'the hibernated members must start first');
   if (scaled !== null) return scaled;
-  // Before bootstrap there is no configuration to wait for.
+  // Wait for a quorum only after bootstrap. Before that, there is no Raft configuration to read.
   if (configuration === null && status.hasFormed === true) {
     return note('waiting for a quorum of the hibernated members', SOON_MS);
   }

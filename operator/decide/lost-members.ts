@@ -1,6 +1,6 @@
 /**
  * The timer for replacing a lost member: when it starts, how long it has run, and when it expires. The start is stored
- * in the status (`lostSince`) because the operator is stateless. The `heal` and `quorumLoss` rules use it.
+ * in the status (`lostSince`) because the operator is stateless. The `heal` and `quorumLoss` rules use the timer.
  */
 import { isLeaving } from '../api/deletion.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';

@@ -20,8 +20,8 @@ export function maintenanceWindow(
   const starts: number[] = [];
   const problems: string[] = [];
   for (const { start, durationMinutes } of windows) {
-    // Search from one window duration ago. Any window that started before then has ended, so the result is the start of
-    // the open window or of the next one.
+    // Search for the first start after (now - duration). Every window that started earlier has ended, so the result is
+    // the start of the open window or of the next window.
     const next = nextTime({ schedule: start, timeZone }, nowMs - durationMinutes * 60_000);
     if (next.kind === 'At') starts.push(next.timeMs);
     else problems.push(next.problem);

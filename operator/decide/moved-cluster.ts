@@ -30,7 +30,8 @@ export function originalLocation({ cluster, instances, status, configuration }: 
     if (status.clusterID === undefined) {
       return volume === null || volume.clusterId === null || volume.isReleased ? [] : [volume.home ?? own];
     }
-    // Volumes marked by an earlier release do not record their origin, but running members report it.
+    // Earlier releases did not annotate volumes with their RaftCluster, so use the peer address that the member
+    // reports.
     const listed = answer?.members?.find(({ id }) => id === answer.member_id)?.peer_address;
     return listed === undefined || listed === peerAddress ? [] : [homeIn(listed) ?? own];
   });

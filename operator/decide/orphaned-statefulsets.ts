@@ -45,8 +45,8 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
 }
 
 /**
- * Records the UID of the StatefulSet's previous owner before adopting it. The pods use a key derived from that UID, so
- * keeping the UID avoids a restart.
+ * Records the UID of the StatefulSet's previous owner before adopting it. The pod template contains a key derived from
+ * that UID, so a different UID would restart the pods.
  */
 function takeOver({ cluster, status }: ClusterView, object: string, { madeForUid }: SetView): Outcome {
   const { name, uid, deletionTimestamp } = cluster.metadata;

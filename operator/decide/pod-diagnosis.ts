@@ -49,7 +49,10 @@ export function problemsOf({ instances }: ClusterView, names: readonly string[])
   return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (problemOf(pod) ?? []) : []));
 }
 
-/** Whether the pod is unschedulable because of other pods, rather than, for example, a local disk on a drained node. */
+/**
+ * Whether the pod is unschedulable because other pods are in the way. False for other causes, such as a local disk on a
+ * drained node.
+ */
 export function lacksCapacity({ unschedulable }: PodView): boolean {
   return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
 }

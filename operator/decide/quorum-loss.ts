@@ -29,8 +29,8 @@ export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
 
 export const quorumLoss: Rule = (view) => {
   const { spec, observed, status } = view;
-  // Start all pods before declaring members lost: the StatefulSet may have been scaled down externally, and a stopped
-  // pod cannot respond.
+  // Start all pods before declaring any member lost: the StatefulSet may have been scaled down externally, and a
+  // stopped pod cannot respond.
   const starting = mayStartAll(view) ? startMembersWithData(view) : null;
   if (starting !== null) return starting;
   const reason = `a linearizable read failed: ${observed.configurationError ?? 'no member responds'}`;
@@ -84,8 +84,8 @@ export const quorumLoss: Rule = (view) => {
 };
 
 /**
- * Whether all members may be started. Starting them is unsafe if the status was lost during a quorum recovery. The
- * recovery may have stopped some members permanently, and the survivor may already be running under a new cluster ID.
+ * Whether all members may be started. Starting them is unsafe if the status was lost during a quorum recovery: the
+ * member that the cluster recovers from may already run under a new cluster ID, and the others must then stay stopped.
  */
 function mayStartAll({ spec, status }: ClusterView): boolean {
   if (status.quorumRecovery !== undefined) return true;
@@ -119,7 +119,7 @@ function knownVoters({ instances, status }: ClusterView): KnownVoters {
 function votersOf({ leaving, entering }: ApiStatus, members: readonly ApiMember[]): KnownVoters {
   const inRole = members.filter(({ role }) => role === 'Voter');
   if (leaving === undefined) return { voters: inRole, halves: [inRole] };
-  // Older releases do not report `entering`, and list only the new set as voters.
+  // Older releases do not report `entering` (the IDs of the new voters). They give only the new voters the Voter role.
   const newHalf = entering === undefined ? inRole : members.filter(({ id }) => entering.includes(id));
   const oldHalf = members.filter(({ id }) => leaving.includes(id));
   return { voters: [...new Set([...oldHalf, ...newHalf])], halves: [oldHalf, newHalf] };
@@ -160,7 +160,10 @@ function isVacant({ pod, volume }: Instance): boolean {
   return pod === null && (volume === null || (volume.incarnation !== null && volume.clusterId === null));
 }
 
-/** Whether a voter has been unavailable for a long time. If the status was lost, the pod's readiness time is used. */
+/**
+ * Whether a voter has been unavailable for a long time. If the status was lost, the time counts from when the pod
+ * became unready.
+ */
 function isAwayForLong(view: ClusterView, { name }: Voter): boolean {
   const instance = instanceNamed(view, name);
   const pod = instance?.pod ?? null;

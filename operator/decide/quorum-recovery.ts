@@ -116,8 +116,8 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
 }
 
 /**
- * Stops every member except the survivor; null once no other is running. A stopped member must not restart before its
- * volume is deleted.
+ * Stops every member except the survivor. Returns null once only the survivor runs. A stopped member must not restart
+ * before its volume is deleted.
  */
 function runAlone(view: ClusterView, recovery: Recovery): Outcome | null {
   const { instances } = view;
@@ -151,7 +151,10 @@ function withdraw(view: ClusterView, recovery: Recovery, message: string): Outco
   return record(status, 'Normal', 'RecoveryWithdrawn', message, view.cluster.metadata.name);
 }
 
-/** Starts the other members. This needs its own step, because no other rule starts members without a quorum. */
+/**
+ * Restarts the stopped members after a canceled recovery. This needs its own step, because no other rule starts members
+ * without a quorum.
+ */
 function startOthers(view: ClusterView): Outcome {
   const starting = startMembersWithData(view);
   if (starting !== null) return starting;

@@ -5,19 +5,19 @@
 import { isOfBudget, type RefusedWrite, refusalText } from '../api/refused-write.ts';
 import { type ClusterView, quorumOf } from './cluster-view.ts';
 
-/** The plan's blockers, one per refused object. */
+/** The entries for `status.plan.blockers`, one per refused object. */
 export function refusedWrites({ observed }: ClusterView): readonly string[] {
   return observed.refused.map(refusalText);
 }
 
 /**
- * Why no healthy voter may restart; null if the disruption budget protects the current voters. Both the budget and the
- * pod labels that it selects must be up to date. Otherwise a restart could coincide with a drain that evicts another
- * voter. The operator cannot delay the drain, so it delays the rollout.
+ * The reason to delay the restart of a healthy voter; null if the PodDisruptionBudget protects the current voters. Both
+ * the budget and the pod labels that it selects must be up to date. Otherwise a restart could coincide with a drain
+ * that evicts another voter. The operator cannot delay the drain, so it delays the rollout.
  */
 export function unprotectedRestartBlocker(view: ClusterView): string | null {
   const { observed, voters, spec } = view;
-  // One or two voters cannot be protected, and some users disable the budget.
+  // No budget is expected with one or two voters, which tolerate no failure, or if the user has disabled it.
   if (voters.length <= 2 || spec.disruption.mode === 'Disabled') return null;
   const refused = observed.refused.find((write) => isOfBudget(write) || isLabelOfVoter(view, write));
   if (refused !== undefined) return refusalText(refused);
@@ -34,7 +34,8 @@ function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite
 /**
  * Why the cluster must not grow to this many voters; null if drains would preserve quorum. If the operator could not
  * raise the budget's `minAvailable`, each added voter lets a drain evict one more pod, which can break the quorum. If
- * there is no budget at all, an extra voter does no harm, so a replacement member can still be promoted.
+ * there is no budget at all, an extra voter does not make drains any less safe, so a replacement member can still be
+ * promoted.
  */
 export function votersBlocker({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;

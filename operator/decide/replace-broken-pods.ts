@@ -32,8 +32,8 @@ export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set 
 }
 
 /**
- * Whether an initial member has not accepted the bootstrap record yet and its pod still has the snapshot to restore.
- * The snapshot is removed from the template once the first member has accepted the record.
+ * Whether an initial member has not been bootstrapped yet, and its pod still has the snapshot to restore. Such a pod
+ * must not be replaced: the snapshot is removed from the pod template once the first member is bootstrapped.
  */
 function isLateInitialMember({ status: { founding } }: ClusterView, instance: Instance): boolean {
   return (

@@ -39,8 +39,8 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
     if (holds(configuration, incarnation)) return null;
-    // The volume's incarnation annotation is outdated if the operator could not update it, so trust the member's
-    // report.
+    // Keep the volume if its member reports another incarnation. The volume then holds new data, and the operator has
+    // not been able to update the annotation.
     if (reported !== null && reported.incarnation !== '' && reported.incarnation !== incarnation) return null;
     return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },

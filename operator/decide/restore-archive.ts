@@ -1,6 +1,6 @@
 /**
- * Waits until the bootstrap archive is restored. The initial members do not start before then, because they would have
- * no snapshot to fetch.
+ * Waits until the backup archive in `spec.bootstrap` is restored. The initial members do not start before then, because
+ * they would have no snapshot to fetch.
  */
 import { needsArchive } from '../api/restore.ts';
 import { type Rule, skip, wait } from './rule.ts';
@@ -13,7 +13,7 @@ export const restoreArchive: Rule = ({ cluster, observed: { restorer } }) => {
     case 'Failed':
       return waitFor([restorer.problem], false);
     case 'Restoring':
-      // The duration depends on the size of the archive.
+      // No progress deadline applies, because the duration depends on the size of the archive.
       return waitFor([], true);
     default:
       return waitFor(['the restore pod has not started yet (if this persists, check its events)'], false);

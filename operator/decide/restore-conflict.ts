@@ -1,8 +1,8 @@
 /**
  * Blocks a new RaftCluster that restores a snapshot while volumes of a deleted RaftCluster of the same name exist.
- * Adopting the volumes would bring back data that the user wants to discard, and only the user may wipe them. The
- * exception is volumes that were restored from the same snapshot. Those are adopted, because the user has only
- * reapplied the original manifest.
+ * Adopting the volumes would bring back data that the user wants to discard, and only the user may wipe them. Volumes
+ * that were restored from the same snapshot are adopted instead, because the user has only reapplied the original
+ * manifest.
  */
 import { listed, verb } from '../api/sentence.ts';
 import type { RaftCluster } from '../api/types.ts';

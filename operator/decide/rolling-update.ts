@@ -1,8 +1,8 @@
 /**
- * Updates outdated pods one at a time. Each must catch up and stay ready for a while before the next restarts.
- * Non-voters go first, then followers from the highest ordinal down, and finally the leader after a leadership
- * transfer. Healthy voters are evicted through the Eviction API, so that the API server arbitrates between rollouts and
- * drains.
+ * Updates outdated pods one at a time. Each member must catch up and stay ready for `minReadySeconds` before the next
+ * one restarts. Non-voters go first, then followers from the highest ordinal down, and finally the leader after a
+ * leadership transfer. Healthy voters are evicted through the Eviction API, so that the API server arbitrates between
+ * rollouts and drains.
  */
 import type { PodView, VolumeView } from '../observe/types.ts';
 import {
@@ -50,8 +50,8 @@ function needsRestart(view: ClusterView, instance: Instance): boolean {
 }
 
 /**
- * Whether the online resize of a volume's file system is stuck. A resize usually takes a minute or two. If it is still
- * pending after a pod restart, another restart would not help.
+ * Whether the online resize of a volume's file system is stuck. A resize usually takes a minute or two. Returns false
+ * if the pod was already restarted during the resize, because another restart would not help.
  */
 function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeView, { createdMs }: PodView): boolean {
   if (resizePendingSinceMs === null || createdMs > resizePendingSinceMs) return false;
@@ -67,7 +67,8 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
   const problem = problemOf(pod);
   if (problem !== null) return note(problem);
-  // A joining or parked member has no vote, and another rule handles it.
+  // Do not wait for a pod that is outside the Raft configuration and parked (not participating). It has no vote, and
+  // another rule adds or wipes it.
   if (member === null && status?.state === 'Parked') return skip;
   if (instance.differs) return note(`the rollout is waiting until the data of ${name} matches the majority's`, null);
   if (!isHealthy) return note(`the rollout is waiting until ${name} is healthy and has caught up`, SOON_MS);
@@ -84,9 +85,9 @@ function settled(view: ClusterView, instance: Instance): Outcome {
 }
 
 /**
- * Whether the StatefulSet cannot create the claim of a new member. A rejected claim does not block the rollout:
- * existing members already have their claims, and the controller recreates their pods first because they have lower
- * ordinals. In contrast, a rejected pod blocks the rollout, because the next restarted pod may be rejected too.
+ * Whether a pod is missing because the API server rejects the claim of a new member. This does not block the rollout:
+ * existing members already have claims, and the StatefulSet controller recreates their pods first because they have
+ * lower ordinals. A rejection of the pod itself does block the rollout, because a restarted pod may be rejected too.
  */
 function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instance): boolean {
   return volume === null && ordinal >= endOfMembers(view, set);

@@ -1,6 +1,6 @@
 /**
- * Each rule handles one concern. Rules run in the order of rules.ts. A rule returns an action, waits, adds a note or is
- * skipped.
+ * A rule is a pure function that handles one concern of a reconciliation and returns an `Outcome`. Rules run in the
+ * order of rules.ts.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -22,8 +22,8 @@ export type Outcome =
       readonly mayTakeAnyTime: boolean;
     }
   /**
-   * Reports a blocker and lets later rules run. With `isConsequence`, this blocker is listed after the blockers that
-   * the later rules report.
+   * Reports a blocker (a message in `status.plan.blockers`) and lets later rules run. With `isConsequence`, the blocker
+   * is listed last, after its possible causes.
    */
   | {
       readonly kind: 'Note';
@@ -83,7 +83,7 @@ export function externalBlocker(blocker: string, requeueAfterMs: number | null =
   return { kind: 'Note', blockers: [blocker], requeueAfterMs, mayTakeAnyTime: true };
 }
 
-/** A note about a blocker whose cause another rule handles. It is listed after the cause. */
+/** A note about a blocker whose cause another rule handles. The blocker is listed after the cause. */
 export function consequence(blocker: string): Outcome {
   return { kind: 'Note', blockers: [blocker], requeueAfterMs: null, isConsequence: true, mayTakeAnyTime: false };
 }

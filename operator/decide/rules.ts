@@ -1,7 +1,8 @@
 /**
  * All rules, in the order of evaluation. The first one that returns an action or waits decides the reconciliation. If
- * the action of a `skippable` rule is blocked, the later rules still run. The other rules are not skippable, because
- * later rules depend on their results: for example, the cluster's identity, or whether its members should be running.
+ * the action of a `skippable` rule is blocked (its last attempt did not succeed), the later rules still run. The other
+ * rules are not skippable, because later rules depend on their results: for example, the cluster's identity, or whether
+ * its members should be running.
  */
 
 import { addMembers } from './add-members.ts';

@@ -1,12 +1,13 @@
 /**
- * Removes one surplus member, highest ordinal first, after transferring leadership away from it. Its ordinal and volume
- * are removed only after a linearizable read confirms the removal (`sizeSets`, `disposeVolumes`).
+ * Removes one surplus member, highest ordinal first. A leader first transfers leadership. Later rules (`sizeSets`,
+ * `disposeVolumes`) remove the member's pod and volume, once a linearizable read confirms that the member is gone.
  *
  * An unavailable member is removed first: while it counts toward quorum, removing any other member may be unsafe.
  *
  * A healthy member is removed only when the remaining ones are healthy. For example, five members with one down
- * tolerate one more failure, but three members with one down tolerate none. The exception is a remaining member that is
- * unschedulable for lack of capacity. It could wait forever, so a healthy member is removed to free capacity.
+ * tolerate one more failure, but three members with one down tolerate none. The exception is a remaining member whose
+ * pod is unschedulable for lack of node capacity. That pod could wait forever, so the operator removes a healthy member
+ * to free capacity.
  */
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../client/types.ts';
@@ -64,8 +65,8 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
 }
 
 /**
- * Takes a member out of the Services before removing it, so that no client request goes unanswered. Null once no
- * Service routes to it or the timeout has expired.
+ * Takes a member out of the Services before removing it, so that no client request goes unanswered. Returns null once
+ * no Service routes to the member or the timeout has expired.
  */
 function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation }: ApiMember): Outcome | null {
   if (pod === null || !pod.isReady || pod.deletionDueMs !== null) return null;
@@ -96,7 +97,7 @@ function scaleDownBlocker(view: ClusterView, { role }: ApiMember): string | null
 
 /**
  * Whether the pod has lacked node capacity for longer than `notReadyAfterSeconds`, and no other pod is about to free
- * capacity. Until then, an autoscaler may still add a node.
+ * capacity. The delay gives an autoscaler time to add a node.
  */
 function isCapacityNeeded(view: ClusterView, { name, pod }: Instance): boolean {
   const isCapacityComing = view.instances.some(

@@ -1,6 +1,6 @@
 /**
- * Scales each StatefulSet to cover both the desired ordinals and those of current members, so that no voter stops. This
- * also reverts external scaling.
+ * Scales each StatefulSet so that it runs the desired number of pods and also the pod of every current member, which
+ * ensures that no voter stops. This rule also reverts external scaling.
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, type ConfiguredView, endOfMembers, instancesOf, setNames } from './cluster-view.ts';

@@ -1,6 +1,6 @@
 /**
- * Adopts a new size from the spec at a safe point: not during a replacement, and not while a removed member's ordinal
- * and volume still exist.
+ * Copies a new size from the spec to `status.target`, the size that the other rules scale to. The copy waits while a
+ * member is being replaced, and while the pod or volume of a removed member still exists.
  */
 import {
   type ClusterView,
@@ -33,8 +33,7 @@ export const updateTargetSize: Rule<ConfiguredView> = (view) => {
     );
     const isOurs = ({ volume }: Instance): boolean => volume!.ownerUid === view.cluster.metadata.uid;
     if (isLeaving || stale.some(isOurs)) return note(`${subject} is waiting for the previous scale-down to finish`);
-    // The operator never deletes a volume marked by an earlier RaftCluster of the same name, so the user must delete
-    // it.
+    // The operator never deletes a volume that belongs to an earlier RaftCluster of the same name. The user must.
     const inTheWay = stale.find(({ ordinal }) => ordinal < wanted)?.volume?.name;
     if (inTheWay !== undefined)
       return note(`${subject} is waiting for you to delete volume ${inTheWay}, left by an earlier RaftCluster`);

@@ -6,11 +6,14 @@
 import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
-/** A current member keeps its pod, and serves from the terminating volume until it restarts. */
+/**
+ * Applies only to pods without a member. A current member keeps its pod, and serves from the terminating volume until
+ * it restarts.
+ */
 export const unblockTerminatingVolumes: Rule<ConfiguredView> = ({ instances }) =>
   deletePodOfTerminatingVolume(instances.filter(({ isWanted, member }) => isWanted && member === null));
 
-/** Deletes the first pod in these slots that uses a terminating volume. */
+/** Deletes the first pod among these instances that uses a terminating volume. */
 export function deletePodOfTerminatingVolume(instances: readonly Instance[]): Outcome {
   return firstOf(
     instances.map(({ pod, volume }) => {

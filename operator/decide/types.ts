@@ -8,12 +8,13 @@ import type { RaftClusterStatus } from '../api/types.ts';
 export type Decision = {
   /** The action for this reconciliation; null if the cluster is waiting or idle. */
   readonly action: Action | null;
-  /** The actions that rules requested but that are blocked. The reconciler retries them when it has no other action. */
+  /**
+   * The actions that rules requested but whose last attempt did not succeed. The reconciler retries them when it has no
+   * other action.
+   */
   readonly skipped: readonly PlannedAction[];
   readonly plan: Plan;
-  /**
-   * The plan's messages that are exempt from the progress deadline. A cluster that waits only for these is not stuck.
-   */
+  /** The reasons and blockers in `plan` that are exempt from `spec.progressDeadlineSeconds`. */
   readonly withoutDeadline: readonly string[];
   readonly desired: DesiredState;
   /** When to reconcile again if nothing changes; null to wait for a change in Kubernetes. */
@@ -59,7 +60,9 @@ export type DesiredState = {
 
 /**
  * Every action carries a precondition that makes a late or duplicate attempt fail: the UID and resourceVersion for
- * Kubernetes objects, the expected config index for membership changes, and the whole record for bootstrap.
+ * Kubernetes objects, the expected config index for membership changes, and the whole bootstrap record for bootstrap.
+ *
+ * A `slot` is the name of a member's pod. An `incarnation` is the unique ID of a member's data directory.
  */
 export type Action =
   /**

@@ -26,7 +26,9 @@ export function refusedVersion(view: ClusterView): string | null {
   return null;
 }
 
-/** Why this member's version contradicts `spec.version` although it runs the desired image; null if they match. */
+/**
+ * Describes the mismatch if this member runs the desired image but not the version in `spec.version`; otherwise null.
+ */
 export function otherVersion(view: ClusterView, { name, answer, isOutdated }: Instance): string | null {
   const { spec, status } = view;
   if (spec.version === undefined || status.image !== wantedImage(view)) return null;

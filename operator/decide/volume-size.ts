@@ -51,7 +51,8 @@ export function growthOf(view: ClusterView): Growth {
     ({ isWanted, volume }) => isWanted && volume !== null && !volume.isTerminating,
   );
   const chosenBytes = bytesOf(status.volumeGrowth?.size ?? '0');
-  // If a claim still requests less than the chosen size, its expansion may have been rejected, for example by a quota.
+  // An expansion is unfinished if it failed, or if the claim still requests less than the chosen size. The latter
+  // happens if, for example, a quota rejects the larger request.
   const isUnfinished = (instance: Instance): boolean =>
     instance.volume!.requestedBytes < chosenBytes || hasFailed(instance, mostBytes);
   if (chosenBytes > mostBytes && instances.some(isUnfinished))

@@ -27,8 +27,9 @@ export interface ApiServer {
 }
 
 /**
- * How long a token is cached before its file is reread, as in client-go. A token lives for at least 10 minutes, and the
- * kubelet replaces it after 80% of its lifetime. A replaced token therefore stays valid for longer than it is cached.
+ * How long a token is cached before its file is reread, as in client-go. A cached token never expires: the kubelet
+ * replaces a token after 80% of its lifetime of at least 10 minutes, so the old token stays valid for at least 2 more
+ * minutes.
  */
 const tokenIsFreshMs = 60_000;
 

@@ -99,7 +99,7 @@ export class HttpKubeApi implements KubeApi {
     { resourceVersion, timeoutSeconds, signal }: WatchOptions,
   ): AsyncGenerator<WatchEvent<T>, void, undefined> {
     const query = { ...queryOf(scope), watch: true, allowWatchBookmarks: true, resourceVersion, timeoutSeconds };
-    // Use a separate controller, so that the connection also closes when the caller exits its loop.
+    // Use a separate AbortController, so that the connection also closes when the caller exits its loop.
     const reading = new AbortController();
     const stop = () => reading.abort();
     signal.addEventListener('abort', stop);

@@ -1,7 +1,8 @@
 /**
- * The parts of `@kubernetes/client-node`, and of its OIDC client, that run in the product. The library requires a newer
- * Node than the npm package does, so it is a development dependency, and `tools/package/bundle-client-node.ts` replaces
- * this file with a bundle. The library's index is avoided because it loads every generated API client.
+ * Re-exports the parts of `@kubernetes/client-node` and its OIDC client that Quorate uses at run time. The library
+ * requires a newer Node than Quorate's npm package does, so it is only a development dependency. For the package,
+ * `tools/package/bundle-client-node.ts` replaces this file with a bundle. The library's index is avoided because it
+ * loads every generated API client.
  */
 export { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 export {

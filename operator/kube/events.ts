@@ -1,6 +1,7 @@
 /**
  * Writes the operator's Kubernetes events (events.k8s.io/v1). Repeats are aggregated in one object, each reason is rate
- * limited per subject, and memory is bounded. A runaway loop must neither fill etcd nor suppress other events.
+ * limited per subject, and memory is bounded. These limits keep a runaway loop from filling etcd or suppressing other
+ * events.
  */
 import { type Backoff, backoffMs } from './backoff.ts';
 import { microTime, pause } from './clock.ts';
@@ -30,7 +31,7 @@ export interface EventsObserver {
 
 /** The limits of client-go's spam filter, applied per subject and reason: a burst of 25, then one every 5 minutes. */
 const reasonRate = { perSecond: 1 / 300, burst: 25 };
-/** A repeat after this time becomes a new event instead of a higher count, as in client-go. */
+/** A repeat after a pause this long creates a new event instead of raising the count, as in client-go. */
 const seriesMs = 6 * 60_000;
 /** The shortest time between two updates of the same event's count. */
 const recountMs = 30_000;

@@ -45,7 +45,8 @@ export interface ExecEnvironment {
 const defaultApiVersion = 'client.authentication.k8s.io/v1';
 
 /**
- * Returns a function that yields the current credential, or a new one with `refresh`. Its errors are meant for users.
+ * Returns a function that yields the current credential, or a new one if `refresh` is true. The function's error
+ * messages are meant for users.
  */
 export function execCredentials(
   plugin: ExecPlugin,

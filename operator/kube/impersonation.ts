@@ -1,4 +1,4 @@
-/** User impersonation from a kubeconfig, as in client-go. client-node sends only the user, without groups, UID or extras. */
+/** Kubeconfig impersonation, as in client-go. client-node sends only the user, without groups, UID or extras. */
 
 /** Fields of a user in a kubeconfig. */
 export interface Impersonation {

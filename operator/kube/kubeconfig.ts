@@ -1,6 +1,6 @@
 /**
- * The API server of a kubeconfig: for `kubectl quorate`, for tests, and for an operator that runs outside the Kubernetes
- * cluster. Import this module on demand: it loads client-node.
+ * The API server of a kubeconfig: for `kubectl quorate`, for tests, and for an operator that runs outside the
+ * Kubernetes cluster. Import this module on demand: it loads client-node.
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -106,7 +106,7 @@ async function pluginOf(
   });
 }
 
-/** client-node's merging differs from kubectl's: it fails on a missing file and on a name that two files define. */
+/** Reads the files as kubectl does. client-node would fail on a missing file, and on a name that two files define. */
 async function readAll(files: readonly string[]): Promise<readonly KubeconfigFile[]> {
   const results = await Promise.allSettled(files.map(readKubeconfigFile));
   const failures = results.filter((result) => result.status === 'rejected').map(({ reason }) => reason as Error);
@@ -131,7 +131,7 @@ function find<T extends { readonly name: string }>(
   return found;
 }
 
-/** Kubernetes has removed passwords, and kubectl has removed every auth provider except `oidc`. */
+/** Rejects passwords, which Kubernetes no longer supports, and auth providers other than `oidc`, as kubectl does. */
 function refuseUnsupported({ name, username, authProvider, exec }: KubeconfigUser): void {
   if (username) throw new Error(`kubeconfig: user ${name}: passwords are not supported; use a certificate`);
   if (authProvider && !exec && (authProvider as { readonly name?: string }).name !== 'oidc') {

@@ -1,7 +1,7 @@
 /**
- * The `oidc` auth provider of a kubeconfig. client-node decides when the ID token needs a refresh. The refresh itself is
- * passed in, because the one in client-node 2.0.1 always fails (it gives openid-client a string instead of a URL), omits
- * the client secret, and does not save the new tokens.
+ * The `oidc` auth provider of a kubeconfig. client-node decides when the ID token needs a refresh. This module
+ * implements the refresh itself, because the refresh in client-node 2.0.1 always fails (it gives openid-client a string
+ * instead of a URL), omits the client secret, and does not save the new tokens.
  */
 import { constants } from 'node:fs';
 import { access, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises';
@@ -20,10 +20,10 @@ interface Tokens {
   readonly expires_at: number;
 }
 
-/** Returns a function that yields a valid ID token. Its errors are meant for users. */
+/** Returns a function that yields a valid ID token. The function's error messages are meant for users. */
 export function oidcToken(user: KubeconfigUser): () => Promise<string> {
   const given = (user.authProvider as { readonly config?: OidcConfig | null }).config ?? {};
-  // client-node updates this object. It refreshes an unreadable ID token, but not a missing one.
+  // client-node updates this object. It refreshes an unreadable ID token but not a missing one, hence the placeholder.
   const config = { ...given, 'id-token': given['id-token'] || 'missing' };
   const provider = new OpenIDConnectAuth();
   const client = {

@@ -25,7 +25,7 @@ export async function proxyTunnel({ name, server }: Cluster, proxyUrl: string): 
   const port = Number(givenPort || (protocol === 'http:' ? 80 : 443));
   const { agent } = await requestOptions({
     name,
-    // For an HTTP server, the agent returns the tunnel without TLS.
+    // Use an http:// URL even for an HTTPS server, so that the agent returns the tunnel without adding TLS.
     server: `http://${host}:${port}`,
     skipTLSVerify: false,
     // As in kubectl, the proxy resolves the server's name.
@@ -41,7 +41,7 @@ export async function proxyTunnel({ name, server }: Cluster, proxyUrl: string): 
         });
   return () =>
     open().catch((error: NodeJS.ErrnoException) => {
-      // No cause: a SOCKS error holds the proxy's password.
+      // Do not attach the original error as `cause`: a SOCKS error contains the proxy's password.
       throw new Error(`proxy ${proxy.protocol}//${proxy.host}: ${error.message || error.code}`);
     });
 }

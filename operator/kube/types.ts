@@ -103,7 +103,8 @@ export interface RequestOptions {
   readonly deadlineMs?: number;
   /**
    * The monotonic time (Clock.nowMs) after which the client neither sends the request (`TooLate`) nor waits for its
-   * response. Pass `Leadership.validUntilMs` with every write, so that a former leader writes nothing.
+   * response. Pass `Leadership.validUntilMs` with every write, so that an operator that has lost leadership writes
+   * nothing.
    */
   readonly notAfterMs?: number;
   readonly signal?: AbortSignal;

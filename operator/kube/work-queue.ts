@@ -98,7 +98,7 @@ export class WorkQueue {
     entry.timer = { timer, dueMs };
   }
 
-  /** Drops all waiting keys, aborts the running workers, and resolves when they have finished. */
+  /** Drops all waiting keys, signals the running workers to abort, and resolves when they have finished. */
   async shutDown(): Promise<void> {
     this.#stopping.abort();
     for (const entry of this.#entries.values()) entry.timer?.timer.cancel();

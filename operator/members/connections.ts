@@ -17,8 +17,8 @@ const CONNECT_TIMEOUT_MS = 1500;
 const KEEP_ALIVE_MS = 3000;
 
 /**
- * @param addressOf a function that returns the IP address of the pod with a given host name. If it returns null, DNS
- * resolves the name.
+ * A pool of connections to the members of all clusters.
+ * @param addressOf returns the IP address of the pod with a given host name, or null to resolve the name with DNS
  */
 export class MemberConnections {
   readonly #lookup: LookupFunction;

@@ -35,7 +35,7 @@ const QUORUM_DEADLINE_MS = 3000;
  */
 const CHANGE_DEADLINE_MS = 8000;
 
-/** Tries each member once. The next reconciliation observes the cluster again and retries a failed call. */
+/** Each call tries each member only once. If the call fails, the next reconciliation retries it. */
 export function httpMembers(options: HttpMembersOptions): Members {
   const { cluster, namespace, scheme, token, prestopKey, fetch, distanceMs = 0 } = options;
   const urlOf = (name: string) => `${scheme}://${podHost(cluster, namespace, name)}:${ports.client}`;

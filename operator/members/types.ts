@@ -15,7 +15,7 @@ import type { Users } from './users.ts';
 
 /**
  * The members of one cluster, by pod name. A call that takes `names` tries the members in turn, and any of them can
- * forward it to the leader. Every call has a deadline. Except for `isOpening`, every call throws the client's
+ * forward it to the leader. Every call has a deadline. Unless noted otherwise, a failed call throws the client's
  * `QuorateError`, with a code from docs/reference/http-api.md or from the client itself.
  */
 export interface Members {
@@ -34,7 +34,10 @@ export interface Members {
   promote(names: readonly string[], id: number, expected: ApiExpected): Promise<ApiConfigAnswer>;
   remove(names: readonly string[], id: number, expected: ApiExpected): Promise<ApiConfigAnswer>;
   replaceVoters(names: readonly string[], target: ApiReplaceVoters): Promise<ApiConfigAnswer>;
-  /** Call this before stopping all members. For one minute, this member's preStop hook does not wait for quorum. */
+  /**
+   * Call this before stopping all members. For the next minute, this member's preStop hook does not wait until the
+   * other members have a quorum without it.
+   */
   stopTogether(name: string): Promise<void>;
   /**
    * Makes the member unready for ten seconds. Services stop routing to it, and it closes each connection after the

@@ -88,7 +88,8 @@ function isOver(phase: string | undefined): boolean {
 }
 
 /**
- * Whether the command has exited while its pod keeps running. Kubernetes then neither retries nor completes the Job.
+ * Whether the backup command has exited while a sidecar keeps its pod running. Kubernetes then neither retries nor
+ * completes the Job.
  */
 function isOutlivedByOthers(pod: Pod): boolean {
   const others = pod.status?.containerStatuses?.filter(({ name }) => name !== commandContainer) ?? [];

@@ -1,6 +1,7 @@
 /**
- * Finds a node whose failure would lose quorum, for example after a drain left two of three voters on it, and the
- * voters that could move. It checks every placement constraint except capacity, which only the scheduler knows.
+ * Finds a critical node: a node whose failure would lose quorum, for example after a drain left two of three voters on
+ * it. Also finds the nodes that those voters could move to. This module checks every placement constraint except
+ * capacity, which only the scheduler knows.
  */
 import type { ApiMember } from '../../client/types.ts';
 import type { RaftClusterSpec } from '../api/types.ts';

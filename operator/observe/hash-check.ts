@@ -2,7 +2,7 @@
 import type { ApiCluster } from '../../client/types.ts';
 import type { Comparison, Slot } from './types.ts';
 
-/** The member ID in an alarm when no majority agrees on the data. */
+/** The member ID that the alarm carries when no majority agrees on the data. */
 const UNKNOWN_MEMBER_ID = 0;
 
 /**

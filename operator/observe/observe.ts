@@ -135,7 +135,7 @@ async function warningOf(
 
 /**
  * The state of the restore pod. Two problems show only in events, so this function reads them: a missing Secret, which
- * the pod's status omits, and the rejection of the pod by the API server.
+ * the pod's status omits, and the API server's rejection of the pod.
  */
 async function viewRestorer(
   cluster: RaftCluster,

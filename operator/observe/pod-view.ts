@@ -47,8 +47,8 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     readyChangedMs: timeOf(ready?.lastTransitionTime),
     createdMs: timeOf(metadata.creationTimestamp) ?? 0,
     deletionDueMs: timeOf(metadata.deletionTimestamp),
-    // The kubelet alternates between these two reasons, for up to five minutes each. Report both as one, because each
-    // change of the reason would reset the deadlines.
+    // The kubelet alternates between these two reasons, for up to five minutes each. Report both as one reason, because
+    // each change would reset the progress deadline.
     waitingReason: waiting === 'ErrImagePull' ? 'ImagePullBackOff' : (waiting ?? null),
     unschedulable:
       scheduled?.status === 'False'

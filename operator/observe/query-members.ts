@@ -1,4 +1,4 @@
-/** Queries all members concurrently for their status, and one of them for the configuration. */
+/** Queries all members concurrently for their status, and one of them for the Raft configuration. */
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import type { Members } from '../members/types.ts';
 import type { EmptySlot } from './slots.ts';

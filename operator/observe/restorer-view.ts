@@ -42,7 +42,7 @@ function problemOf({ state, lastState, restartCount }: ContainerStatus): string 
   if (reason !== undefined && reason !== 'CrashLoopBackOff' && reason !== 'ContainerCreating') {
     return `${reason}: ${message}`;
   }
-  // A first failure may be transient and is retried immediately.
+  // Do not report the first failure. It may be transient, and the kubelet restarts the container immediately.
   const ended = state?.terminated ?? lastState?.terminated;
   if (ended === undefined || restartCount === 0) return null;
   if (ended.reason === 'OOMKilled')

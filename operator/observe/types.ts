@@ -1,6 +1,6 @@
 /**
  * The frozen input of one reconciliation, read from Kubernetes and the members. `decide`, `resources` and `status` see
- * nothing else, so a decision can be replayed from one value.
+ * nothing else, so this one value is enough to reproduce a decision.
  *
  * A slot is the place for one member: an ordinal in one of the two StatefulSets. The slot's pod and volume can be
  * replaced, so the ordinal does not identify a member. A member is identified by its incarnation, the unique ID of the
@@ -23,7 +23,9 @@ export type Observed = {
   readonly operatorImage: string;
   /** The version of that image. */
   readonly operatorVersion: string;
-  /** The hashes of the desired pod templates, using the image in the status. A pod with another hash is outdated. */
+  /**
+   * The hashes of the desired pod templates, built with the image in the status. A pod with another hash is outdated.
+   */
   readonly templateHashes: Readonly<Record<SetName, string>>;
   readonly sets: Readonly<Record<SetName, SetView | null>>;
   /** All slots that have a pod or a volume or are in a StatefulSet's range, sorted by set and ordinal. */
@@ -124,7 +126,9 @@ export type SetView = {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly replicas: number;
-  /** The value of `spec.ordinals.start`. It is nonzero only while a single member runs alone. */
+  /**
+   * The value of `spec.ordinals.start`. It is nonzero only during a quorum recovery, in which one member runs alone.
+   */
   readonly start: number;
   /** The template's hash, from the annotation in its pod template. */
   readonly templateHash: string | null;
@@ -259,19 +263,19 @@ export type VolumeView = {
   readonly hasArgoCdProtection: boolean;
   readonly disk: Disk;
   /**
-   * The annotations that identify a volume for deletion. See docs/internals/operator-contract.md, "Deleting a member's
-   * data".
+   * The identity of the volume's data, from its annotations. The operator checks it before deleting the volume. See
+   * docs/internals/operator-contract.md, "Deleting a member's data".
    */
   readonly incarnation: string | null;
   readonly clusterId: string | null;
   readonly memberId: number | null;
-  /** NAMESPACE/NAME of the RaftCluster that marked the volume; null if not recorded. */
+  /** NAMESPACE/NAME of the RaftCluster that annotated the volume; null if not recorded. */
   readonly home: string | null;
   /** A digest of the cluster's `bootstrap.restore`; null if the cluster started empty or it is not recorded. */
   readonly restoredFrom: string | null;
   /**
-   * The UID of the RaftCluster that the volume was created for. The operator may adopt a volume that was created for
-   * another RaftCluster, but never wipes it.
+   * The UID of the RaftCluster that the volume was created for or adopted by. The operator never wipes a volume that
+   * has the UID of another RaftCluster.
    */
   readonly ownerUid: string | null;
 };

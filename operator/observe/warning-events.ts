@@ -20,9 +20,7 @@ export type Warned = {
 /** The current warnings, oldest first, so that a new warning does not change the first entry. */
 export type WarningsOf = (object: Warned) => Promise<readonly string[]>;
 
-/**
- * How long a result is cached. The cache is needed because reconciliations run frequently while an object is missing.
- */
+/** How long a result is cached. The cache is needed because a cluster with a missing pod is reconciled frequently. */
 const GOOD_FOR_MS = 10_000;
 /**
  * Warnings older than this are ignored, because Kubernetes repeats the warning about a persistent problem at least this

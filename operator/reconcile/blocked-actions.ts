@@ -42,8 +42,8 @@ export class BlockedActions {
   }
 
   /**
-   * Forgets the actions that the rules no longer request. Forgets nothing if the decision has an action that is not
-   * blocked: the later rules were then not evaluated, and they may still request their actions.
+   * Forgets the actions that the rules no longer request. If the decision has a new action, the rules after that action
+   * were not evaluated, so nothing is forgotten.
    * @returns whether anything was forgotten
    */
   keepOnly({ action, skipped }: Decision): boolean {
@@ -54,7 +54,7 @@ export class BlockedActions {
     return obsolete.length > 0;
   }
 
-  /** The next skipped action to retry, and the time until the retry. Null if the decision skips no action. */
+  /** Of the failed actions that the decision skipped, the one to retry first and the delay; null if there is none. */
   nextRetry({ skipped }: Decision, nowMs: number): { readonly action: Action; readonly inMs: number } | null {
     const retries = skipped.map(({ action }) => ({
       action,

@@ -25,7 +25,7 @@ export class ClusterMemory {
   } | null = null;
   /** Caches the certificate from a user-provided Secret, which no watch cache contains. */
   userTls: { readonly tls: MemberTls | null; readonly untilMs: number } | null = null;
-  /** The last response to the leader poll; null before the first response. */
+  /** The last result that the `LeaderPoller` got from a member; null before the first poll. */
   heard: string | null = null;
 
   constructor(random: Random) {

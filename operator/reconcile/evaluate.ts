@@ -12,7 +12,7 @@ import type { ClusterMemory } from './cluster-memory.ts';
 import { pendingChildren } from './pending-children.ts';
 import { pendingSecrets } from './pending-secrets.ts';
 
-/** A view and the decision based on it. Keeping them together makes the status describe the same view. */
+/** The observed cluster and the decision based on it. They stay together so that the status describes both. */
 export type DecidedView = { readonly view: ClusterView; readonly decision: Decision };
 
 export type Evaluation = DecidedView & {
@@ -41,9 +41,9 @@ export async function evaluate(
   parts: EvaluationParts,
 ): Promise<Evaluation | null> {
   let sets: readonly Stored<StatefulSet>[] = [];
-  // Read the StatefulSets after the RaftCluster, so that an orphaning deletion is always detected. The RaftCluster
-  // keeps its orphan finalizer until it owns no StatefulSet. In this order, the operator sees either the finalizer or
-  // the orphaned StatefulSets.
+  // Read the StatefulSets after the RaftCluster, so that a deletion with `--cascade=orphan` is always detected. The
+  // RaftCluster keeps its orphan finalizer until it owns no StatefulSet. In this order, the operator sees either the
+  // finalizer or the orphaned StatefulSets.
   const statefulSets = async (): Promise<typeof sets> => {
     sets = await source.statefulSets(name);
     return sets;
@@ -72,8 +72,8 @@ export function decideAgain(
 }
 
 /**
- * Uses an idle reconciliation to retry a skipped action whose backoff has expired. The plan stays as it is: otherwise every
- * retry would rewrite the status and reset the progress deadline.
+ * If the decision has no action, retries a failed action whose backoff has expired. `status.plan` stays unchanged:
+ * otherwise every retry would rewrite the status and reset the progress deadline.
  */
 function withRetry(
   { view, decision }: DecidedView,

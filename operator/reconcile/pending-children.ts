@@ -50,7 +50,7 @@ function wantedChildren(
   });
 }
 
-/** The RaftCluster's objects of the kinds that are pruned when no longer desired. */
+/** The RaftCluster's existing objects that are deleted when the spec no longer requires them. */
 function ownedChildren({ metadata: { uid } }: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
   const pruned = [
     caches.services,

@@ -1,6 +1,7 @@
 /**
  * Reconciles one RaftCluster: observes it, makes the pending writes and performs at most one action. Writes never rely
- * on a cache. If the cached view calls for a write, the reconciler rereads everything and decides again.
+ * on a cache. If the cached objects call for a write, the reconciler rereads them from the API server and decides
+ * again.
  */
 import { randomUUID } from 'node:crypto';
 import { doneEvent } from '../actions/action-events.ts';
@@ -99,8 +100,8 @@ export class Reconciler {
       }
       if (isKubeError(error, 'TooLate')) {
         log.write('warn', 'not_sent', { message: error.message });
-        // The reconciliation outlasted its leadership deadline. The lease may have been renewed in the meantime, and
-        // then no other process would reconcile this cluster, so requeue it.
+        // The leader lease that was valid when this reconciliation started has expired. Requeue the cluster anyway: if
+        // the lease was renewed in the meantime, this process is still responsible for the cluster.
         return { againAfterMs: STALE_VIEW_MS };
       }
       const staleViewMs = isStaleView(error) ? memory.requeueBackoff.afterStaleView() : null;
@@ -122,7 +123,7 @@ export class Reconciler {
     const fresh = changesImage(cached)
       ? await this.#inImageTurn(context)
       : await this.#reevaluate(context, this.#fresh);
-    // The cache will observe the change and trigger another reconciliation.
+    // A null result means that the cache is outdated. Its next update triggers another reconciliation.
     return fresh === null ? {} : this.#write(context, fresh);
   }
 
@@ -137,7 +138,7 @@ export class Reconciler {
     return seen !== null && soleOperator.isOurs(seen.view.status.operator, this.#parts.operatorName) ? seen : null;
   }
 
-  /** Writes the children, then the status, and then performs the action that the status announces. */
+  /** Writes the child objects, then the status, and then performs the action that `status.plan` announces. */
   async #write(context: ReconcileContext, { writes, ...seen }: Evaluation): Promise<Work> {
     const { memory, reporter } = context;
     const { action } = seen.decision;
@@ -145,14 +146,15 @@ export class Reconciler {
     let { cluster } = seen.view;
     try {
       // A `Record` action writes status fields that determine the content of the child objects, so it runs first. If
-      // the `Record` is blocked, the resources are written anyway, because certificates could otherwise expire.
+      // its last attempt failed, the child objects and Secrets are written anyway, because certificates could otherwise
+      // expire.
       const comesFirst =
         (action?.kind === 'AddFinalizer' || action?.kind === 'Record') && memory.blockedActions.find(action) === null;
       if (!comesFirst) {
         const emit = (note: ActionEvent): void => reporter.emit(cluster, 'Write', note);
         const change = await syncResources(cluster, writes, { ...this.#parts, ...context, emit });
-        // A previously refused write succeeded. The decision assumed that it was refused, so decide again on a new
-        // view.
+        // A previously refused write succeeded. The decision assumed that the write is refused, so observe the cluster
+        // and decide again.
         if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
         if (change === 'Refused') decidedView = decideAgain(decidedView.view.observed, memory, this.#parts);
       }

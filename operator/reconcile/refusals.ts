@@ -12,7 +12,7 @@ const backoff: Backoff = { firstMs: 5000, mostMs: 60_000 };
 
 type Refusal = {
   readonly write: RefusedWrite;
-  /** The refused content. Different content may be accepted. */
+  /** A fingerprint of the refused content. A write with different content may be accepted. */
   readonly content: string;
   readonly times: number;
   readonly untilMs: number;

@@ -42,11 +42,13 @@ export class Reporter {
     this.#log = log;
   }
 
-  /** The new status, including the fields that a `Record` action sets and the blockers of the next action. */
+  /**
+   * The new status, including the fields that a `Record` action sets. If the action failed before, the plan says why.
+   */
   statusOf({ view, decision: decided }: DecidedView): RaftClusterStatus {
     const { status } = view.cluster;
     const { action, plan, skipped } = decided;
-    // The plan already reports a skipped action that is being retried.
+    // For the retry of a skipped action, the plan already reports the earlier failure.
     const isRetry = skipped.some((one) => one.action === action);
     const blocked = action === null || isRetry ? null : this.#memory.blockedActions.find(action);
     const decision = blocked === null ? decided : { ...decided, plan: blockedPlan(plan, blocked.problem) };
@@ -67,7 +69,7 @@ export class Reporter {
     return written;
   }
 
-  /** Writes a problem to the status as a blocker of the plan. */
+  /** Adds a problem to `status.plan.blockers`. */
   async showProblem({ view, decision }: DecidedView, cluster: RaftCluster, problem: string): Promise<void> {
     const plan = blockedPlan(decision.plan, problem);
     // Start from the stored status, which omits the fields of a `Record` action that failed.

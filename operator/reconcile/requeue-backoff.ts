@@ -1,4 +1,7 @@
-/** Prevents hot loops when an action has no effect or the reconciliation of a RaftCluster makes no progress. */
+/**
+ * Prevents hot loops when an action has no effect, or when reconciliations keep ending with a stale view. A stale view
+ * is a write that the API server rejects because the operator's copy of the object is outdated.
+ */
 import type { Action } from '../decide/types.ts';
 
 const FIRST_MS = 250;

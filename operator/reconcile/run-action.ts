@@ -110,8 +110,8 @@ export async function runAction(
   const againAfterMs = requeueBackoff.afterAction(action) + (outcome.kind === 'Superseded' ? STALE_VIEW_MS : 0);
   const isRepeated =
     requeueBackoff.repetitions >= MAX_REPETITIONS && (patches.has(action.kind) || outcome.kind !== 'Done');
-  // Keep the action marked as ineffective, because the response does not show whether the retry had an effect. If the
-  // retry worked, the rules will stop requesting the action, and the mark is then dropped.
+  // An ineffective action stays blocked after a retry, because the response does not show whether the retry had an
+  // effect. If it did, the rules stop requesting the action, and `blockedActions` then forgets it.
   if (isRepeated || blockedActions.find(action)?.cause === 'Ineffective') {
     const problem =
       outcome.kind === 'Done' ? 'the API server accepts the change, but does not keep it' : stableMessage(outcome.why);

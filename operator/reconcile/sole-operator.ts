@@ -18,7 +18,7 @@ export const ASKS_AGAIN_MS = 300_000;
 const GONE_AFTER_MS = 3 * (ASKS_AGAIN_MS + ANSWERS_WITHIN_MS);
 
 export type Ownership =
-  /** This operator is in charge. It must first write `write` to the status. */
+  /** This operator is in charge. Unless `write` is null, the operator must first store it as `status.operator`. */
   | { readonly kind: 'Ours'; readonly write: OperatorInCharge | null }
   /** Another operator is in charge. */
   | {

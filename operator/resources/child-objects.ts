@@ -28,8 +28,8 @@ import type { ChildObject, ResourceContext } from './types.ts';
  * The desired objects in apply order: the pods' dependencies come before the StatefulSets. An owned object of
  * `prunedKinds` that is not in this list should be deleted.
  *
- * Each StatefulSet keeps the `replicas` of the live one. Apply it with the resourceVersion that `context` was read at,
- * because a late apply would otherwise revert a `ScaleSet` action.
+ * Each StatefulSet keeps the `replicas` of the live one. Apply the StatefulSet with the resourceVersion that `context`
+ * was read at, because a late apply would otherwise revert a `ScaleSet` action.
  */
 export function childObjects(
   cluster: RaftCluster,

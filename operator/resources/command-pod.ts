@@ -76,7 +76,10 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
   };
 }
 
-/** Runs a pod under the members' service account. On OpenShift, that account has the SCC that allows user 65532. */
+/**
+ * Runs a pod under the members' service account. On OpenShift, that account has the security context constraint (SCC)
+ * that allows user 65532.
+ */
 export function withMemberAccount({ spec: { podTemplate } }: RaftCluster, pod: PodSpec): PodSpec {
   const { serviceAccountName } = podTemplate;
   return serviceAccountName === undefined ? pod : { ...pod, serviceAccountName };

@@ -1,7 +1,7 @@
 /**
- * The Job of `kubectl quorate drill`. It runs the writers (test clients) next to the members. They finish on their own,
- * even if the CLI exits. If the cluster has backups, the Job first restores the newest one inside its pod, so that the
- * drill never disrupts a cluster that cannot be restored.
+ * The Job of `kubectl quorate drill`, which tests a cluster under faults. The Job runs the writers (test clients) next
+ * to the members. The writers finish on their own, even if the CLI exits. If the cluster has backups, the Job first
+ * restores the newest one inside its pod, so that the drill never disrupts a cluster that cannot be restored.
  */
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
@@ -55,7 +55,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
     spec: {
-      // No retries: a second attempt would start in the middle of the fault that ended the first.
+      // No retries: a second attempt would start in the middle of the fault that ended the first attempt.
       backoffLimit: 0,
       activeDeadlineSeconds: DAY_SECONDS + Math.ceil(forMs / 1000),
       ttlSecondsAfterFinished: KEPT_SECONDS,
@@ -104,7 +104,7 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
   };
 }
 
-/** Space for the replayed store, its snapshot file and the data directory. Each is at most the size of a volume. */
+/** Space for the restored store, its snapshot file and the data directory. Each is at most the size of a volume. */
 function scratchSizeLimit({ spec, status }: RaftCluster): string {
   return String(3 * quantityValue(status.volumeSize ?? spec.storage.size)!);
 }

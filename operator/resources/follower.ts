@@ -25,8 +25,8 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   if (source === null) return null;
   const { endpoints, mode, secretName } = source;
   // Do not allow a switchover until the status records the source. A switchover from a small source takes under a
-  // second, so it could finish before the operator sees the standby state. The result would then look like a cluster
-  // that was never a standby.
+  // second, so it could finish before the operator sees that the cluster is a standby. The operator would then never
+  // record the switchover.
   const isWrittenDown = cluster.status.follow !== undefined;
   const members = memberParts(cluster, undefined);
   const secret =

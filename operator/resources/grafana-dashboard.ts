@@ -20,7 +20,7 @@ export const grafanaDashboardKind: Kind<GrafanaDashboard> = {
   namespaced: true,
 };
 
-/** Shows one cluster, whereas the dashboard in the Helm chart shows any cluster that its reader selects. */
+/** The dashboard for this one cluster. In the Helm chart's dashboard, the user selects the cluster instead. */
 export function grafanaDashboard(cluster: RaftCluster): GrafanaDashboard {
   const { name } = cluster.metadata;
   return {

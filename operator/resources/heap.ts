@@ -16,6 +16,7 @@ export function heapOptions({ limits }: RaftClusterSpec['resources']): string | 
 }
 
 /**
- * A member does not start with a smaller heap. If the memory limit is too low even for this, the user must raise it.
+ * The smallest heap with which a member starts. If the memory limit is too low even for this heap, the user must raise
+ * the limit.
  */
 const MIN_MIB = 64;

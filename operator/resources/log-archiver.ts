@@ -26,10 +26,10 @@ export function logArchiver(cluster: RaftCluster, { image }: Pick<DesiredState, 
     spec: backupPod(cluster, backup, image, ['follow', `--health-port=${archiverPort}`]),
     probes: {
       readinessProbe: { httpGet, periodSeconds: 5 },
-      // The archiver reads its certificates only at startup, so it needs a restart once they expire.
+      // The archiver reads its certificates only at startup, so this probe restarts it once they have expired.
       livenessProbe: { httpGet, periodSeconds: 60, failureThreshold: 10 },
     },
   });
-  // The Deployment changes with the members' image and is never rolled back on its own.
+  // Keep little history: the Deployment follows the members' image and is never rolled back separately.
   return { ...deployment, spec: { ...deployment.spec!, revisionHistoryLimit: 1 } };
 }

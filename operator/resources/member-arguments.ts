@@ -19,8 +19,8 @@ export const paths = {
 } as const;
 
 /**
- * The pod's grace period is the sum of these two timeouts plus 20 s for the container runtime, so that SIGKILL
- * interrupts neither step.
+ * The timeouts of the preStop hook and of the shutdown after SIGTERM. The pod's grace period is their sum plus 20 s for
+ * the container runtime, so that SIGKILL interrupts neither step.
  */
 export const prestopTimeoutSeconds = 30;
 export const stopTimeoutSeconds = 10;
@@ -88,7 +88,7 @@ function settings({ config, storage }: RaftClusterSpec): Readonly<Record<string,
     'election-timeout': `${config.electionTimeoutMilliseconds}ms`,
     'request-timeout': `${config.requestTimeoutMilliseconds}ms`,
     'max-request-size': size(maxRequest),
-    // Must be at least the largest request, which may be larger than the member's default of 32 MiB.
+    // Must be at least the maximum request size, which may exceed this flag's default of 32 MiB.
     'max-appends-in-flight-size': size(Math.max(maxRequest, 32 * MIB)),
     'max-log-size': size(maxLog),
     'log-tail-size': size(maxLog / 4),

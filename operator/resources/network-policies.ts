@@ -50,7 +50,8 @@ export function networkPolicies(
         from: [members, commands, operator, ...(spec.networkPolicy.clientsFrom as readonly Peer[])],
         ports: [tcp(ports.client)],
       },
-      // Initial members fetch a restored snapshot on the same port, from a pod with the cluster's label.
+      // This rule also lets the initial members fetch a snapshot from the restore pod, which has the cluster's label
+      // and listens on the peer port.
       { from: [members], ports: [tcp(ports.peer)] },
       // Open to all: the port only reports status, and blocking a kubelet or Prometheus would break members or alerts.
       { ports: [tcp(ports.health)] },

@@ -47,8 +47,8 @@ export function podMonitor(cluster: RaftCluster): PodMonitor {
 }
 
 /**
- * etcd's alerts select `job=~".*etcd.*"`. Readers keep their job, because etcdInsufficientMembers expects every target
- * to be a voter.
+ * Sets the `job` label of the voters, because etcd's alerts select `job=~".*etcd.*"`. Read replicas keep their label,
+ * because etcdInsufficientMembers expects every target to be a voter.
  */
 function etcdJob({ metadata: { namespace, name } }: RaftCluster): Relabeling {
   return {

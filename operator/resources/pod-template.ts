@@ -46,8 +46,8 @@ type TemplateState = Pick<DesiredState, 'image'>;
 export function templateHash(cluster: RaftCluster, desired: TemplateState, set: names.SetName): string {
   const storage = { ...cluster.spec.storage, size: '1Gi' };
   const resized = { ...cluster, spec: { ...cluster.spec, storage } };
-  // This variable is an exception. Existing clusters have hashes that include it, so omitting it would restart their
-  // pods.
+  // Only `kubectl exec` needs QUORATE_ENDPOINTS, but it is hashed anyway. The hashes of existing clusters include the
+  // variable, so omitting it would restart their pods.
   return hashOf(templateWith(resized, desired, set, nothingToRestore, [endpointsVariable(cluster, 'localhost')]));
 }
 
@@ -150,7 +150,10 @@ function memberContainer(
   };
 }
 
-/** Includes the user's variables and mounts, because the server may use a private CA or be behind a proxy. */
+/**
+ * The init container that fetches the snapshot. It gets the user's variables and mounts, because the server with the
+ * snapshot may use a private CA or be behind a proxy.
+ */
 function fetchContainer(
   cluster: RaftCluster,
   image: string,
@@ -162,7 +165,7 @@ function fetchContainer(
     ...quorateContainer(cluster, image),
     name: fetchContainerName,
     args: [...args],
-    // This is how the fetch report reaches the status. An older image ignores the variable.
+    // The operator reads the command's report from the termination message. An older image ignores the variable.
     env: [...podVariables, { name: 'QUORATE_REPORT_FILE', value: '/dev/termination-log' }, ...(given.env as Variables)],
     resources: resources as NonNullable<Container['resources']>,
     volumeMounts: [...restoreMounts, ...mounts, ...(given.volumeMounts as NonNullable<Container['volumeMounts']>)],
@@ -178,8 +181,8 @@ function execVariables(cluster: RaftCluster): Variables {
 }
 
 /**
- * Points the CLI to the client port only. The CLI's default endpoints include the port that a member pod uses for
- * health checks.
+ * Points the CLI to the client port only. By default, the CLI would also try the port that a member pod uses for health
+ * checks.
  */
 function endpointsVariable(cluster: RaftCluster, host: string): Variables[number] {
   return { name: 'QUORATE_ENDPOINTS', value: `${clientScheme(cluster)}://${host}:${names.ports.client}` };

@@ -41,14 +41,15 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     ],
     mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
-  // All initial members must fetch from the same pod, because two restore pods can produce different states. Two pods
-  // exist briefly while one of them terminates.
+  // All initial members must fetch from the same pod, because two restore pods can produce different states. A second
+  // pod exists only briefly, while the old one terminates.
   return singlePodDeployment(cluster, restorerName(cluster.metadata.name), {
     labels: { ...clusterLabels(cluster), [labels.task]: 'restore' },
     annotations: { [annotations.snapshot]: archiveText(archive) },
     spec: serviceAccountName === undefined ? spec : { ...spec, serviceAccountName },
-    // The pod listens once the snapshot is ready. A TCP probe would pass too early, because Linkerd's proxy accepts
-    // connections on every port. Older images respond to this path with the snapshot, which also passes the probe.
+    // The pod starts listening once the snapshot is ready. The probe uses HTTP, because a TCP probe would pass too
+    // early with Linkerd, whose proxy accepts connections on every port. Older images have no /readyz, but respond to
+    // any path with the snapshot, so they pass too.
     probes: { readinessProbe: { httpGet: { path: '/readyz', port: ports.peer }, periodSeconds: 1, timeoutSeconds: 5 } },
   });
 }
@@ -57,7 +58,7 @@ function targetOf({ time, revision }: ArchiveToRestore): string {
   return time ?? String(revision ?? 'latest');
 }
 
-/** Space for the replayed store and its snapshot file. Each is at most the size of a member's volume. */
+/** Space for the restored store and its snapshot file. Each is at most the size of a member's volume. */
 function scratchSizeLimit({ spec }: RaftCluster): string {
   return String(2 * quantityValue(spec.storage.size)!);
 }

@@ -7,7 +7,10 @@ type Field = 'labels' | 'annotations';
 type Metadata = Pick<ObjectMeta, Field>;
 type FieldPatch = Readonly<Record<string, string | null>>;
 
-/** The template's labels and annotations, plus a record of their keys, so that keys removed from the template can be deleted. */
+/**
+ * The template's labels and annotations, plus an annotation that lists their keys. With that list, the operator can
+ * later delete the keys that the user removes from the template.
+ */
 export function templateMetadata(template: SecretTemplate = {}): Record<Field, Readonly<Record<string, string>>> {
   const fields = { labels: template.labels ?? {}, annotations: template.annotations ?? {} };
   const keys = (['labels', 'annotations'] as const)

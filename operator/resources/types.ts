@@ -4,8 +4,8 @@ import type { Kind, KubeObject } from '../kube/types.ts';
 
 export type ResourceContext = {
   /**
-   * The live StatefulSets; null for one that does not exist. The builders preserve their size, which only a separate
-   * action changes, and their claim templates, which are immutable.
+   * The live StatefulSets; null for one that does not exist. The builders preserve a StatefulSet's size, which only the
+   * `ScaleSet` action changes, and its immutable claim template.
    */
   readonly sets: Readonly<Record<SetName, LiveSet | null>>;
   /** The pod that `DesiredState.leaderPod` names; null if there is none or it has no IP address yet. */
@@ -24,7 +24,7 @@ export type LiveSet = {
   readonly start: number;
   /** `spec.volumeClaimTemplates[0].spec.resources.requests.storage`. */
   readonly claimSize: string;
-  /** The uid of the RaftCluster that its claim template names. */
+  /** The RaftCluster UID in the owner annotation of the StatefulSet's claim template. */
   readonly claimOwnerUid: string;
 };
 

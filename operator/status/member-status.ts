@@ -25,7 +25,7 @@ export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): 
 
 function statusOfInstance(view: ClusterView, instance: Instance, before: MemberStatus | undefined): MemberStatus {
   const { name, pod, volume, answer } = instance;
-  // Without a configuration, fall back to the member's own view of its identity.
+  // If the Raft configuration could not be read, use the member list that this member reports.
   const member = instance.member ?? (view.configuration === null ? memberIn(answer?.members, name) : null);
   const incarnation = instance.incarnation ?? member?.incarnation;
   const memberId = member?.id ?? answer?.member_id ?? volume?.memberId ?? undefined;
@@ -80,7 +80,7 @@ function notReadyReason({ pod, answer, differs }: Instance): string {
   return differs ? 'DataDiffers' : 'NotReady';
 }
 
-/** The time at which the state was first observed. The field is omitted while the state does not hold. */
+/** The time at which the member's loss, or that of its disk, was first observed. Omitted while `isSo` is false. */
 function since<Field extends 'lostSince' | 'diskLostSince'>(
   field: Field,
   isSo: boolean,

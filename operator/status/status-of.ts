@@ -55,8 +55,8 @@ const finders: Readonly<Record<ConditionType, Finder>> = {
 };
 
 /**
- * @param previous the current status, including the fields of this reconciliation's `Record`. Recorded intents are
- * preserved, as are the timestamps of unchanged conditions and plans.
+ * @param previous the current status, including the fields that this reconciliation's `Record` action sets. The result
+ * keeps the fields that it does not compute, and the timestamps of unchanged conditions and plans.
  */
 export function statusOf(view: ClusterView, decision: Decision, previous: RaftClusterStatus): RaftClusterStatus {
   const members = memberStatuses(view, previous);
@@ -104,8 +104,8 @@ function lastGoodImage({ view, members, previous }: Facts): string | undefined {
 }
 
 /**
- * The capacity in bytes of the smallest desired volume; null if unknown. Volumes can differ in size, because an
- * expansion can fail and be reverted for some volumes but succeed for the others.
+ * The capacity in bytes of the smallest volume that the spec requires; null if unknown. Volumes can differ in size,
+ * because an expansion can fail and be reverted for some volumes but succeed for the others.
  */
 function smallestVolume(facts: Facts): number | null {
   const sizes = volumesOf(facts).flatMap(({ capacityBytes }) => capacityBytes ?? []);

@@ -1,7 +1,7 @@
 /**
  * Decides which logins of a RaftUser are valid. A login is a numbered user in the Quorate cluster (see names.ts).
  *
- * Only the RaftUser's status and Secret show that a login was issued to it, because both are tied to its UID. The
+ * Only the status and the Secret prove that a login was issued to this RaftUser, because both are tied to its UID. The
  * cluster's user list is not reliable: it may hold the logins of a deleted RaftUser with the same name, or revoked
  * logins that a restore brought back.
  */
@@ -30,7 +30,8 @@ export function validLogins(
   if (spec.authentication === 'Certificate') return [firstLogin(id, uid)];
   const current = secret === null ? undefined : loginIn(secret.texts, id)?.user;
   const issued = issuedLogins(user, secret, storedLogins(id, stored), wasStandby);
-  // A missing Secret starts a rotation: the newest login becomes the previous one.
+  // If the Secret is missing, the operator issues a new login. The newest existing login stays valid as the previous
+  // one.
   if (current === undefined) return issued.slice(0, 1);
   // Keep no previous login for a user-supplied password, because the replaced password would stay valid.
   if (spec.passwordSecretRef !== undefined) return [current];
@@ -43,8 +44,8 @@ function issuedLogins(
   present: readonly string[],
   wasStandby: boolean,
 ): readonly string[] {
-  // After a switchover, applications still use the logins from the source cluster. All existing logins are valid,
-  // because revocations were replicated too.
+  // After a switchover, applications still use the logins from the source cluster. Every login that exists is valid,
+  // because the standby also replicated the source's revocations.
   if (status.awaitsSwitchover === true && wasStandby) return present.filter((login) => isLoginOf(id, login));
   if (status.logins !== undefined) return status.logins.filter((login) => isLoginOf(id, login));
   // Earlier operator releases recorded no logins in the status. They kept the Secret's login and the login with the

@@ -1,8 +1,9 @@
 /**
- * The names of a RaftUser's users and roles in the cluster. The operator manages every name with this prefix and no others.
+ * The names of a RaftUser's users and roles in the cluster. The operator manages exactly the names that start with
+ * `userPrefix`.
  *
- * Each password is a separate numbered user, called a login, so that the previous password can stay valid during a rotation. All
- * logins of a RaftUser share one role. All certificates of a RaftUser share one login.
+ * Each password is a separate numbered user, called a login, so that the previous password can stay valid during a
+ * rotation. All logins of a RaftUser share one role. All certificates of a RaftUser share one login.
  */
 import { hash } from 'node:crypto';
 import type { PrefixLimit } from '../members/users.ts';
@@ -13,7 +14,10 @@ const MAX_LOGIN_NUMBER = 999_999_999;
 
 type ObjectName = { readonly namespace: string; readonly name: string };
 
-/** `NAME` in the cluster's namespace and `NAME@NAMESPACE` elsewhere. Kubernetes names cannot contain `@`, so IDs never collide. */
+/**
+ * The ID of a RaftUser: `NAME` in the cluster's namespace and `NAME@NAMESPACE` elsewhere. Kubernetes names cannot
+ * contain `@`, so IDs never collide.
+ */
 export function userIdOf({ namespace, name }: ObjectName, clusterNamespace: string): string {
   return namespace === clusterNamespace ? name : `${name}@${namespace}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Plans the steps that reconcile one RaftUser, in execution order. If the operator crashes between two steps, the next reconciliation
- * plans the rest.
+ * Plans the steps that reconcile one RaftUser, in execution order. If the operator crashes between two steps, the next
+ * reconciliation plans the rest. A login is a numbered user in the Quorate cluster (see names.ts).
  *
  * Revocation is planned separately from provisioning, so that it still runs when provisioning is paused or blocked.
  */
@@ -43,7 +43,7 @@ export type Credential =
   | { readonly kind: 'Password'; readonly generate: () => string }
   | { readonly kind: 'Certificate'; readonly certificate: ClientCertificate };
 
-/** Deletes the logins that are no longer valid, and withdraws the permissions that are no longer requested or allowed. */
+/** Deletes the logins that are no longer valid, and revokes permissions that are no longer requested or allowed. */
 export function revocationSteps({ user, permissions, secret, stored, wasStandby }: UserState): readonly UserStep[] {
   const role = roleOf(user.id);
   const logins = validLogins(user, secret, stored, wasStandby);
@@ -51,8 +51,8 @@ export function revocationSteps({ user, permissions, secret, stored, wasStandby 
   const present = stored.roles.get(role) ?? [];
   return [
     ...loginRemoval(user.id, stored, logins).map(changeUsers),
-    // Apply the grants along with the revocations, so that replacing a prefix with a wider one does not lock the
-    // application out.
+    // If any permission is revoked, grant the new permissions at the same time. Otherwise, replacing a prefix with a
+    // wider one would lock the application out.
     ...(withdrawsAccess(wanted, present) ? roleChanges(role, wanted, present).map(changeUsers) : []),
     ...recordLogins(user, logins),
   ];
@@ -137,7 +137,10 @@ export function loginRemoval(id: string, stored: StoredUsers, except: readonly s
     .map((user) => ({ kind: 'DeleteUser', user }));
 }
 
-/** Removes the logins, quotas and role of a RaftUser. The role goes last, because `orphanedIds` finds the quotas through it. */
+/**
+ * Removes the logins, quotas and role of a RaftUser. The role goes last, so that `orphanedIds` still finds the RaftUser
+ * ID if the removal is interrupted.
+ */
 export function fullRemoval(id: string, stored: StoredUsers): readonly UserChange[] {
   const role = roleOf(id);
   return [

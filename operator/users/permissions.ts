@@ -18,7 +18,7 @@ export function permissionsOf(requested: readonly UserPermission[]): readonly Pe
   return [...byRange.values()];
 }
 
-/** The changes that give the role exactly the wanted permissions. Grants precede revocations to avoid a gap in access. */
+/** The changes that give the role exactly the wanted permissions. Grants come first, to avoid a gap in access. */
 export function roleChanges(
   role: string,
   wanted: readonly Permission[],

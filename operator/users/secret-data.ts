@@ -1,6 +1,6 @@
 /**
- * The contents of a RaftUser's Secret: the environment variables that etcdctl and `quorate` read, so that a pod only needs `envFrom`.
- * Certificates are files, so TLS also requires mounting the Secret.
+ * The contents of a RaftUser's Secret. Its keys are the environment variables that etcdctl and `quorate` read, so a pod
+ * only needs `envFrom`. Certificates are files, so TLS also requires mounting the Secret.
  */
 import { X509Certificate } from 'node:crypto';
 import { isLoginOf } from './names.ts';
@@ -28,7 +28,7 @@ export type UserSecret = {
   readonly hasCurrentMetadata: boolean;
 };
 
-/** The mount path that the variables assume. */
+/** Where the pod must mount the Secret. The certificate variables point to files in this directory. */
 const MOUNT_PATH = '/etc/quorate';
 const fileOf = (key: string): string => `${MOUNT_PATH}/${key}`;
 

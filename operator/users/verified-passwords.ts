@@ -1,4 +1,7 @@
-/** Remembers which passwords one cluster has accepted, because each check costs a member tens of milliseconds of CPU time. */
+/**
+ * Remembers which passwords one cluster has accepted, because each password check costs a member tens of milliseconds
+ * of CPU time.
+ */
 import { hash } from 'node:crypto';
 import type { Login } from './secret-data.ts';
 

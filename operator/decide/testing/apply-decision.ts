@@ -98,7 +98,10 @@ function apply(world: World, effect: Effect): void {
   }
 }
 
-/** Sends the record to the running initial members in these slots. The others get it from a later action, or never. */
+/**
+ * Sends the bootstrap record to the running initial members that `slots` names. The other initial members get it from a
+ * later action, or never.
+ */
 function bootstrapCluster(world: World, { record, members, slots }: Extract<Effect, { kind: 'Formed' }>): void {
   for (const slot of slots) {
     const directory = directoryOf(world, slot);
@@ -126,6 +129,6 @@ function recoverAlone(world: World, { slot, clusterId }: Extract<Effect, { kind:
   directory.grant = { kind: 'Survivor', clusterId, id };
   const nextId = (world.rafts[former]?.nextId ?? id) + 1;
   const marks = (world.rafts[former]?.marks ?? []).filter((mark) => mark === 0 || mark === id);
-  // The keys and their origin are preserved.
+  // The recovered cluster keeps `hasKeys` and `following` of the former cluster.
   world.rafts[clusterId] = { ...world.rafts[former], configIndex: 1, members: [self], nextId, leader: id, marks };
 }

@@ -109,7 +109,7 @@ export function violationsOf(action: Action, world: World): string[] {
   }
 }
 
-/** Checks that a status write never clears `hasFormed` or replaces the bootstrap record. */
+/** Checks that a status write never clears `hasFormed` and never replaces the bootstrap record. */
 function forgotten(world: World, status: Partial<World['status']>): string[] {
   const { hasFormed, founding } = world.status;
   const problems: string[] = [];
@@ -119,7 +119,10 @@ function forgotten(world: World, status: Partial<World['status']>): string[] {
   return problems;
 }
 
-/** Checks that a switchover is not recorded too early. Recording it removes the pod that performs the switchover. */
+/**
+ * Checks that a switchover is not recorded too early. Once it is recorded, the operator removes the pod that performs
+ * the switchover.
+ */
 function notTakenOver({ rafts, status }: World, { follow }: Partial<World['status']>): string[] {
   const isFollowing = rafts[status.clusterID ?? '']?.following !== undefined;
   return follow?.state === 'TakenOver' && isFollowing ? ['a cluster that follows is said to have taken over'] : [];

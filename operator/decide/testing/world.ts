@@ -72,7 +72,7 @@ export type World = {
   pods: Record<string, PodModel>;
   volumes: Record<string, Volume>;
   rafts: Record<string, Raft>;
-  /** How long members have not participated. `Long` exceeds the threshold. */
+  /** How long each lost member has been unavailable. `Long` exceeds `spec.healing.notReadyAfterSeconds`. */
   lost: Record<string, 'Short' | 'Long'>;
   /** Failed nodes, by pod name. */
   deadNodes: Record<string, 'Silent' | 'OutOfService'>;

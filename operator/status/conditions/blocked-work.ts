@@ -13,7 +13,7 @@ import { type Finding, yes } from './finding.ts';
  */
 const PERSISTENT_ATTEMPTS = 3;
 
-/** The findings are reasons for Degraded, the most important one first. */
+/** Returns the reasons for the Degraded condition, the most important one first. */
 export function blockedWork(facts: Facts): readonly Finding[] {
   const { refused, blocked } = facts.observed;
   const refusedActions = blocked.filter(({ cause }) => cause === 'Refused' || cause === 'Ineffective');

@@ -21,8 +21,8 @@ const BROKEN_AFTER_MS = 60_000;
 const RECENT_OOM_MS = 3_600_000;
 
 /**
- * The condition's reason comes from the most severe finding. Its message also lists all blocked work, so that no
- * finding hides another.
+ * The condition's reason comes from the most severe finding. Its message also lists all blocked work, so that the most
+ * severe finding does not hide that work.
  */
 export const degraded: Finder = (facts) => {
   const blocked = blockedWork(facts);

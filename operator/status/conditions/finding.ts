@@ -11,7 +11,7 @@ export const yes = (reason: string, message: string): Finding => ({ status: 'Tru
 export const no = (reason: string, message: string): Finding => ({ status: 'False', reason, message });
 export const unknown = (reason: string, message: string): Finding => ({ status: 'Unknown', reason, message });
 
-/** Reuses another condition's finding with status True; null unless it has one of these reasons. */
+/** Copies another condition's reason and message, with status True. Null unless the reason is one of `reasons`. */
 export function becauseOf({ reason, message }: Finding, reasons: readonly string[]): Finding | null {
   return reasons.includes(reason) ? yes(reason, message) : null;
 }

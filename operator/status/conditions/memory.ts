@@ -15,8 +15,8 @@ export const memorySufficient: Finder = (facts) =>
   oomKills(facts, DAY_MS) ?? lowLimit(facts) ?? yes('Sufficient', 'No member was OOMKilled in the last day.');
 
 /**
- * Reports the members that were OOMKilled in the last `withinMs`. The record is cleared when the pod is replaced, for
- * example after a change of the limit.
+ * Reports the members that were OOMKilled in the last `withinMs`. Kubernetes forgets an OOM kill when the pod is
+ * replaced, for example after a change of the limit.
  */
 export function oomKills({ observed: { slots, nowMs } }: Facts, withinMs: number): Finding | null {
   const names = slots

@@ -33,10 +33,10 @@ function isAsleep({ observed, cluster, previous }: Facts): boolean {
 
 /**
  * Whether the plan waits only for things outside the operator's control, so that the progress deadline does not apply.
- * The rules declare which waits are unbounded.
+ * `decision.withoutDeadline` lists those waits.
  *
- * While the members are up to date, a refused write (of a PodMonitor, for example) is also exempt. The Degraded
- * condition reports the refusal, which must neither make the cluster unready nor block other clusters' upgrades.
+ * While the members are up to date, a refused write (of a PodMonitor, for example) is also exempt. Such a refusal must
+ * neither make the cluster unready nor block other clusters' upgrades. The Degraded condition reports it.
  */
 function waitsForOthers(facts: Facts): boolean {
   const { observed, previous, decision } = facts;

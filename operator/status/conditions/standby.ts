@@ -21,7 +21,10 @@ const SILENT_AFTER_MS = 120_000;
 
 const NOT_READY_REASONS: readonly string[] = ['AwaitingSource', 'CopyingSource', 'StandbyDiverged'];
 
-/** Ready is False until the cluster holds a complete copy, so that tools which wait for Ready do not start applications too early. */
+/**
+ * Ready is False until the standby holds a complete copy of its source, so that tools which wait for Ready do not start
+ * applications too early.
+ */
 export function standbyNotReady(facts: Facts): Finding | null {
   const status = memberStatusOf(facts);
   if (status === null) {

@@ -53,7 +53,8 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
       instance.volume?.hasGrowthFailed === true &&
       isTooSmallToJoin(view, instance),
   );
-  // Lowering the spec's size does not help if a new member must match the existing members' volumes.
+  // A new member's volume must be as large as those of the existing members, so lowering the size in the spec would not
+  // help.
   if (newMember !== undefined && wantedSizeIn(view, newMember) !== size) {
     return no(
       'GrowthFailed',
@@ -82,7 +83,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   const small = smallerThan(wanted);
   if (small.length > 0) {
     const message = `${listed(small)} ${verb(small, 'is', 'are')} expanding to ${size}.`;
-    // An automatic expansion can take hours in a cloud, and nothing needs to wait for it.
+    // The condition stays True during an automatic expansion, which can take hours in a cloud and blocks nothing.
     return isBelowSpec ? no('Growing', message) : yes('Growing', message);
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
