@@ -17,7 +17,7 @@ export type EtcdRules = {
   readonly authorize: Authorize;
   /** Wraps the handler of the client listeners. */
   readonly forClients: (serve: RequestListener) => RequestListener;
-  /** Reduces the handler of the client listeners to the paths of `--listen-metrics-urls`. */
+  /** Restricts the handler of the client listeners to the paths that `--listen-metrics-urls` serves. */
   readonly forMetrics: (serve: RequestListener) => RequestListener;
 };
 
@@ -50,17 +50,23 @@ export function etcdRules({ origins, hosts }: EtcdAccess, member: Member, timeou
   };
 }
 
-/** Only these paths get CORS headers. Quorate's own API accepts client certificates, which browsers send unasked. */
+/**
+ * Only etcd's paths get CORS headers. Quorate's own API gets none, because it accepts client certificates, which a
+ * browser would send automatically for a page of any origin.
+ */
 const ETCD_PATHS = /^\/(?:v3|v3beta|version|metrics|health|livez|readyz)(?:[/?]|$)/;
 
-/** These calls work on a member without a cluster, which has no users to check the caller against. */
+/**
+ * Disabled routes, and the etcd flags that replace them. The routes work on a member without a cluster, which has no
+ * users and so could not authenticate the caller.
+ */
 const REPLACED_BY_FLAGS: ReadonlyMap<string, string> = new Map([
   ['/v1/bootstrap', '--initial-cluster'],
   ['/v1/join', '--initial-cluster-state existing'],
   ['/v1/recover', '--force-new-cluster'],
 ]);
 
-/** These correspond to etcd's Status and MemberList, which require a user. */
+/** Routes that require an authenticated user, like their etcd equivalents Status and MemberList. */
 const FOR_USERS: ReadonlySet<string> = new Set(['/v1/status', '/v1/events', '/v1/cluster']);
 
 function authorize(exchange: Exchange, { path, access }: Route): void {

@@ -60,7 +60,7 @@ const READY_POLL_MS = 20;
 
 export type Log = Observer['log'];
 
-/** What a command line adds to the member's life cycle. */
+/** Hooks through which a command, such as `quorate etcd`, customizes the member's startup. */
 export type MemberHooks = {
   /** Returns the file descriptors to log to. The default is standard error. */
   readonly openLogOutputs?: () => readonly number[];
@@ -127,7 +127,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   }
   const { peerTls, clientTls } = tls;
   const drain = new Drain();
-  // Open the health port before reading any data, so that probes do not mistake a long replay for a hung process.
+  // Open the health port before reading any data, so that probes do not mistake a long log replay for a hung process.
   const health = await startHealth(config, addresses, drain, logger.log);
   const metrics = await memberMetrics(config);
   const onFatal = (error: unknown): void => {
@@ -236,7 +236,7 @@ async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
 }
 
 /**
- * @returns the bootstrap that etcd's data requires, if any
+ * @returns the bootstrap mode that completes the import, or null to use the configured mode
  * @throws ConfigError if the data directory holds etcd data that the member cannot use
  */
 async function importEtcd(
@@ -352,7 +352,10 @@ async function startHealth(
   });
 }
 
-/** Unlike /readyz, this disregards alarms, so that a supervisor does not restart a member that needs repair. */
+/**
+ * Calls `onReady` once the member has caught up with a leader. Unlike /readyz, this disregards alarms, so that a
+ * supervisor does not restart a member that needs repair.
+ */
 function whenReady(member: LocalMember, signal: AbortSignal, onReady: () => void): void {
   if (signal.aborted) return;
   const { phase } = member;

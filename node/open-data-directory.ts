@@ -9,7 +9,7 @@ import type { DataDirectory } from './storage/types.ts';
 import type { Engine } from './store/engine.ts';
 
 type OpenOptions = {
-  /** Changes the rows of a snapshot before they become a cluster's initial state. */
+  /** Changes the data of a restored snapshot before it becomes a cluster's initial state. */
   readonly amendState?: (engine: Engine) => Promise<void>;
   readonly sendsRowsOnly?: boolean;
 };

@@ -45,7 +45,7 @@ export async function downloadSnapshot(options: DownloadOptions): Promise<void> 
       options.log('warn', 'snapshot_download_broke', { received_bytes: progress.sizeBytes, reason: problem });
       await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
-    // If the server switched to a shorter version, the file still has excess bytes from the earlier one.
+    // If the snapshot on the server was replaced by a shorter one between attempts, this file still has excess bytes.
     await file.truncate(progress.sizeBytes);
   } finally {
     await file.close();

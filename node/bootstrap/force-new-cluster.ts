@@ -1,8 +1,8 @@
 /**
  * etcd's `--force-new-cluster`: a quorum recovery at startup, before the member contacts any peer.
  *
- * The flag is often left in a unit file, where it would split the cluster at the next restart. It therefore takes
- * effect once, and again only after the member has started without it. A marker file records this.
+ * The flag is often left in a unit file, where it would split the cluster at the next restart. A marker file therefore
+ * makes it take effect only once. Starting without the flag deletes the marker.
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -27,7 +27,7 @@ export type ForceNewClusterOptions = {
   readonly log: Observer['log'];
 };
 
-/** @throws ConfigError if this member cannot be the survivor */
+/** @throws ConfigError if the cluster cannot be recovered from this member's data */
 export async function forceNewCluster({ isSet, path, open, log }: ForceNewClusterOptions): Promise<void> {
   const marker = join(path, MARKER);
   if (!isSet) return rm(marker, { force: true });
@@ -46,7 +46,7 @@ export async function forceNewCluster({ isSet, path, open, log }: ForceNewCluste
   } finally {
     await directory?.close();
   }
-  // After a crash before this write, the member is already alone, so the next start changes nothing.
+  // A crash before the marker is written is harmless: the next start finds a single-member cluster and changes nothing.
   await writeRecordFile(systemDisk, path, MARKER, Buffer.alloc(0));
 }
 

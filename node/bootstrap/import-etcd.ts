@@ -1,10 +1,10 @@
 /**
  * Imports etcd's data directory at the first start of `quorate etcd`, and verifies at every later start that etcd has
- * not run on it since.
+ * not run on that directory since.
  *
- * The import ends with the atomic write of the bootstrap record. Until then the member has no data, and the next start
- * begins again. A marker next to the member's directory then records the import, so that etcd's outdated files are not
- * imported again if that directory is lost.
+ * The import takes effect atomically, when the bootstrap record (the cluster's ID and initial members) is written. If
+ * it is interrupted earlier, the next start repeats it. Afterward, a marker file is written next to the member's
+ * directory. If that directory is later lost, the marker prevents a second import of etcd's outdated files.
  */
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
@@ -49,11 +49,12 @@ const FINGERPRINT_FORMAT = 1;
 const MARKER_SUFFIX = '.imported';
 const SNAPSHOT_NAME = 'import.snapshot';
 const SCRATCH_NAME = 'import-scratch';
-/** Covers the log's first segment and RocksDB's own files. */
+/** Extra disk space for the Raft log's first segment and RocksDB's own files. */
 const SPARE_BYTES = 64 << 20;
 
 /**
- * @returns the bootstrap that completes the import, if the data was restored for a cluster of several members
+ * @returns the settings for bootstrapping with the other members, if etcd's directory was restored from a snapshot for
+ * a cluster of several members; otherwise null
  * @throws ConfigError with the reason and the remedy, if the member must not start
  */
 export async function importEtcdData(options: ImportOptions): Promise<PeerBootstrap | null> {
@@ -141,7 +142,7 @@ async function bootstrapAlone(
     },
   });
   try {
-    // The cluster gets a new ID because its Raft term starts over, which clients would take for a stale member.
+    // The Raft term starts over. Under the old cluster ID, clients would take the lower term for a stale member.
     const clusterId = randomBytes(8).toString('hex');
     await restoreDirectories(snapshot, clusterId, [{ member: options.self, directory: opened }], () => undefined);
   } finally {
@@ -161,7 +162,9 @@ async function convert(backend: Backend, sha256: Buffer, { directory, signal, lo
   return snapshot;
 }
 
-/** An unreadable record counts as data. The member reports the damage when it opens the directory. */
+/**
+ * Whether the directory has a member's data. A damaged directory counts: the member reports the damage on opening it.
+ */
 async function hasOwnData(directory: string): Promise<boolean> {
   try {
     const record = await readDirectoryRecord(systemDisk, directory);
@@ -192,14 +195,14 @@ async function assertUnchanged(
   );
 }
 
-/** Null for a directory of `quorate node`, whose parent does not belong to the member. */
+/** The marker file's path. Null for a directory of `quorate node`, because the member must not write to its parent. */
 function markerOf({ dataDirectory, directory }: ImportOptions): string | null {
   return directory === dataDirectory ? null : directory + MARKER_SUFFIX;
 }
 
 async function markImported(fingerprint: Fingerprint, options: ImportOptions): Promise<void> {
   const marker = markerOf(options);
-  // A restart usually writes nothing, so that it works on a full disk.
+  // Do not rewrite an unchanged marker, so that the member can restart on a full disk.
   if (marker === null || isDeepStrictEqual(await readFingerprint(marker), fingerprint)) return;
   await writeRecordFile(systemDisk, dirname(marker), basename(marker), encodeRecord(fingerprint, FINGERPRINT_FORMAT));
 }

@@ -1,4 +1,4 @@
-/** Decides when the process ends because its member no longer participates. etcd exits where a member would park. */
+/** Ends the process, as etcd does, when the member stops participating in its cluster (the `Parked` state). */
 import { ConfigError } from '../config/parse-config.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';

@@ -32,14 +32,16 @@ import {
 const POLL_MS = 100;
 /** How long a majority waits for the remaining initial members. Those that start later join the running cluster. */
 const STRAGGLER_WAIT_MS = 3000;
-/** For each of the two steps of a join. Together they stay below the asking member's timeout. */
+/**
+ * The timeout for reading the membership, and for changing it. Both together stay below the joining member's timeout.
+ */
 const JOIN_STEP = { timeoutMs: 2000 };
 
 export class PeerBootstrapper implements InquiryHandler {
   readonly #settings: PeerBootstrap;
   readonly #log: Observer['log'];
   #member: LocalMember | null = null;
-  /** What this member reports while it waits to bootstrap. */
+  /** The status that this member reports to its peers while it waits to bootstrap. */
   #empty: EmptyStatus | null = null;
   /** Serves the peer port until the member has a cluster. */
   #listener: Listener | null = null;
@@ -50,7 +52,7 @@ export class PeerBootstrapper implements InquiryHandler {
   }
 
   /**
-   * Resolves when the member has a cluster and the role that it was added with.
+   * Resolves when the member has a cluster and, if it was added as a voter, has been promoted.
    *
    * @throws ConfigError if it cannot bootstrap or join. The message says what to do.
    */
@@ -72,7 +74,7 @@ export class PeerBootstrapper implements InquiryHandler {
       await this.#form(member, self, network, signal);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
-      // A member that is stopping rejects the record, which is no error.
+      // Report the error only if the member is still waiting for a cluster. A stopping member also rejects the request.
       if (hasNoData(member)) throw new ConfigError([`--initial-cluster: ${error.message}`]);
     } finally {
       await this.releasePort();
@@ -126,7 +128,7 @@ function hasNoData({ phase }: LocalMember): boolean {
   return phase.state === 'Parked' && phase.reason === 'NoData';
 }
 
-/** The intent to vote is replicated, so a member that restarts before its promotion continues here. */
+/** Promotes this member if it was added as a voter. The membership records that, so a restart resumes the promotion. */
 async function promoteWhenCaughtUp(member: LocalMember, signal: AbortSignal): Promise<void> {
   for (let { replica } = member; replica !== null; { replica } = member) {
     const { id, state } = replica;
@@ -173,8 +175,9 @@ async function ask(network: TcpNetworkOptions, peer: InitialPeer, question: Ques
 }
 
 /**
- * Assigns an unclaimed ID to the asking member, and returns the membership. It needs no credentials, because an
- * administrator has already added the peer address. It never adds a member.
+ * Handles a join request, and returns the membership. It can give the caller an unclaimed ID, which is a membership
+ * entry that no running member has taken yet. The caller needs no credentials, because an administrator has already
+ * added its peer address. This function never adds a member.
  */
 async function admit(member: LocalMember, { name, incarnation, peerAddresses, claim }: JoinQuestion): Promise<Answer> {
   try {

@@ -1,4 +1,4 @@
-/** The inquiries (transport/inquiry.ts) with which members bootstrap and join through their peer ports. */
+/** The requests and responses with which members bootstrap and join through their peer ports (transport/inquiry.ts). */
 import { z } from 'zod';
 import type { InitialMember } from '../storage/types.ts';
 
@@ -10,7 +10,7 @@ export type JoinQuestion = {
   readonly name: string;
   readonly incarnation: string;
   readonly peerAddresses: readonly string[];
-  /** Whether to first assign the asking member an unclaimed ID that has one of its peer addresses. */
+  /** Whether the caller asks for the ID of a member that is listed with its peer address but has never started. */
   readonly claim: boolean;
 };
 
@@ -19,10 +19,13 @@ export type EmptyStatus = {
   readonly kind: 'Empty';
   readonly name: string;
   readonly incarnation: string;
-  /** Its `--initial-cluster`, in a canonical order. */
+  /** The member's `--initial-cluster`, in a canonical order. */
   readonly initialCluster: string;
   readonly tokenHash: string;
-  /** The name of the member that it expects to create the bootstrap record; null until it has asked the others. */
+  /**
+   * The member that should create the bootstrap record, in the sender's view. Null until the sender has polled its
+   * peers.
+   */
   readonly coordinator: string | null;
 };
 

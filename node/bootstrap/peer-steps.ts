@@ -1,6 +1,8 @@
 /**
- * Pure decisions of a member without data that knows only the peer URLs of the others. See "Bootstrap through peer
- * URLs" in docs/internals/operator-contract.md.
+ * Pure functions that decide how a member without data bootstraps or joins when it knows only the others' peer URLs.
+ * See "Bootstrap through peer URLs" in docs/internals/operator-contract.md.
+ *
+ * An incarnation is the random ID of a data directory. A member ID is unclaimed until it has an incarnation.
  */
 import { createHash } from 'node:crypto';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
@@ -24,7 +26,10 @@ export type PeerStep =
   | { readonly kind: 'Bootstrap'; readonly record: BootstrapRecord }
   /** A majority agrees. The member waits a little for the others, and then bootstraps without them. */
   | { readonly kind: 'BootstrapSoon'; readonly record: BootstrapRecord; readonly message: string }
-  /** A cluster exists. `claim` is null if no member could confirm that it has this member's bootstrap settings. */
+  /**
+   * A cluster exists. `claim` says whether to ask for an unclaimed ID. It is null if no running member can confirm that
+   * the cluster was bootstrapped with this member's settings.
+   */
   | { readonly kind: 'AskToJoin'; readonly peers: readonly InitialPeer[]; readonly claim: boolean | null };
 
 export function peerAddressesOf({ peerUrls }: InitialPeer): string[] {
@@ -63,7 +68,8 @@ function stepIntoCluster(self: Self, views: readonly PeerView[]): PeerStep {
   const records = running.flatMap(({ clusterId, founders }) =>
     founders === null ? [] : [{ clusterId, founders, snapshotPath: self.settings.snapshotPath ?? null }],
   );
-  // The settings also identify the initial data. If they have changed, the member must get its data from the leader.
+  // The cluster ID is derived from the settings, whose token identifies the initial data. If the ID does not match,
+  // this member's initial data may differ, so it must get its data from the leader.
   const matching = records.find(({ clusterId, founders }) => clusterId === clusterIdOf(self.settings, founders));
   if (matching?.founders.some(({ incarnation }) => incarnation === self.incarnation)) {
     return { kind: 'Bootstrap', record: matching };
@@ -100,8 +106,8 @@ function stepToNewCluster(self: Self, views: readonly PeerView[]): PeerStep {
   const missing = views.filter(({ peer }) => !incarnations.has(peer.name));
   const message = `waiting for ${explain(self, missing)}`;
   if (incarnations.size < quorum) return { kind: 'Wait', message };
-  // Absent members are voters with unclaimed IDs. A record therefore needs a majority of all listed members, and since
-  // a member accepts only one record, at most one record can ever elect a leader.
+  // The record lists absent members as voters too, so electing a leader takes a majority of all listed members. Each
+  // member accepts only one bootstrap record, so two different records can never both elect a leader.
   const founders = [...members]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((member, index) => ({
@@ -115,7 +121,7 @@ function stepToNewCluster(self: Self, views: readonly PeerView[]): PeerStep {
   return missing.length === 0 ? { kind: 'Bootstrap', record } : { kind: 'BootstrapSoon', record, message };
 }
 
-/** Decides on the membership that a quorum confirmed, after the cluster has handled the question. */
+/** Decides whether to join, wait or give up, from the quorum-confirmed membership in the response to a join request. */
 export function joinStep(
   { name, incarnation, peerAddresses }: JoinQuestion,
   { clusterId, members }: Members,
@@ -157,8 +163,8 @@ export function joinStep(
 }
 
 /**
- * The incarnations make the ID unique, even if the same settings are used again. The settings let a member that starts
- * late check that it has the same ones.
+ * Derives the cluster ID. Hashing the incarnations makes it unique, even if the same settings are reused. Hashing the
+ * settings lets a member that starts late check its own settings against the ID.
  */
 function clusterIdOf(settings: PeerBootstrap, founders: readonly InitialMember[]): string {
   const { initialCluster } = emptyStatus({ name: '', incarnation: '', settings }, null);
@@ -166,7 +172,7 @@ function clusterIdOf(settings: PeerBootstrap, founders: readonly InitialMember[]
   return hash(JSON.stringify([settings.token, initialCluster, incarnations])).slice(0, 16);
 }
 
-/** Why an empty member cannot bootstrap together with this one; null if it can, or if it is not empty. */
+/** Why a peer without data cannot bootstrap together with this member. Null if it can, or if it is in another state. */
 function disagreement(self: Self, { peer, answer }: PeerView): string | null {
   if (answer.kind !== 'Empty') return null;
   const own = emptyStatus(self, null);

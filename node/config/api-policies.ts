@@ -15,7 +15,9 @@ export type ApiPolicies = {
   readonly simpleTokenTtlMs: number | null;
   /** `--bcrypt-cost`, from 4 to 31. */
   readonly bcryptCost: number;
-  /** `--max-concurrent-streams`, per HTTP/2 connection. It can only lower the built-in limit, which null selects. */
+  /**
+   * `--max-concurrent-streams`, per HTTP/2 connection. It cannot exceed the built-in limit, and null means that limit.
+   */
   readonly maxConcurrentStreams: number | null;
   /** `--enable-grpc-gateway`: whether the JSON gateway under `/v3` is served. */
   readonly grpcGateway: boolean;

@@ -65,7 +65,7 @@ function jwt(options: Options): AuthTokenSetting | string {
   const publicKeyFile = options['pub-key'] ?? null;
   const privateKeyFile = options['priv-key'] ?? null;
   if (signMethod.startsWith('HS')) {
-    // A user who sets both files expects a key pair. Reject that, so that a public key cannot become the secret.
+    // HMAC has no key pair. Reject pub-key, so that a public key cannot become the secret by mistake.
     if (publicKeyFile !== null)
       return `must not set pub-key with ${signMethod}, which uses only the secret in priv-key`;
     if (privateKeyFile === null) return `must set priv-key to the file that contains the ${signMethod} secret`;

@@ -9,7 +9,7 @@ import type { NamedUrl } from './values.ts';
 
 /** How a member with an empty data directory gets into a cluster. URLs are client URLs, and may contain templates. */
 export type BootstrapMode =
-  /** The member stays parked until it receives a bootstrap or join request. */
+  /** The member stays idle until it receives a bootstrap or join request. */
   | { readonly kind: 'Wait' }
   | { readonly kind: 'InitialCluster'; readonly members: readonly NamedUrl[] }
   | { readonly kind: 'Expect'; readonly count: number; readonly urls: readonly string[] }
@@ -39,7 +39,7 @@ export type Config = ApiPolicies & {
     readonly advertisePeer: string;
     readonly formation: BootstrapMode;
     readonly autoCompaction: AutoCompaction;
-    /** Null if a directory with etcd's data is refused. */
+    /** How to import etcd's data. If null, the member refuses to start in etcd's data directory. */
     readonly etcdImport: EtcdImport | null;
     readonly membership: MembershipPolicy;
   };

@@ -19,7 +19,8 @@ const ETCD_FILES = ['member/snap/db', 'member/wal', 'snap/db'];
 
 /** The directory for the member's own files, given etcd's `--data-dir`. */
 export function memberDirectoryIn(dataDirectory: string): string {
-  // A directory of `quorate node` is used as it is. One of `quorate up`, or etcd's `member` directory, is then refused.
+  // Do not nest inside a directory with another layout. The member uses a directory of `quorate node` directly, and
+  // refuses a directory of `quorate up` or etcd's `member` directory when it starts.
   const isOtherLayout = ['identity', 'cluster.json', 'snap/db'].some((file) => existsSync(join(dataDirectory, file)));
   return isOtherLayout ? dataDirectory : join(dataDirectory, OWN_DIRECTORY);
 }

@@ -68,6 +68,9 @@ export type NetworkConfig = {
   readonly otherClientUrls: readonly string[];
   readonly peerTls: TlsSettings | null;
   readonly clientTls: TlsSettings | null;
-  /** Null means the rules of `quorate node`: the admin token and certificates from the client CA administer. */
+  /**
+   * Null means the rules of `quorate node`, where the admin token or a certificate from the client CA grants admin
+   * access.
+   */
   readonly etcdAccess: EtcdAccess | null;
 };

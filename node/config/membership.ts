@@ -26,7 +26,7 @@ export type MembershipPolicy = {
   readonly strictReconfigCheck: boolean;
   /** `--max-learners`: how many learners etcd's API may add. Null means no limit. */
   readonly maxLearners: number | null;
-  /** Whether the process exits, as etcd does, when its cluster removes or rejects it. Otherwise it stays parked. */
+  /** Whether the process exits, as etcd does, when its cluster removes or rejects it. Otherwise it stays idle. */
   readonly exitWhenRemoved: boolean;
 };
 

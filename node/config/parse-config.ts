@@ -27,7 +27,8 @@ type Found = { readonly text: string; readonly where: string };
 
 /**
  * @param readFile a function that reads the file named by `--config` or `QUORATE_CONFIG`
- * @param isInUse whether a path that looks like a mistake is already in use, in which case it is accepted as is
+ * @param isInUse whether a path already holds data. Such a path is accepted even if it looks mistyped, such as
+ * `~/data`.
  * @throws ConfigError that names each invalid setting, its value and the allowed values
  */
 export function parseConfig(

@@ -1,9 +1,9 @@
 /**
  * Avoids frequent full garbage collections during a stream of large entries or snapshot chunks.
  *
- * Buffers live outside V8's heap, so they barely fill the young generation. However, V8 counts them as heap growth, and
- * lets a member's small heap grow by only 8 MiB between full collections. Every third large value would therefore
- * trigger a full collection. Those collections would be half of the cost of handling the values.
+ * Buffers live outside V8's heap, so they rarely trigger a cheap young-generation collection. However, V8 counts them
+ * as heap growth, and runs a full collection whenever a member's small heap has grown by 8 MiB. With large values, that
+ * would happen on every third value, and account for half of the cost of handling them.
  *
  * This module gives the heap more headroom, and frees chunks while they are still in the young generation. Members with
  * small entries keep V8's default policy and its smaller footprint.
@@ -23,11 +23,13 @@ const LARGE_ENTRY_BYTES = 16 << 10;
  */
 const BUSY_BYTES = 4 << 20;
 const PERIOD_MS = 5000;
-/** V8's maximum default growth for a member's heap. On a large heap, this already gives enough headroom. */
+/**
+ * The most that V8 lets a member's heap grow by default. If the headroom needs no more than this, the default is kept.
+ */
 const OWN_GROWTH_PERCENT = 60;
 /**
- * How many bytes of chunks trigger a young-generation collection. This exceeds the size of the chunks in flight, so
- * that no chunk survives two collections and is promoted to the old generation.
+ * The bytes of snapshot chunks between young-generation collections. V8 moves a chunk that survives two collections to
+ * the old generation, so this must exceed the size of the chunks in flight.
  */
 const BYTES_PER_COLLECTION = 4 << 20;
 

@@ -25,8 +25,7 @@ export async function assertCanListen({
     if ('path' in at) await claimSocketFile(flag, at.path);
     else listeners.push({ flag, at });
   }
-  // Bind all addresses at once, because only the OS knows whether `localhost` and 127.0.0.1, or [::] and any address,
-  // conflict.
+  // Bind all addresses at once, because only the OS knows which ones conflict, such as `localhost` and 127.0.0.1.
   const held: Server[] = [];
   try {
     for (const [index, listener] of listeners.entries()) {

@@ -34,7 +34,7 @@ export async function createSelfSigned(
     ],
   });
   const key = PemConverter.encode(await crypto.subtle.exportKey('pkcs8', keys.privateKey), PemConverter.PrivateKeyTag);
-  // The certificate comes last, so that a crash never leaves it beside a key that does not match.
+  // Write the certificate last, so that a crash never leaves a certificate and a key that do not match.
   await rm(certFile, { force: true });
   await writeAtomically(keyFile, key, 0o600);
   await writeAtomically(certFile, certificate.toString('pem'), 0o644);

@@ -16,8 +16,8 @@ type Use = 'peer' | 'client';
 export type MemberTls = { readonly peerTls: ReloadingTls | null; readonly clientTls: ReloadingTls | null };
 
 /**
- * Loads the user's certificates at once. The returned function adds self-signed ones, which it may have to write to the
- * data directory, so call it only with that directory locked.
+ * Loads the user's certificates immediately, and returns a function that loads or creates the self-signed ones. That
+ * function may write to the data directory, so call it only while holding the directory's lock.
  *
  * @throws ConfigError if the files are unusable at startup. After that, changed files are loaded only if they are
  * usable.

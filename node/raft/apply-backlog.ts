@@ -5,9 +5,10 @@ import { isWithholding } from './commit-notice.ts';
 import type { Core } from './core.ts';
 
 /**
- * Whether the committed but unapplied entries exceed this member's memory limit. Always false while this member
- * withholds a committed configuration (commit-notice.ts). Nothing is applied until other members learn of that commit,
- * and they may need this member's acknowledgement to learn of it.
+ * Whether the committed but unapplied entries exceed this member's memory limit.
+ *
+ * Always false while this member waits for others to learn that a configuration is committed (commit-notice.ts). It
+ * applies nothing during that wait, and the others may need its acknowledgements, so backpressure could deadlock.
  */
 export function isBacklogged(core: Core): boolean {
   return core.log.unappliedBytes > core.options.maxUnappliedBytes && !isWithholding(core);

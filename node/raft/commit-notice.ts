@@ -1,12 +1,12 @@
 /**
- * A leader releases a committed Configuration entry for applying only after enough members durably know that it is
- * committed.
+ * A leader withholds (does not apply) a committed Configuration entry until enough members have persisted a commit
+ * index that covers it.
  *
  * A configuration takes effect when it is applied, and a removed member may then disappear permanently. Members that do
- * not know of the commit still use the old configuration, so they could wait forever for the removed member's vote. So
- * every quorum of the next configuration must include a member that knows of the commit and reports it during elections
- * (election.ts). This matters, for example, when the leader of two voters removes itself, or when four voters shrink to
- * three just before their leader dies.
+ * not know of the commit still use the old configuration, so they could wait forever for the removed member's vote. To
+ * prevent that, every quorum of the next configuration must include a member that knows of the commit. That member
+ * tells the others in its vote messages (election.ts). This matters, for example, when the leader of two voters removes
+ * itself, or when four voters shrink to three just before their leader dies.
  */
 import type { Core, LeaderState, Withheld } from './core.ts';
 import type { Progress } from './progress.ts';
@@ -14,10 +14,11 @@ import { hasQuorum } from './quorum.ts';
 import type { MemberId } from './types.ts';
 
 /**
- * Whether this member withholds a committed configuration, because too few members may know of the commit. It then
- * behaves as if it did not know of the commit either: it applies nothing, does not persist the commit index, and may
- * campaign under the previous configuration. A crash would have the same effect. This is safe because any later
- * Configuration entry arrives with a commit index that covers the withheld entry.
+ * Whether this member withholds a committed configuration, because too few members may know of the commit.
+ *
+ * The member then behaves as if it had crashed and forgotten the commit: it applies nothing, does not persist the
+ * commit index, and may campaign under the previous configuration. This is safe, because it cannot fall two
+ * configurations behind: any later Configuration entry arrives with a commit index that covers the withheld one.
  */
 export function isWithholding(core: Core): boolean {
   const { state, log } = core;
@@ -52,8 +53,8 @@ export function recordLeaderCommit(core: Core, commit: number): void {
 }
 
 /**
- * Records that another voter reports `commit`. One report is not always enough: the configuration may remove that
- * voter, which can disappear as soon as the removal is applied.
+ * Records that another voter reports `commit`. This does not always end the withholding, because the configuration may
+ * remove that very voter.
  */
 export function recordVoterCommit(core: Core, member: MemberId, commit: number): void {
   const { withheld } = core;

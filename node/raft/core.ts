@@ -53,16 +53,19 @@ export type LeaderState = {
    * `configuredThrough`.
    */
   lastConfigurationIndex: number;
-  /** The commit index that other members had reported to this member by the time it won its election. */
+  /**
+   * The commit index that this member had learned from others before its election. It withholds nothing up to this
+   * index.
+   */
   readonly reportedCommit: number;
   uncommittedBytes: number;
   heartbeatElapsed: number;
-  /** Whether the last output deferred messages that would only have advanced a follower's commit index. */
+  /** Whether the last `Raft.takeOutput` deferred messages that would only have advanced a follower's commit index. */
   isCommitHeld: boolean;
   transfer: { readonly to: MemberId; ticksLeft: number } | null;
 };
 
-/** A configuration that this member committed as leader, while too few other members may know of the commit. */
+/** A configuration that this member committed as leader but does not apply until enough members know of the commit. */
 export type Withheld = {
   readonly index: number;
   /** The members known to have learned of the commit, including this one. */
@@ -147,7 +150,7 @@ export class Core {
   }
 
   /**
-   * Whether the member has reapplied enough entries to know the configuration that it acknowledged before it restarted.
+   * Whether the member has reapplied enough of its log after a restart to know the configuration that it used before.
    */
   get hasReapplied(): boolean {
     return this.log.applied >= this.mustReapplyThrough;

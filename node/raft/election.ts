@@ -112,11 +112,13 @@ function mayVoteFor(core: Core, request: VoteRequest): boolean {
 }
 
 /**
- * Whether this pre-candidate withdraws in favor of the requester. When the leader's connections break, or all members
- * start together, the members campaign almost simultaneously. Two members that grant each other's pre-votes would both
- * become candidates, split the vote and wait for an election timeout, so one withdraws. A member never withdraws from a
- * campaign that an election timeout started. Otherwise a requester that can send but not receive messages could keep it
- * from campaigning forever.
+ * Whether this pre-candidate withdraws in favor of the requester.
+ *
+ * When the leader's connections break, or all members start together, the members campaign almost simultaneously. Two
+ * members that grant each other's pre-votes would split the vote and wait for an election timeout, so one withdraws.
+ *
+ * A campaign that started after an election timeout is never withdrawn. Otherwise a requester that can send but not
+ * receive messages could block all other campaigns forever.
  */
 function yieldsTo(core: Core, request: VoteRequest): boolean {
   const { state, log } = core;
@@ -167,9 +169,9 @@ function knownCommit(core: Core): CommitHint {
 
 /**
  * Learns the commit index from a vote message. Vote messages carry it because a configuration takes effect only when it
- * is known to be committed (tikv/raft-rs#411). Without the index, an election could deadlock: a member that knows it
- * was removed does not campaign, but if it has the longest log, it also rejects all other candidates. Those candidates
- * need its vote until they learn of the removal.
+ * is known to be committed (tikv/raft-rs#411). Without the index, an election could deadlock. Suppose that only a
+ * removed member knows of its removal, and it has the longest log. It does not campaign. The others still need its
+ * vote, but it rejects them because their logs are shorter.
  *
  * Learning the index is safe in any term and configuration: a committed entry stays committed, and a log that has the
  * entry with this index and term also has all earlier entries. A leader ignores the index, because it commits by

@@ -55,7 +55,7 @@ export function handleHeartbeat(core: Core, heartbeat: Heartbeat): void {
   });
 }
 
-/** Resets the log to a staged and verified snapshot, if the snapshot is still needed. */
+/** Resets the log to a fully received and verified snapshot, if the snapshot is still needed. */
 export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSnapshot): void {
   const { log } = core;
   if (snapshot.index <= log.committed || !isMember(snapshot.configuration, core.id)) {
@@ -78,8 +78,8 @@ export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSna
 
 /**
  * Notifies a leader of an earlier term that its term is over. Otherwise this member could never rejoin: it would keep
- * ignoring that leader, and the leader's followers would never vote for it. The response is harmless if the receiver
- * has since become the leader of the current term, because it acknowledges nothing.
+ * ignoring that leader, and the leader's followers would never vote for this member. The response acknowledges nothing,
+ * so it is harmless if the receiver has since won the current term.
  */
 export function notifyStaleLeader(core: Core, leader: MemberId): void {
   sendLivenessResponse(core, leader);
@@ -137,7 +137,7 @@ function acknowledge(core: Core, to: MemberId, index: number): void {
   });
 }
 
-/** Rejects an append. The hint skips all local entries that cannot match because their term is above the leader's. */
+/** Rejects an append. The hint skips the local entries with a term above `previousTerm`, because they cannot match. */
 function refuse(core: Core, { from, previousIndex, previousTerm }: AppendRequest): void {
   const { log } = core;
   const hint = log.conflictHint(Math.min(previousIndex, log.lastIndex), previousTerm);

@@ -98,9 +98,8 @@ function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, 
 }
 
 /**
- * Moves the follower's next index back to where the logs may match. The follower reports the highest position that
- * might match. It also reports its term at that position. The leader's entries of higher terms cannot match, so each
- * probe skips a whole term.
+ * Moves the follower's next index back to where the logs may match. The follower reports the highest index that might
+ * match, and its term there. The leader's entries with a higher term cannot match, so each probe skips a whole term.
  */
 function handleRefusal(core: Core, peer: Progress, response: AppendResponse): void {
   const { hintIndex, hintTerm } = response;

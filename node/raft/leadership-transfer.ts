@@ -21,7 +21,7 @@ export function startTransfer(core: Core, leader: LeaderState, to: MemberId): bo
 }
 
 /**
- * Aborts the transfer and resumes proposals. Without its own timeout, a transfer can hang forever (hashicorp/raft#696).
+ * Aborts the transfer and resumes proposals. A transfer that is never aborted can hang forever (hashicorp/raft#696).
  */
 export function abortTransfer(core: Core, leader: LeaderState): void {
   if (leader.transfer === null) return;

@@ -117,16 +117,16 @@ export class LogEntries {
 
 const BLOCK_BYTES = 64 * 1024;
 /**
- * The maximum number of entries in a block. The log's size limit counts a fixed overhead per entry (entry-size.ts).
- * With this many entries, that overhead alone equals the block size, so a block of tiny entries is counted in full.
+ * The maximum number of entries in a block. The log's size limit counts a fixed overhead per entry (entry-size.ts), so
+ * even a full block of tiny entries counts as at least the memory that it occupies.
  */
 const ENTRIES_PER_BLOCK = BLOCK_BYTES / ENTRY_OVERHEAD_BYTES;
-/** These blocks total 16 MiB, the size that the log reaches before it is truncated. */
+/** The number of free blocks kept for reuse. They total 16 MiB, the default size at which the log is truncated. */
 const MAX_FREE_BLOCKS = 256;
 /**
- * The minimum fraction of a retained buffer that must be in use. The log's size limit does not count unused space, so a
- * buffer with more of it is copied or trimmed. A higher threshold would trim blocks that hold the common 13 KiB
- * entries, and trimmed blocks are not reused.
+ * The minimum fraction of a retained buffer that must be in use. The log's size limit does not count unused space, so
+ * an emptier buffer is copied or trimmed. A higher threshold would trim blocks that hold the common 13 KiB entries, and
+ * trimmed blocks are not reused.
  */
 const MIN_UTILIZATION = 2 / 3;
 

@@ -23,9 +23,8 @@ type Write = {
   readonly token: AppendToken;
   readonly hardState: HardState | null;
   /**
-   * The last index that this write makes durable. It is lowered if the log's tail is truncated during the write,
-   * because the write then holds entries that have been replaced (the ABA problem of append acknowledgements in
-   * etcd-io/raft).
+   * The last index that this write makes durable. If conflicting entries are replaced during the write, this is lowered
+   * so that their replacements do not count as durable (the ABA problem in etcd-io/raft).
    */
   through: number;
 };

@@ -34,15 +34,17 @@ export class Progress {
    */
   isPaused = false;
   /**
-   * Whether a periodic heartbeat is outstanding. Only its response may end the pause or set `isNudgeDue`; responses to
-   * read confirmation heartbeats may not.
+   * Whether a periodic heartbeat is outstanding. Only a response to such a heartbeat may clear `isPaused` or set
+   * `isNudgeDue`. Responses to the heartbeats that confirm reads do neither.
    */
   isHeartbeatOut = false;
   /** Whether to send an empty AppendRequest, even without new entries, to detect lost messages. */
   isNudgeDue = false;
   /** The highest commit index sent to the follower. */
   sentCommit = 0;
-  /** The index that requests on the follower are waiting for. Its commit is announced to the follower without delay. */
+  /**
+   * The index that client requests on the follower wait for. Once it commits, the follower is notified without delay.
+   */
   awaitedCommit = 0;
   /** The commit index that the follower is known to have persisted. Tracked only for Configuration entries. */
   knownCommit = 0;
@@ -117,7 +119,9 @@ export class Progress {
     this.#enter('Snapshot', this.match + 1);
   }
 
-  /** Resumes after a snapshot by probing at its index, which is above `match` until the follower acknowledges it. */
+  /**
+   * Resumes after a snapshot by probing at the snapshot's index. `match` stays lower until the follower acknowledges.
+   */
   becomeProbeAfter(index: number): void {
     this.#enter('Probe', Math.max(this.match, index) + 1);
     this.isPaused = true;

@@ -329,9 +329,9 @@ function isInLeaderLease(core: Core): boolean {
 }
 
 /**
- * Builds the next batch for storage. If only the commit index has changed, it is written only when it commits a
- * configuration (commit-notice.ts). Any other commit index can be learned again after a crash. Replies that have no
- * write to wait for are sent with the other messages.
+ * Builds the next batch for storage. A new commit index alone causes no write, because it can be learned again after a
+ * crash. The exception is an index that commits a configuration (commit-notice.ts). Replies that have no write to wait
+ * for are sent with the other messages.
  */
 function takeAppend(core: Core): AppendToLog | null {
   const { log, outbox } = core;

@@ -45,8 +45,7 @@ export function sendHeartbeat(core: Core, leader: LeaderState, to: MemberId): vo
 }
 
 /**
- * Immediately sends a heartbeat to every follower that must learn of a committed configuration before it can be
- * applied.
+ * Immediately tells followers of a committed configuration, which the leader cannot apply until enough of them know.
  */
 export function sendCommitNotices(core: Core, leader: LeaderState): void {
   for (const peer of leader.peers.values()) if (isNoticeDue(core, peer)) sendHeartbeat(core, leader, peer.id);

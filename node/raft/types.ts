@@ -140,16 +140,16 @@ export type Message =
 export type AppendToLog = {
   readonly hardState: HardState | null;
   readonly entries: readonly Entry[];
-  /** Set if a staged snapshot must be installed first. The log then restarts at the snapshot's index + 1. */
+  /** Set if a received snapshot must be installed first. The log then restarts at the snapshot's index + 1. */
   readonly snapshot: SnapshotMetadata | null;
   readonly replies: readonly Message[];
   readonly token: AppendToken;
 };
 
 /**
- * Identifies a persisted batch. `sequence` is the batch's number. The core uses it to determine which entries the batch
- * still covers if the log's tail was replaced during the write (the ABA problem). The other fields are for assertions
- * and logging.
+ * Identifies a persisted batch. `sequence` is the batch's number. If entries are replaced during the write, the core
+ * uses this number to avoid counting their replacements as durable (the ABA problem). The other fields are for
+ * assertions and logging.
  */
 export type AppendToken = {
   readonly lastIndex: number;
@@ -284,8 +284,8 @@ export type RestoredState = {
   readonly entries: readonly Entry[];
   readonly configuration: Configuration;
   /**
-   * Index of the entry that produced `configuration`. It may be above `applied`, in which case reapplying older
-   * Configuration entries must not restore an older configuration.
+   * Index of the entry that produced `configuration`. It may be above `applied`. Reapplying older Configuration entries
+   * must not restore an older configuration.
    */
   readonly configurationIndex: number;
   /** Index of the last applied entry. It may be above the hard state's commit index: applied implies committed. */
@@ -303,7 +303,7 @@ export type RestoredState = {
  * calls, the driver takes the `Output` and processes it.
  */
 export interface RaftCore {
-  /** The fields of `status()` that the driver reads in every iteration. */
+  /** The fields of `status()` that the Raft loop reads in every iteration. */
   readonly role: Role;
   readonly term: number;
   readonly leader: MemberId;

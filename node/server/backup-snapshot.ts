@@ -6,9 +6,9 @@ import { RequestError } from './request-error.ts';
 import type { Member } from './types.ts';
 
 /**
- * Opens a snapshot for a backup. Fails on a standby with an incomplete copy of its source, because a cluster restored
- * from that snapshot would accept writes on top of incomplete data. The check reads the snapshot and not the live
- * store, because the standby can start a new copy at any time.
+ * Opens a snapshot for a backup. Fails on a standby cluster that has not finished copying its source, because a cluster
+ * restored from that snapshot would accept writes on top of incomplete data. The check reads the snapshot and not the
+ * live store, because the standby can start a new copy at any time.
  *
  * @throws RequestError
  */

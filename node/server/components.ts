@@ -75,7 +75,7 @@ type AgreementParts = {
   readonly connections: Connections;
 };
 
-/** The components that handle requests from clients and from the leader's duties. */
+/** The components that handle requests from clients and from the leader's background tasks. */
 type RequestParts = {
   readonly writes: WritePath;
   readonly reads: ReadPath;

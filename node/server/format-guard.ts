@@ -1,5 +1,5 @@
 /**
- * Protects members from data that they would misread: a newer cluster format, and entries that older members do not
+ * Protects members from data that they would misread: a newer data format, and entries that older members do not
  * support.
  */
 import { firstFormatOf } from '../store/commands.ts';

@@ -1,7 +1,7 @@
 /**
  * Moves a member between its states, from parked (not participating in a cluster) to serving and back. Transitions
- * depend on the data directory, on requests to bootstrap, join or recover, and on refusals by peers. `Replica` runs a
- * member that belongs to a cluster.
+ * depend on the data directory, on peers that refuse this member's connections, and on grants. A grant is an accepted
+ * request to bootstrap, join or recover, which is stored as a record in the data directory.
  */
 import type { ParkedReason } from '../../client/types.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
@@ -32,10 +32,7 @@ export type LifecycleDependencies = {
    * the snapshot is not verified.
    */
   readonly initialSnapshot?: FetchSnapshot;
-  /**
-   * Opens the data directory in its current state. Called again after each grant (an accepted bootstrap, join or
-   * recovery record).
-   */
+  /** Opens the data directory in its current state. Called again after each grant. */
   readonly openDirectory: () => Promise<DataDirectory>;
   readonly createNetwork: () => Network;
   readonly clock: Clock;
@@ -111,8 +108,8 @@ export class Lifecycle {
   }
 
   /**
-   * Opens the data directory and continues from its contents. Rejects if opening fails for a reason other than the
-   * contents.
+   * Opens the data directory and enters the state that it implies. Damaged or too new data parks the member. Any other
+   * failure rejects.
    */
   async open(): Promise<void> {
     try {

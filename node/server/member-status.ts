@@ -16,7 +16,7 @@ type OwnStatus = {
   readonly peerAddress: string;
   readonly clientUrl: string;
   readonly version: string;
-  /** The highest format that this build supports. */
+  /** The highest data format that this build supports. */
   readonly format: number;
   readonly uptimeSeconds: number;
   /** The cluster that the member belongs to or has agreed to bootstrap. */
@@ -52,7 +52,7 @@ export type RunningStatus = OwnStatus & {
   readonly quota: {
     readonly limitBytes: number;
     readonly usedBytes: number;
-    /** Whether `usedBytes` is still too low, because the member is counting its history. */
+    /** Whether `usedBytes` is still too low, because the member has not finished measuring its stored history. */
     readonly isCounting: boolean;
   } | null;
   /** Whether writes that grow the store are rejected because the disk is almost full. */
@@ -73,11 +73,13 @@ export function dbSizeOf({ quota, databaseBytes, logBytes }: RunningStatus): num
 }
 
 export type StoreStatus = {
-  /** The format that the cluster has agreed on. */
+  /** The data format that the cluster has agreed on. */
   readonly format: number;
   readonly revision: number;
   readonly compactedRevision: number;
-  /** The IDs of the members whose keys differ, or 0 if no quorum shows which members are wrong. */
+  /**
+   * The IDs of the members whose data has diverged. The ID 0 means that no quorum agrees on which members are wrong.
+   */
   readonly corruptMembers: readonly number[];
   /** Whether every call requires an authenticated user. */
   readonly isAuthEnabled: boolean;

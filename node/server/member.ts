@@ -66,7 +66,7 @@ export type MemberCounts = StoreStats & {
   readonly proposalsFailed: number;
   /** The size of the log that is retained for archiving. */
   readonly logArchiveBytes: number;
-  /** See `LeaderDuties`. Known only on the leader. */
+  /** How far a standby cluster lags behind its source. Known only on the leader. */
   readonly behindSourceMs: number;
   readonly limits: readonly PrefixStatus[];
 };
@@ -219,8 +219,8 @@ export class LocalMember implements Member {
   }
 
   /**
-   * Raises the cluster format for a large transaction, then proposes it. Any user may trigger this, because the
-   * administrator has already agreed to it by raising `--max-txn-operations`.
+   * Upgrades the cluster's data format for a large transaction, then proposes it. Any user may trigger this, because
+   * the administrator has already agreed to it by raising `--max-txn-operations`.
    */
   async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
     await this.raiseFormat(firstFormatOf(command), options);
@@ -234,7 +234,7 @@ export class LocalMember implements Member {
   #proposeWithin(store: Store, replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
     const newestVersions = (keys: readonly Buffer[]) =>
       this.#readStore(replica, options, (present) => present.newestVersions(keys));
-    // Estimate leader time as the time of the last entry plus the time since it was applied.
+    // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
     const timeMs = store.timeMs + this.#with.clock.nowMs() - replica.writes.lastAppliedMs;
     return this.#guard.submit(command, { usage: store.usage, newestVersions }, timeMs, () =>
       replica.writes.submit(command, options),
@@ -265,7 +265,8 @@ export class LocalMember implements Member {
     const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    // `quorate follow` reads an incomplete copy at an explicit revision, and so can a user who salvages its keys.
+    // A standby cluster rejects reads while its copy of the source is incomplete. Reads at an explicit revision are
+    // exempt, because `quorate follow` needs them, as does a user who salvages keys.
     const read = (): Promise<RangeResult> =>
       this.#read(replica, options, (store) =>
         range.revision > 0 ? store.range(range) : readCompleteCopy(store, () => store.range(range)),
@@ -358,7 +359,7 @@ export class LocalMember implements Member {
   async leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]> {
     const replica = this.#serving();
     await replica.reads.barrier(options);
-    // This read bypasses the response budget, because lease renewals depend on this read.
+    // Skip the limit on buffered responses, because lease renewals need this read for their permission check.
     return this.#readStore(replica, options, (store) => store.leaseKeys(lease));
   }
 

@@ -16,7 +16,7 @@ export type Observer = {
   /** The time from sending entries to a peer until it acknowledged them. */
   replicated(seconds: number): void;
   batchApplied(seconds: number, entries: number): void;
-  /** The duration of one write of the applied changes to the engine. */
+  /** The duration of one write of the applied changes to RocksDB. */
   wroteOut(seconds: number): void;
   proposalsCommitted(count: number): void;
   proposalRefused(reason: ProposalRefusal): void;

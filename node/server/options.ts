@@ -43,8 +43,8 @@ export type MemberOptions = {
     /** The limits of the cache of newest versions. Defaults to the store's value. */
     readonly recentVersions?: CacheLimits | undefined;
     /**
-     * How many keys share one count in the store's key counts (store/rows/key-blocks.ts). Defaults to the store's
-     * value.
+     * The sizes of the key ranges for which the store keeps a key count (store/rows/key-blocks.ts). Defaults to the
+     * store's value.
      */
     readonly blockSizes?: BlockSizes | undefined;
     /** The number of keys above which a delete runs in steps. Defaults to the store's value. */

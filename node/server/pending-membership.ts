@@ -8,8 +8,8 @@ import { applyMembershipChange, leaveJoint } from '../store/execute/membership.t
 import type { Membership } from '../store/types.ts';
 
 /**
- * The membership after this entry. The entry can still fail for an unrelated reason, such as a revoked permission. The
- * core has then merely announced the commit to more members than necessary.
+ * The membership after this entry. The prediction is wrong if the entry later fails for another reason, such as a
+ * revoked permission. That is harmless: the leader has only notified more members of the commit than necessary.
  *
  * @param membership the membership after the previous Configuration entry
  */

@@ -1,6 +1,6 @@
 /**
- * The preconditions for recovery. They are checked before the replica is halted, because a halted replica can continue
- * only in a new cluster.
+ * The preconditions for recovering a cluster that has lost its quorum. They are checked before the replica is halted,
+ * because a halted replica can continue only in a new cluster.
  */
 import { GrantConflict } from '../storage/errors.ts';
 import { grantRecovery } from '../storage/grants.ts';

@@ -88,9 +88,9 @@ export class Replica {
   }
 
   /**
-   * Whether this member has applied everything that was committed when it started. After a restart, the stored state
-   * may be older than what clients have already read from this member. Only the leader knows how much is missing. Also
-   * true if the leader is lost, because there is then nothing to wait for.
+   * Whether this member has applied everything that was committed when it started. Until then, it could serve older
+   * data than clients read from it before its restart. Only the leader knows how much is missing, so this is also true
+   * after a long time without a leader.
    */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp || this.leader.isLost;
@@ -122,8 +122,8 @@ export class Replica {
   }
 
   /**
-   * Stops immediately, only sending a goodbye to peers. It also works on a failed replica, and releases all waiting
-   * callers.
+   * Stops immediately, but still closes peer connections cleanly and releases all waiting callers. Also works after a
+   * fatal error.
    */
   halt(): Promise<void> {
     this.#halted ??= this.#halt();

@@ -1,6 +1,6 @@
 /**
- * The operations that a data directory needs on its state. The storage layer holds the rows (RocksDB key-value pairs),
- * but only the store can interpret them.
+ * Initializes and inspects the state in a data directory, on behalf of the storage layer. That layer holds the rows
+ * (RocksDB key-value pairs), but only the store can interpret them.
  */
 import { type Entry, EntryKind } from '../raft/types.ts';
 import type { StateOrigin } from '../storage/data-directory.ts';
@@ -37,7 +37,10 @@ export async function describeState(reader: EngineReader): Promise<LogPosition &
   return { index: applied.index, term: applied.term, membership: cluster.membership };
 }
 
-/** The snapshot header for this state. Null during a large delete, because a snapshot must contain all events. */
+/**
+ * The snapshot header for this state. Null while a large delete is still creating its per-key events, because a
+ * snapshot must contain them all.
+ */
 export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHeader | null> {
   if (await isDeleteInProgress(reader)) return null;
   const { applied, cluster } = await readMeta(reader);
@@ -46,8 +49,8 @@ export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHe
 }
 
 /**
- * Applies the tail of the old log. Its membership changes have no effect, because the new cluster always has one
- * member.
+ * For a quorum recovery: applies the unapplied entries of the old log. Membership changes among them are skipped,
+ * because the new cluster always has one member.
  */
 async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> {
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // this store has no watches

@@ -92,7 +92,7 @@ export interface Member {
   readonly responseBudget: ResponseBudget;
   status(): Promise<MemberStatus>;
   readiness(): ApiReadiness;
-  /** @throws RequestError while this member is parked or joining */
+  /** @throws RequestError while this member is joining or not participating in a cluster */
   position(): MemberPosition;
   /**
    * Throws if no leader has been known for three election timeouts. A client would otherwise mistake the lack of
@@ -110,11 +110,14 @@ export interface Member {
   /** Executes a linearizable write. A `Failed` result means that nothing was changed. Throws `RequestError`. */
   propose(command: Command, options: WriteOptions): Promise<Result>;
   /**
-   * Raises the cluster format, so that commands that need it are accepted. Rejects with `invalid_request` if a member
-   * does not support it.
+   * Upgrades the cluster's data format to at least `format`. Rejects with `invalid_request` if a member does not
+   * support that format.
    */
   raiseFormat(format: number, options: RequestOptions): Promise<void>;
-  /** The cluster's replication state, as far as this member has applied it. */
+  /**
+   * The cluster's role in replication between clusters (such as primary or standby), as far as this member has applied
+   * it.
+   */
   replication(): Replication;
   /** The prefix quotas and their usage, according to this member's applied state. */
   limits(): readonly PrefixStatus[];
@@ -176,7 +179,7 @@ export interface Member {
   /** Opens a consistent snapshot for a backup. The caller must close it. */
   openSnapshot(): Promise<SnapshotSource>;
   /**
-   * Streams the committed entries from an index on, encoded by storage/log/piece-codec.ts. The stream follows the
+   * Streams the committed entries from an index on, encoded by storage/log/chunk-codec.ts. The stream follows the
    * reader's pace until this member stops or the signal is aborted. It fails with `entries_gone`, at the start or
    * later, if the next entry has been truncated.
    */

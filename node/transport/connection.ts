@@ -172,8 +172,8 @@ export class Connection {
     this.#hasHeard = false;
     if (this.#silentTicks >= SILENT_TICKS) this.#fail('timed out waiting for data from the peer');
     else if (this.#isPinging) this.#ping();
-    // The peer's ping is queued behind the large frame that the peer is sending, so this side cannot respond to it yet.
-    // Send a ping to show liveness. Otherwise the peer would time out, reconnect and resend the frame indefinitely.
+    // The peer is sending a large frame, and its ping is stuck behind that frame, so it gets no pong. Ping the peer to
+    // show that this side is alive. Otherwise the peer would time out, reconnect and resend the frame indefinitely.
     else if (this.#reader.isWithinFrame) this.#writePing(this.#clock.nowMs());
   }
 

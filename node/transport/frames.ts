@@ -9,7 +9,7 @@ import { ProtocolError } from './protocol-error.ts';
 import type { Call, CallReply, ForwardedProposals, ForwardRefused, PeerFrame } from './types.ts';
 
 /**
- * Raft messages continue in a new frame after this size, because an iteration's messages could exceed the frame limit.
+ * Raft messages continue in a new frame after this size, because one batch of messages could exceed the frame limit.
  */
 const SPLIT_BYTES = 64 * 1024;
 

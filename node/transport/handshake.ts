@@ -8,7 +8,7 @@ import type { Hello, RefusedHandshake } from './types.ts';
 
 /** The members known to this member; null until it knows any. */
 export type Roster = {
-  /** Incarnations by member ID, for listed members and for currently connected unknown peers. */
+  /** The incarnation (the random ID of a data directory) of each listed member and each connected unknown peer. */
   readonly incarnations: ReadonlyMap<MemberId, string>;
   /** See `Network.setPeers`. */
   readonly lastMemberId: MemberId;
@@ -19,9 +19,9 @@ export type Roster = {
 export type Expected = { readonly id: MemberId; readonly incarnation: string };
 
 /**
- * Returns why the caller `theirs`, which wants to reach `expected`, is refused; null if it is accepted. If this member
- * now has another member's old address, a caller may reach it by mistake, and must be refused. Otherwise the new stream
- * would replace the caller's existing stream to this member.
+ * Returns why the caller `theirs` is refused; null if it is accepted. `expected` must be this member. If this member
+ * has taken over another member's address, callers may reach it by mistake. Accepting such a connection would replace
+ * the caller's proper stream to this member.
  */
 export function refuseCaller(own: Hello, roster: Roster, theirs: Hello, expected: Expected): RefusedHandshake | null {
   return refuseCluster(own, theirs) ?? refuseIdentity(expected, own) ?? refuseMember(own, roster, theirs);

@@ -48,7 +48,7 @@ export function isFromEtcdPeer(chunk: Buffer): boolean {
   return /^(?:GET|POST) \/(?:raft|members)\b/.test(chunk.toString('latin1', 0, 16));
 }
 
-/** Only etcd's peer port serves `/members` with a cluster ID in the headers. */
+/** Checks whether an HTTP server is etcd. Only etcd's peer port serves `/members` with a cluster ID in the headers. */
 function identifyHttpServer(options: TcpNetworkOptions, address: string): Promise<InquiryOutcome> {
   return exchange(options, address, (socket, settle) => {
     const other = { kind: 'Failed', reason: 'it is an HTTP server, not the peer port of a member' } as const;

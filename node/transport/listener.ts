@@ -27,7 +27,7 @@ export type ListenerHandler = {
 const MAX_CONNECTIONS = 1024;
 /** How long `close` waits for connections to end cleanly, including those still in the TLS handshake. */
 const CLOSE_MS = 1000;
-/** etcd reconnects many times per second. */
+/** Limits the warnings about an etcd member that dials this port, because etcd reconnects many times per second. */
 const ETCD_LOG_INTERVAL_MS = 60_000;
 
 export class Listener {

@@ -47,9 +47,7 @@ const MessageType = {
 /** The minimum encoded size of an entry: its term, kind and data length. */
 const MIN_ENTRY_BYTES = 3;
 
-/**
- * The context of a received message: the stream's endpoints, and how to retain payloads beyond the frame's lifetime.
- */
+/** The context of a received message: the stream's endpoints, and `keep`, which makes a payload outlive its frame. */
 export type Arrival = {
   readonly from: MemberId;
   readonly to: MemberId;

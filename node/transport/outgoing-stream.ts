@@ -121,8 +121,8 @@ export class OutgoingStream {
           throw new ProtocolError(`received a frame of type ${body[0]} on a send-only stream`);
         },
         ended: (end) => {
-          // Two processes with the same identity displace each other's streams, and would do so in a tight loop without
-          // backoff.
+          // Reset the backoff only after a long-lived connection. Two processes with the same identity displace each
+          // other's streams, and would otherwise do so in a tight loop.
           if (clock.nowMs() - sinceMs >= reconnect.maxMs) this.#backoff.reset();
           this.#logOnce(end.reason);
           this.#state = this.#wait();

@@ -17,7 +17,8 @@ export type TlsPolicy = {
 };
 
 export function contextOptions(policy: TlsPolicy | null): SecureContextOptions {
-  // A resumed session has lost the intermediate certificates, which may have been revoked since.
+  // Disable session resumption if there is a revocation list. A resumed session has no intermediate certificates to
+  // check.
   const noResumption = policy?.revoked ? constants.SSL_OP_NO_TICKET : 0;
   // A certificate is checked once per connection, and a renegotiation could replace it afterward.
   const secureOptions = constants.SSL_OP_NO_RENEGOTIATION | noResumption;

@@ -119,8 +119,8 @@ export class ReloadingTls {
   }
 
   /**
-   * Creates a server for peers. Unless the policy says otherwise, it requires a certificate for an allowed name. On 'tlsClientError', the caller must
-   * destroy the socket.
+   * Creates a server for peers. Unless the policy says otherwise, it requires a certificate for an allowed name. On
+   * 'tlsClientError', the caller must destroy the socket.
    */
   createServer(options: TlsOptions, accepted: (socket: TLSSocket) => void): Server {
     const clientCertificates = this.#policy?.requireClientCert === false ? 'None' : 'Require';

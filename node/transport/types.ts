@@ -10,7 +10,7 @@ export type Hello = {
   readonly clusterId: string;
   readonly memberId: MemberId;
   readonly incarnation: string;
-  /** The newest and oldest formats that this build supports. Two members use the newest that both support. */
+  /** The newest and oldest data formats that this build supports. Two members use the newest that both support. */
   readonly format: number;
   readonly oldestFormat: number;
   /**
@@ -37,8 +37,8 @@ export type Peer = { readonly id: MemberId; readonly address: string; readonly i
 export type ForwardedProposals = {
   readonly kind: 'ForwardedProposals';
   /**
-   * The term of the intended leader. Any other receiver rejects the proposals. The sender relies on this to determine
-   * which proposals were lost.
+   * The term of the intended leader. Any other receiver rejects the proposals, so they can be appended only in this
+   * term. The sender relies on that to detect lost proposals.
    */
   readonly term: number;
   readonly proposals: readonly { readonly sequence: number; readonly data: Uint8Array }[];

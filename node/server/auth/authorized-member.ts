@@ -3,9 +3,9 @@
  * authentication is disabled, everything is allowed. Otherwise, calls require an authenticated user or the root role,
  * with a few exceptions such as `status`.
  *
- * A member may not have applied a revoked permission yet. A write therefore carries the auth revision that authorized
- * it, which is checked at apply time. A read is authorized again when it completes, against the permissions applied by
- * then.
+ * A lagging member may not know yet that a permission was revoked. A write therefore carries the auth revision that
+ * authorized it, and is checked against the current revision at apply time. A read is authorized again when it
+ * completes.
  */
 import type { ApiReadiness } from '../../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
@@ -235,9 +235,7 @@ export class AuthorizedMember implements Member {
     return this.#read(userNeeds, () => this.#inner.cluster(options));
   }
 
-  /**
-   * Requires no permission. Only a member without a cluster accepts a bootstrap record, and such a member has no users.
-   */
+  /** Requires no permission, because only a member without a cluster can bootstrap, and such a member has no users. */
   bootstrap(record: BootstrapRecord): Promise<BootstrapRecord> {
     return this.#inner.bootstrap(record);
   }

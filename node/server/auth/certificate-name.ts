@@ -22,7 +22,9 @@ export function certificateNameOf(connection: unknown): string | null {
   return name;
 }
 
-/** Applies etcd's rules to a new connection: the last of several common names counts, or none at all. */
+/**
+ * Sets a new connection's name by etcd's rules: `Last` uses the last common name, and `None` ignores the certificate.
+ */
 export function chooseCertificateName(socket: TLSSocket, which: 'Last' | 'None'): void {
   const given = which === 'Last' && socket.authorized ? socket.getPeerCertificate().subject?.CN : undefined;
   names.set(socket, [given ?? []].flat().at(-1) ?? null);

@@ -20,7 +20,10 @@ export class IdleTokens {
     return true;
   }
 
-  /** A forgotten token stays expired, because it was issued before its last use. */
+  /**
+   * Forgets expired tokens. They stay expired, because `renew` then counts from their issue time, which is even
+   * earlier.
+   */
   #sweep(nowMs: number): void {
     this.#sweptMs = nowMs;
     for (const [id, usedMs] of this.#lastUsedMs) if (nowMs - usedMs >= this.#ttlMs) this.#lastUsedMs.delete(id);

@@ -51,8 +51,8 @@ export class JwtTokens implements Tokens {
     // the token after any change to users or roles. A token with a future revision is rejected, because it could never
     // be revoked.
     const user = state.users.find(({ name }) => name === username);
-    // In etcd, enabling authentication does not raise the auth revision, so a token with the preceding revision is
-    // still current.
+    // Enabling authentication raises the auth revision here, but not in etcd. For compatibility, a token from the
+    // revision just before that change still counts as current.
     const current = state.enabledAt === state.revision ? state.revision - 1 : state.revision;
     const oldest = concernsKeys ? current : (user?.changedAt ?? 0);
     if (revision < oldest || revision > state.revision) throw outdated();

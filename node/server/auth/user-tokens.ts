@@ -38,7 +38,10 @@ export class SimpleTokens implements Tokens {
   readonly #known: VerifiedTokens<SimpleClaims> = new VerifiedTokens();
   /** The key with which the cached tokens were verified. */
   #tokenKey = '';
-  /** Caches password fingerprints, because clients send a token with every call. A changed user is a new object. */
+  /**
+   * Caches password fingerprints, because clients send a token with every call. Any change replaces the `User` object,
+   * which invalidates its entry.
+   */
   readonly #passwordMarks = new WeakMap<User, string>();
   readonly #idle: IdleTokens | null;
 

@@ -108,14 +108,16 @@ export class LogTruncator {
   }
 
   /**
-   * The last truncation point up to `lastIndex` that leaves the required tail, or undefined while the log is retained
-   * for a lagging follower. The size limit and the tail are measured back from the slowest such follower's position,
-   * and not from the end of the log. Otherwise a follower that always lags would cause extra flushes.
+   * The last truncation point up to `lastIndex` that leaves the required tail. Undefined if nothing may be truncated
+   * yet.
+   *
+   * While the log is retained for lagging followers, its size and tail are measured from the slowest one's position
+   * instead of the log's end. Otherwise a follower that always lags would cause extra flushes.
    */
   #pointThrough(lastIndex: number): TruncationPoint | undefined {
     const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
-    // With low disk space, retain nothing for followers. Writes are rejected in that state, so the log would never grow
-    // to the limit that ends the retention, and its space would never be freed.
+    // With low disk space, retain nothing for followers. Retention normally ends when the log grows to its limit, but
+    // writes are now rejected, so the log would stop growing and never be truncated.
     const mostKeptBytes = isSpaceLow() ? 0 : maxAwaitedLogBytes;
     const mostLackedBytes = Math.min(mostKeptBytes, MAX_LAG_SHARE * this.#storeBytes);
     const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);

@@ -12,7 +12,7 @@ type WritableLog = Pick<RaftLog, 'append' | 'truncatePrefix'>;
 export type LogWriterEvents = {
   /** Everything in this token's batch is durable, so `replies` may be sent. */
   appended(token: AppendToken, replies: readonly Message[]): void;
-  /** Installs the staged snapshot with this hard state. When it resolves, the log restarts after the snapshot. */
+  /** Installs the received snapshot with this hard state. When it resolves, the log restarts after the snapshot. */
   install(snapshot: SnapshotMetadata, hardState: HardState): Promise<void>;
   fatal(error: unknown): void;
 };
@@ -110,8 +110,8 @@ export class LogWriter {
   }
 
   async #installSnapshot(append: AppendToLog, snapshot: SnapshotMetadata, hardState: HardState): Promise<void> {
-    // Cap the commit index at the snapshot. Otherwise a crash here would leave committed entries missing, and every
-    // restart would fail.
+    // Cap the commit index at the snapshot, because the later entries are not written yet. After a crash here, a higher
+    // commit index would point past the end of the log, and every restart would fail.
     await this.#events.install(snapshot, { ...hardState, commit: Math.min(hardState.commit, snapshot.index) });
     if (append.entries.length > 0) {
       await this.#log.append({ hardState, entries: append.entries, configuration: null });

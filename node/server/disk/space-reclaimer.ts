@@ -30,8 +30,8 @@ export class SpaceReclaimer {
   readonly #with: SpaceReclaimerDependencies;
   #running: Promise<number> | null = null;
   /**
-   * Whether the engine has deleted rows to reclaim. This is unknown after a restart, and is then checked only when
-   * space is low.
+   * Whether RocksDB has deleted rows to reclaim. It is `Unknown` after a restart, in which case only low space starts a
+   * run.
    */
   #deletedRows: 'Unknown' | 'Some' | 'None' = 'Unknown';
   #isUrgent = false;
@@ -55,9 +55,9 @@ export class SpaceReclaimer {
     const wasDeleted = this.#deletedRows === 'Some';
     if (!wasDeleted && !(isLow && this.#deletedRows === 'Unknown')) return;
     this.#start(isLow).catch((error: unknown) => {
-      // RocksDB stops compacting after its disk fills up, until it is reopened. A fatal error restarts the member and
-      // reopens RocksDB. That helps only if something was deleted since the disk filled up; otherwise it would fail
-      // again.
+      // After its disk fills up, RocksDB does not compact until it is reopened. A fatal error restarts the member,
+      // which reopens RocksDB. That helps only if rows were deleted since the disk filled up. Otherwise compaction
+      // would fail again.
       if (!(error instanceof CompactionsStopped) || (isLow && wasDeleted)) return this.#with.fatal(error);
       this.#with.observer.log('warn', 'space_not_reclaimed', { reason: error.message });
     });

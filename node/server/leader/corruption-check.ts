@@ -1,7 +1,7 @@
 /**
  * The leader's corruption check. After each compaction, the leader asks all members for the hash of all keys at the
- * compacted revision. Every member can still read that revision, however much history it has erased. A log entry then
- * marks the members that differ.
+ * compacted revision. Compaction keeps that revision, so every member can still read it. The leader then proposes an
+ * entry that marks the differing members as corrupt.
  */
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
@@ -24,8 +24,8 @@ export type CorruptionCheckDependencies = {
 };
 
 /**
- * Hashing reads the whole store. After each check, wait for this multiple of its duration, however often history is
- * compacted.
+ * Hashing reads the whole store. To limit that load, the next check waits for this multiple of the last check's
+ * duration.
  */
 const REST_PER_WORK = 10;
 /** If a member did not respond, the check is repeated after this time, at the latest compacted revision. */

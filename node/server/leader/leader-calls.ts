@@ -119,7 +119,7 @@ export class LeaderCalls {
     const replica = this.#with.serving();
     const deadlineMs = this.#with.clock.nowMs() + timeoutMs;
     const leftMs = (): number => deadlineMs - this.#with.clock.nowMs();
-    // A new leader, perhaps elected for this very change, may not have committed the entries of earlier terms yet.
+    // A new leader may not have committed the entries of earlier terms yet.
     await this.#with.conditions.until(
       () => !replica.leader.isSelf || replica.raftStatus().hasCommittedInTerm,
       leftMs(),
@@ -130,8 +130,7 @@ export class LeaderCalls {
     if (rejection !== null) throw new RequestError(rejection.code, rejection.message);
     const to = leavesOut(change, membership, replica.id) ? successorFor(change, replica) : NO_MEMBER;
     // Transfer leadership first. If the leader simply removed itself, the others would have to wait for an election
-    // timeout. If the change replaces all voters, there is no successor yet, so this member leads until the new voters
-    // have the change.
+    // timeout. A change that replaces all voters has no successor yet, so this member then proposes the change itself.
     if (to !== NO_MEMBER) {
       const successor = await this.#transferLeader({ to, timeoutMs: leftMs() });
       this.#with.observer.log('info', 'leader_transferred_before_removal', { to: successor });
@@ -156,8 +155,8 @@ export class LeaderCalls {
 
 /** Renews a lease and returns its TTL in seconds, or null if it is gone or expiring. */
 async function renew({ store, duties }: Confirmed, id: LeaseId): Promise<number | null> {
-  // Only the cluster that accepts writes may renew leases. Otherwise two clients could hold the same lock after a
-  // switchover.
+  // Only the cluster that accepts writes may renew leases. Otherwise, after a switchover to a standby cluster, one
+  // client in each cluster could hold the same lock.
   if (!acceptsWrites(store.replication)) throw new RequestError('follower', whyReadOnly(store.replication));
   const lease = store.lease(id);
   return lease !== null && (await duties.leases.renew(lease)) ? lease.ttlSeconds : null;

@@ -1,7 +1,7 @@
 /**
  * The leader's duties other than replication: lease expiry, auto-compaction, the corruption check, recording the
- * wall-clock time and raising the format. They start once the leader has applied an entry of its own term, and with it
- * all entries of earlier terms. They end with its leadership.
+ * wall-clock time and upgrading the cluster's data format. They start once the leader has applied an entry of its own
+ * term, and with it all entries of earlier terms. They end with its leadership.
  */
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
@@ -56,7 +56,10 @@ export class LeaderDuties {
     return this.#leases;
   }
 
-  /** How far a standby may lag behind its source, in time. 0 for a cluster that is not a standby. */
+  /**
+   * The time by which this cluster may lag behind the source cluster that it replicates. 0 for a cluster that is not a
+   * standby.
+   */
   get behindSourceMs(): number {
     return this.#lag.behindMs(this.#with.store.replication);
   }
@@ -86,8 +89,8 @@ export class LeaderDuties {
 
   #endLeasesDue(): void {
     const { store } = this.#with;
-    // Keys cannot change while a member is marked corrupt, so due leases expire only after the mark is cleared. A
-    // standby's leases expire on its source.
+    // Keys cannot change while a member is marked corrupt, so leases do not expire until the mark is cleared. A standby
+    // cluster does not expire leases either, because its source cluster does.
     if (store.corrupt.length === 0 && acceptsWrites(store.replication)) this.#leases.tick();
   }
 

@@ -21,7 +21,9 @@ export class LeaseManager {
    * can run in between.
    */
   #ending: readonly Expiry[] = [];
-  /** The next checkpoint entry that restores full TTLs, while it collects leases. Null once it is proposed. */
+  /**
+   * The renewed leases for the next checkpoint entry, which resets them to their full TTL. Null once it is proposed.
+   */
   #restores: { readonly leases: LeaseCheckpoint[]; readonly applied: Promise<Result> } | null = null;
 
   /**
@@ -48,8 +50,10 @@ export class LeaseManager {
   }
 
   /**
-   * Renews a lease. Returns false if it is gone or expiring, in which case the renewal must fail. Rejects if the log
-   * may still record a shorter TTL than the renewal would promise.
+   * Renews a lease. Returns false if it is gone or expiring.
+   *
+   * If the lease's last checkpoint has less than the full TTL, the next leader would expire it too early. The renewal
+   * therefore first commits a checkpoint with the full TTL, and rejects if that fails.
    */
   async renew({ id, ttlSeconds }: Lease): Promise<boolean> {
     if (!this.#leases.renew(id, this.#clock.nowMs())) return false;

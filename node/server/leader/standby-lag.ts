@@ -1,4 +1,7 @@
-/** Computes how long ago a standby was last in sync with its source, for the metric `quorate_follow_behind_seconds`. */
+/**
+ * Computes how long ago a standby cluster was last in sync with its source cluster, for
+ * `quorate_follow_behind_seconds`.
+ */
 import { acceptsWrites, type Replication } from '../../store/replication/state.ts';
 import type { Replay } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
@@ -7,8 +10,8 @@ export class StandbyLag {
   readonly #clock: Pick<Clock, 'nowMs' | 'wallMs'>;
   #sinceMs: number;
   /**
-   * When `quorate follow` last reported that the standby is in sync. Only set by versions of it that have no sessions
-   * (data format 5). This time is not replicated.
+   * When `quorate follow` last reported that the standby is in sync. Only older versions of that command (data format
+   * 5) report this way. This time is not replicated.
    */
   #reportedMs = Number.NEGATIVE_INFINITY;
 

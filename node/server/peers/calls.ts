@@ -24,9 +24,7 @@ export class UnknownCall extends RequestError {
 }
 
 const UNKNOWN_CALL = 'unknown_call';
-/**
- * The previous release reports an unknown call as a generic `invalid_request`, so only this message text identifies it.
- */
+/** Older members report an unknown call as a generic `invalid_request`, so only this message text identifies it. */
 const RELEASED_UNKNOWN_CALL = "unknown call '";
 
 const replySchema = z.object({

@@ -73,7 +73,8 @@ export class Connections {
       disconnected: (from, isDeliberate) => this.#disconnected(from, isDeliberate),
       refused: (address, reason, call) => {
         this.#refusals.refused(address, reason, call);
-        // Only a peer's refusal of this member counts. Refusing a removed peer says nothing about this member.
+        // Act only if this member dialed. Refusing an incoming connection, as from a removed peer, says nothing about
+        // this member.
         if (call === 'Ours') events.refused(reason);
       },
     });

@@ -39,7 +39,7 @@ export function assertValidInitialMembers(
   }
   for (const field of ['id', 'name', 'peerAddress', 'incarnation'] as const) {
     const values = founders.map((initialMember) => initialMember[field]);
-    // An empty incarnation marks an unclaimed ID, and there may be several.
+    // Members that have not started yet all have an empty incarnation (the random ID of a data directory).
     const twice = values.find((value, at) => value !== '' && values.indexOf(value) !== at);
     if (twice !== undefined) throw invalid(`two initial members have the ${WORDS[field]} ${twice}`);
   }

@@ -113,7 +113,7 @@ export class Peers {
     return id === NO_MEMBER ? undefined : this.#network.peers().find((peer) => peer.id === id)?.hello?.clientUrl;
   }
 
-  /** The highest format that all members support, or null until all have reported theirs. */
+  /** The highest data format that all members support, or null until all have reported theirs. */
   commonFormat(membership: Membership): number | null {
     const states = new Map(this.#network.peers().map((peer) => [peer.id, peer]));
     let common = NEWEST_FORMAT;

@@ -1,7 +1,7 @@
 /**
- * Decides when a member acts on a refused handshake. One refusal is not enough, even if it reports this member's
- * removal. Other members may still need this member's vote to commit the removal or to learn that it is committed, and
- * would be blocked forever if it left. A refusal therefore counts only when no peer is connected.
+ * Decides when a member whose connections are refused stops participating in its cluster. One refusal is not enough,
+ * even if it reports this member's removal. Other members may still need this member's vote to commit the removal or to
+ * learn of the commit. The member therefore stops only if no peer is connected.
  */
 import type { ParkedReason } from '../../../client/types.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';
@@ -21,7 +21,7 @@ const REASONS: Partial<Record<RefusedHandshake['code'], ParkedReason>> = {
   IncarnationMismatch: 'NotAMember',
 };
 
-/** The number of election timeouts without a leader after which a refusal is accepted. */
+/** The number of election timeouts without a leader after which the member acts on a refusal. */
 const ELECTION_TIMEOUTS = 3;
 
 export class RefusedByPeers {

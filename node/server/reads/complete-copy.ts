@@ -1,6 +1,7 @@
 /**
- * Keeps clients from reading a standby's incomplete copy, in which a missing key would look deleted. Readiness cannot do
- * that: `quorate follow` reaches the members through the same Services, and rollouts wait for ready members.
+ * Rejects reads on a standby cluster that is still copying its source, because a missing key would look deleted.
+ * Failing the readiness probe instead would not work: `quorate follow` writes the copy through the same Services, and
+ * rollouts wait for ready members.
  */
 import { acceptsWrites, isIncomplete } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';

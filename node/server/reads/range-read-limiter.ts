@@ -20,7 +20,7 @@ const LARGE_BYTES = 256 * 1024;
 /** The assumed result size until an actual size is known. */
 const FIRST_EXPECTED_BYTES = 512 * 1024;
 const FORGET = 0.75;
-/** The polling interval while the response budget is exhausted. */
+/** The polling interval while the memory limit for buffered responses (response-budget.ts) is reached. */
 const LOOK_AGAIN_MS = 20;
 
 /** A timer with a longer delay would fire immediately. */

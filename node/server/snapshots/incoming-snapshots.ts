@@ -80,7 +80,7 @@ export class IncomingSnapshots {
   }
 
   /**
-   * Returns the staged snapshot at this index for the log writer to install. It must exist once the core has accepted
+   * Returns the received snapshot at this index for the log writer to install. Call only after the core has accepted
    * it.
    */
   take(index: number): StagedSnapshot {

@@ -1,6 +1,6 @@
 /**
- * Bootstraps a cluster from a snapshot: fetches it, verifies it, and releases it afterwards. A large snapshot takes
- * longer than the timeout of a call, so a repeated request waits for the attempt in progress.
+ * Bootstraps a cluster from a snapshot: fetches the file, verifies it, and deletes any temporary copy afterward. A
+ * large snapshot takes longer than the timeout of a call, so a repeated request waits for the attempt in progress.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { BootstrapRecord } from '../../storage/types.ts';

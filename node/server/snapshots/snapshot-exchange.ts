@@ -71,7 +71,7 @@ export class SnapshotExchange {
     for (const follower of this.#catchingUp) {
       const isBehind = raft.status().peers.some(({ id, match }) => id === follower && match < index);
       if (!isBehind) this.#catchingUp.delete(follower);
-      // Ignore a follower that has disconnected since its snapshot. Otherwise the log would repeatedly grow to its
+      // Do not retain the log for a follower that has disconnected. Otherwise the log would repeatedly grow to its
       // limit.
       else if (network.peers().some(({ id, isConnected }) => id === follower && isConnected)) return true;
     }
@@ -94,7 +94,7 @@ export class SnapshotExchange {
     this.#isAccepted = true;
   }
 
-  /** The staged snapshot at this index, which the core has accepted. */
+  /** The received snapshot at this index, which the core has accepted. */
   take(index: number): StagedSnapshot {
     return this.#incoming.take(index);
   }

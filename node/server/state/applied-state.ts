@@ -1,4 +1,7 @@
-/** The store of a running member and the membership in use. Both follow the log, and a snapshot can replace both. */
+/**
+ * A running member's applied state: its store and current membership. Log entries update both, and a snapshot replaces
+ * both. "The engine" is the store's RocksDB database.
+ */
 import type { Entry, HardState, MemberId } from '../../raft/types.ts';
 import type {
   ClusterId,
@@ -143,7 +146,8 @@ export class AppliedState {
   /**
    * Opens a snapshot of the state between two applied batches.
    *
-   * @param highestFormat the upper limit for the header's `format`; a higher cluster format is recorded as `dataFormat`
+   * @param highestFormat the highest `format` that the snapshot's header may declare. If the cluster's data format is
+   * higher, the header records it separately, as `dataFormat`.
    */
   openSnapshot(highestFormat: number): Promise<SnapshotSource> {
     return this.#readWhole(() => this.#openSnapshot(highestFormat));
@@ -198,7 +202,7 @@ export class AppliedState {
   }
 
   /**
-   * Records that the core accepted a snapshot, which covers all entries handed out so far. The log writer calls
+   * Records that the core accepted a snapshot, which covers all entries queued for applying. The log writer calls
    * `install` when it reaches the snapshot.
    */
   snapshotAccepted(): void {
@@ -268,7 +272,7 @@ export class AppliedState {
     if (this.#applier !== null) this.#writeBack.start(this.#applier.store);
   }
 
-  /** Counts a tick. Returns true if the engine has stalled committed entries for `limitTicks`. */
+  /** Counts a tick. Returns true if an engine write has blocked applying for `limitTicks`. */
   tick(limitTicks: number): boolean {
     if (this.#applier === null) return false;
     return this.#writeBack.tick(limitTicks, this.#applier.store, this.#applier.isApplying);
@@ -310,8 +314,8 @@ export class AppliedState {
    * acted on.
    */
   async #useMembership(index: number, applied: Membership): Promise<void> {
-    // The core already uses the snapshot's newer membership. Recording the older one would deadlock: this batch would
-    // wait for the log writer, which waits for this batch before it installs the snapshot.
+    // While a snapshot awaits installation, the core already uses its newer membership. Recording the older one would
+    // deadlock: this batch would wait for the log writer, which waits for this batch before it installs the snapshot.
     if (this.#phase !== 'Following') return;
     const membership = newerOf(applied, this.#membership) as Membership;
     if (membership !== this.#membership) {

@@ -21,7 +21,7 @@ export type ApplierEvents = {
   fatal(error: unknown): void;
 };
 
-/** Limits the batch size, so that a long replay does not delay reads and heartbeats. */
+/** Limits the batch size, so that a large backlog does not delay reads and heartbeats. */
 const MAX_BATCH_ENTRIES = 1024;
 const MAX_BATCH_BYTES = 4 << 20;
 

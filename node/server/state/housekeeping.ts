@@ -50,7 +50,8 @@ export class Housekeeping {
 
   /** Resolves when all history compacted so far has been erased. */
   async erase(): Promise<void> {
-    // History cannot be erased past a large delete until all of its events have been created.
+    // A large delete creates its per-key events in the background. History cannot be erased past it until they all
+    // exist.
     await this.#run(this.#settling);
     await this.#run(this.#erasing);
     // Run again, because a run in progress may have started before the last compaction.

@@ -1,4 +1,4 @@
-/** Writes applied changes to the engine, and detects when the engine stalls. */
+/** Writes applied changes to the storage engine (RocksDB), and detects when the engine stalls. */
 import type { Store } from '../../store/store.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
@@ -10,8 +10,8 @@ export type WriteBackDependencies = {
 };
 
 /**
- * The stall limit is multiplied by the number of portions of this size in the write. A write that deletes a million
- * keys is slow on every member and is not a stall.
+ * A write may take the stall limit once for each portion of this size. A large write, such as one that deletes a
+ * million keys, is slow on every member and is not a stall.
  */
 const PORTION_BYTES = 4 << 20;
 

@@ -35,7 +35,7 @@ export class BackendQuota {
     return growth > 0 && sizeBytes + growth > this.#limitBytes;
   }
 
-  /** Rejects a write once the alarm is raised, so that the client finds the alarm when it sees the error. */
+  /** Raises the alarm and only then rejects the write, so that a client that sees the error also finds the alarm. */
   async refuse(sizeBytes: number, { timeoutMs }: RequestOptions): Promise<never> {
     this.#raising ??= this.#raiseAlarm(sizeBytes, { timeoutMs }).finally(() => {
       this.#raising = null;
@@ -48,7 +48,7 @@ export class BackendQuota {
     );
   }
 
-  /** If this fails, for example without a leader, the next rejected write tries again. */
+  /** Proposes the alarm. If that fails, for example without a leader, the next rejected write tries again. */
   async #raiseAlarm(sizeBytes: number, options: RequestOptions): Promise<void> {
     const member = this.#member;
     const fields = { size_bytes: sizeBytes, quota_bytes: this.#limitBytes };

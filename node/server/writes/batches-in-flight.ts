@@ -1,9 +1,9 @@
 /**
  * Limits the number and size of the write batches that a leader has in flight to a quorum.
  *
- * Each batch has a fixed cost of messages, two disk writes and their wake-ups, so a low-latency cluster uses few large
- * batches. With a long round trip, writes would wait too long for the next batch. More batches are then allowed, so
- * that one starts every few milliseconds.
+ * Each batch has a fixed cost: its messages, two disk writes, and the wake-ups for them. A low-latency cluster
+ * therefore uses a few large batches. With a long round trip, writes would wait too long for the next batch. More
+ * batches are then allowed, so that one starts every few milliseconds.
  */
 import type { PeerState } from '../../transport/types.ts';
 

@@ -1,9 +1,9 @@
 /**
  * Tracks the writes that wait for their outcome on the member that accepted them.
  *
- * A proposal is handed to the leader of exactly one term. All entries of a term precede those of later terms. If an
- * entry of a later term is applied while the proposal is still pending, the proposal was therefore never committed. The
- * proposal can then be handed to the new leader without the risk of being applied twice.
+ * A write is either queued on this member or handed to the leader of exactly one term. In the log, all entries of a
+ * term precede those of later terms. So if the write is still pending when an entry of a later term is applied, it was
+ * never committed. It can then be handed to the new leader without the risk of being applied twice.
  *
  * A queued write can be dropped at no cost. It therefore stays queued until its caller's deadline, provided that other
  * writes make progress.
@@ -18,8 +18,8 @@ export type Pending = {
   /** The caller's deadline. */
   readonly deadlineMs: number;
   /**
-   * How long the write may wait without progress. For a queued write, progress means that any write is applied. After a
-   * write is handed to a leader, progress extends its wait by at most one more timeout.
+   * How long the write may wait without progress. Any applied write counts as progress. Once the write is handed to a
+   * leader, it waits at most twice this long.
    */
   readonly timeoutMs: number;
   /** When the write arrived, or when it was handed to a leader. */
@@ -38,8 +38,8 @@ export type Pending = {
 };
 
 /**
- * Rejections that the store does not record under the idempotency key. The other copy of a resubmitted write can still
- * take effect, for example after an alarm is disarmed.
+ * Rejections that the store does not record under the idempotency key. If a write was submitted twice, such a rejection
+ * does not prove that it had no effect: the other copy can still succeed, for example after an alarm is disarmed.
  */
 const UNSTORED_REJECTIONS: ReadonlySet<StoreErrorCode> = new Set(['auth_outdated', 'corrupt', 'follower', 'no_space']);
 
@@ -201,7 +201,10 @@ export class PendingWrites {
     this.putBack(again);
   }
 
-  /** Records that a snapshot replaced the entries that would have shown the outcome of pending writes. */
+  /**
+   * Records that a snapshot was installed. The skipped entries may include pending writes, whose outcome is now
+   * unknown.
+   */
   entriesSkipped(): void {
     const again: Pending[] = [];
     for (const pending of [...this.#pending.values()]) {
@@ -267,7 +270,7 @@ export class PendingWrites {
     this.#pending.set(pending.sequence, pending);
   }
 
-  /** Removes completed writes from the queue, which nothing else drains while there is no leader. */
+  /** Removes completed writes from the queue. Without a leader, nothing else would remove them. */
   #dropAnswered(): void {
     if (this.#waiting.every(({ sequence }) => this.#pending.has(sequence))) return;
     this.#waiting = this.#waiting.filter(({ sequence }) => this.#pending.has(sequence));

@@ -48,7 +48,7 @@ export class QuotaGuard {
   /**
    * Submits a command if it stays within all quotas.
    *
-   * @param timeMs the current leader time
+   * @param timeMs the cluster's monotonic time (leader/leader-time.ts)
    * @throws RequestError `limit_reached`, `rate_limited`
    */
   submit(command: Command, store: GuardedStore, timeMs: number, submit: () => Promise<Result>): Promise<Result> {
@@ -149,7 +149,7 @@ function putsOf(command: Command): readonly Put[] {
       return [command];
     case 'Txn':
       return [...command.success, ...command.failure].flatMap(putsOf);
-    // A standby must not reject writes that its source has accepted.
+    // Replay copies a write from the source cluster to a standby, which must not reject what the source has accepted.
     case 'Replay':
     case 'DeleteRange':
     case 'Range':

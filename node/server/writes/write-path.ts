@@ -36,7 +36,7 @@ export type WritePathDependencies = {
   readonly schedule: () => void;
 };
 
-/** The maximum size of one call to the core, which accepts or refuses it as a whole. */
+/** The maximum size of the writes in one `raft.propose` call, which accepts or refuses them all together. */
 const MAX_HANDOVER_BYTES = 1 << 20;
 /**
  * The maximum size of the writes that a follower has outstanding at the leader, where they queue with those of other
@@ -112,8 +112,8 @@ export class WritePath {
   }
 
   /**
-   * Submits a membership change as one Configuration entry. It is never forwarded or queued, because the caller has
-   * checked it against this leader's view.
+   * Submits a membership change as one Configuration entry. It is never forwarded or queued, because the caller's
+   * safety checks hold only for this leader.
    */
   submitConfiguration(command: ChangeMembership, options: WriteOptions): Promise<Result> {
     const { raft, leader, observer, schedule } = this.#with;
@@ -156,8 +156,8 @@ export class WritePath {
    */
   connected(peer: MemberId): void {
     const { leader } = this.#with;
-    // This member forgets its leader when their connection breaks, and the leader's next heartbeat may arrive after
-    // this call. So while no leader is known, this peer may be the leader.
+    // If no leader is known, this peer may be the leader: a member forgets its leader when their connection breaks, and
+    // learns it again only from the next heartbeat.
     if (!leader.isKnown || peer === leader.id) this.#own.handedOverMayBeLost();
   }
 
@@ -200,14 +200,17 @@ export class WritePath {
     this.#with.observer.proposalsCommitted(count);
   }
 
-  /** Records that a snapshot replaced the entries that would have shown the outcome of pending writes. */
+  /**
+   * Records that a snapshot was installed. The skipped entries may include pending writes, whose outcome is now
+   * unknown.
+   */
   entriesSkipped(): void {
     this.#own.entriesSkipped();
   }
 
   /**
    * Starts or ends this member's leadership. Batches in flight belong to an earlier term and are no longer counted.
-   * @param storeTimeMs the latest applied leader time
+   * @param storeTimeMs the timestamp of the last applied entry, from which a new leader continues
    */
   roleChanged(isLeader: boolean, storeTimeMs: number): void {
     this.#isHeld = false;
@@ -240,10 +243,11 @@ export class WritePath {
   }
 
   /**
-   * Encodes a command as a proposal. Every command passes through here on the member that received it, whether that
-   * member is the leader or forwards the command, so nothing bypasses the format check. Checking against this member's
-   * view of the format is safe. The format only increases, and the entry that raised it precedes the new entry in the
-   * log, so the format is at least as high when the new entry is applied.
+   * Encodes a command as a proposal, after checking that the cluster's data format supports it. Every command passes
+   * through here on the member that received it, so nothing bypasses the check.
+   *
+   * The check is safe even if this member lags. The format only increases, so it is at least as high when the new entry
+   * is applied.
    */
   #pending(command: Command, options: WriteOptions, resolve: Pending['resolve'], reject: Pending['reject']): Pending {
     const format = this.#with.clusterFormat();
