@@ -1,6 +1,6 @@
 /**
- * Authorizes administrative calls by a token from the token file or by an administrator's client certificate. If neither is
- * configured, every caller is allowed.
+ * Authorizes administrative calls by a token from the token file or by an administrator's client certificate. If
+ * neither is configured, every caller is allowed.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -16,18 +16,20 @@ import type { ApiLogger } from './logger.ts';
 
 export type AdminAuth = {
   /**
-   * A file with one token per line, so that a new token can be rolled out before the old one is removed. Administrative calls are
-   * rare, so each call reads the file and changes take effect immediately. Null disables tokens.
+   * A file with one token per line, so that a new token can be rolled out before the old one is removed. Administrative
+   * calls are rare, so each call reads the file and changes take effect immediately. Null disables tokens.
    */
   readonly tokenFile: string | null;
   /**
-   * Common names or DNS names of the client certificates that may administer. `'Any'` accepts every certificate from the client CA
-   * except user certificates (`isOfUser`). Null disables administration by certificate.
+   * Common names or DNS names of the client certificates that may administer. `'Any'` accepts every certificate from
+   * the client CA, except those marked as user certificates (see `isOfUser`). Null disables administration by
+   * certificate.
    */
   readonly certificateNames: readonly string[] | 'Any' | null;
   /**
-   * `--admin-certificates`: which of the accepted certificates keep administrative access while authentication is
-   * enabled. Default: `auto`.
+   * `--admin-certificates`: whether an accepted certificate must also name a user with the root role while
+   * authentication is enabled. `root`: yes. `any`: no. `auto`, the default: yes, unless an earlier release enabled
+   * authentication.
    */
   readonly certificatePolicy?: 'auto' | 'root' | 'any';
 };

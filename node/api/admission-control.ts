@@ -1,6 +1,6 @@
 /**
  * Admission control: counts in-flight requests, body bytes, event streams, snapshots and log readers, and rejects new
- * ones at the limit to bound memory. Large responses are counted in the member's `ResponseBudget`.
+ * ones at the limit to bound memory. The memory of large responses is limited separately, by `ResponseBudget`.
  */
 import { RequestError } from '../server/request-error.ts';
 import type { ApiLimits } from './limits.ts';

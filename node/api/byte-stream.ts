@@ -4,8 +4,8 @@ import type { ServerResponse } from 'node:http';
 
 /**
  * @param signal a signal that cancels the wait for a client that is not reading
- * @param maxStallMs how long the client may stall before the response is aborted. A stalled response keeps its source
- * open and occupies a limited slot.
+ * @param maxStallMs how long the client may stall before the response is aborted. A stalled response keeps its snapshot
+ * or log reader open, and only a few of those may be open at once.
  */
 export async function sendBytes(
   response: ServerResponse,

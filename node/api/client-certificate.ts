@@ -21,8 +21,8 @@ export function commonNames({ subject }: PeerCertificate): readonly string[] {
 
 /**
  * The organizational unit that marks a user certificate. Such a certificate only authenticates the user in its common
- * name. The marker is stored in the certificate because a certificate stays valid after its user is deleted, and must
- * not gain administrative access then.
+ * name. The marker is in the certificate itself, because a certificate stays valid after its user is deleted. Without
+ * the marker, it could then pass as an administrator's certificate.
  */
 const USERS_UNIT = 'quorate-user';
 

@@ -1,14 +1,16 @@
 /**
- * Collects the status of all members for the console at /ui. This member polls the others, so the browser needs to
- * reach only one member (for example through a proxy or kubectl port-forward) and no member has to allow cross-origin
- * reads. Polling runs only while there are viewers, and is shared among them.
+ * Builds the cluster view, a report of all members' statuses, for the web console at /ui. This member polls the others.
+ * The browser therefore needs to reach only one member (for example through kubectl port-forward), and no member has to
+ * allow cross-origin reads. All viewers share one polling loop, which runs only while there are viewers.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../client/types.ts';
 import type { Member } from '../server/types.ts';
 import { statusToJson } from './status-json.ts';
 
-/** Timeout of a status request. It exceeds the view interval so that a slow member is not reported as unreachable. */
+/**
+ * Timeout of a status request. It exceeds the polling interval, so that a slow member is not reported as unreachable.
+ */
 const statusTimeoutMs = 1500;
 
 export class ClusterView {
@@ -53,7 +55,8 @@ export class ClusterView {
     if (this.#isLooking || this.#viewers.size === 0) return;
     this.#isLooking = true;
     try {
-      // Query all members concurrently. Otherwise this member would always appear to be ahead.
+      // Read all statuses at the same time. If this member's status were read last, it would always look ahead of the
+      // others.
       const answers = Promise.all(this.#others.map((clientUrl) => this.#ask(clientUrl)));
       const own = statusToJson(await this.#member.status());
       await Promise.race([answers, setTimeout(this.#intervalMs / 2, undefined, { ref: false })]);

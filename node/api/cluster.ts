@@ -132,8 +132,8 @@ export async function recover(exchange: Exchange): Promise<void> {
 }
 
 /**
- * Prepares for a shutdown of all members. Works in every state, because parked (non-participating) members are stopped
- * too.
+ * Announces a shutdown of all members, so that the preStop hook does not wait to preserve quorum. Also works on a
+ * parked member (one that is not participating in a cluster), because it is stopped too.
  */
 export async function stopTogether(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);

@@ -15,9 +15,9 @@ export type Cursor = {
 };
 
 /**
- * A range that can be paginated: sorted by key and without revision filters. A cursor stores neither sort order nor
- * filters. Later pages would therefore lose them, and report a wrong count (`delivered` plus the remaining keys). To
- * support a filter, store the filter and the first page's count in `Cursor`.
+ * A range that can be paginated: sorted by key and without revision filters. A cursor stores neither a sort order nor
+ * filters, so later pages would ignore them. A filter would also break the total count, which is `delivered` plus the
+ * remaining keys. To support a filter, store the filter and the first page's count in `Cursor`.
  */
 export type PagedRange = PlainRange;
 

@@ -5,8 +5,8 @@
 import type { ApiReadiness } from '../../client/types.ts';
 
 /**
- * How long an announced shutdown of all members stays in effect. The shutdown normally follows within seconds. If it
- * has not happened after this time, the preStop hook again waits until the member can stop without quorum loss.
+ * How long an announced shutdown of all members stays in effect. The shutdown normally follows within seconds. After
+ * this time, the preStop hook returns to its normal behavior: it waits until the member can stop without quorum loss.
  */
 const STOP_TOGETHER_MS = 60_000;
 

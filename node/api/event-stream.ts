@@ -26,7 +26,7 @@ export function eventFrame(name: string, data: unknown, id: number | null): stri
 export type StreamListener = {
   /** Whether the stream fails when the member loses its leader, because its data would be stale. */
   readonly needsLeader: boolean;
-  /** Called once when the stream ends, whether through the client, the member or `end`. */
+  /** Called once when the stream ends, for any reason. */
   ended(): void;
   /** Called at each heartbeat while the client keeps up. */
   quiet?(): void;
@@ -62,8 +62,8 @@ export class EventStream implements OpenStream {
   }
 
   /**
-   * Sends a frame or part of one. Resolves when the client is ready for more, without keeping a second copy of the
-   * frame.
+   * Sends a frame (the text of an event) or part of a frame. Under backpressure, returns a promise that resolves when
+   * the client is ready for more. The promise does not keep a copy of the frame.
    */
   send(frame: string): Promise<void> | undefined {
     this.isWithinEvent = !frame.endsWith('\n\n');
@@ -81,7 +81,7 @@ export class EventStream implements OpenStream {
 
   heartbeat(): void {
     if (!this.isOpen || this.isBlocked) return;
-    // An empty line would end the event.
+    // The heartbeat is a comment line. Inside an unfinished event, omit the empty line, which would end that event.
     if (this.#isSilent) this.#response.write(this.isWithinEvent ? ':\n' : ':\n\n');
     this.#isSilent = true;
     this.#listener.quiet?.();

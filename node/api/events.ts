@@ -9,7 +9,7 @@ export async function events(exchange: Exchange): Promise<void> {
   const { member, clusterView, memberEvents } = exchange.api;
   const stops: (() => void)[] = [];
   const stream = new EventStream(exchange, {
-    // Keep streaming without a leader, because that is when the view is most useful for troubleshooting.
+    // Keep streaming without a leader, because that is when users need the console most for troubleshooting.
     needsLeader: false,
     ended: () => {
       for (const stop of stops) stop();
@@ -23,7 +23,7 @@ export async function events(exchange: Exchange): Promise<void> {
       void clusterView.look();
     }),
     clusterView.watch((view) => {
-      // A slow viewer can skip this view, because every view is complete.
+      // A slow client can skip an update, because each update has the full status of all members.
       if (!stream.isBlocked) void stream.send(eventFrame('cluster', view, null));
     }),
   );

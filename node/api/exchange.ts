@@ -1,6 +1,6 @@
 /**
- * One request and its response. Every response goes through this class, which releases the request's admission control
- * slot and records its metrics.
+ * One request and its response. Every response goes through this class, which then removes the request from the count
+ * of in-flight requests and records its metrics.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -77,7 +77,7 @@ export class Exchange {
     if (this.member instanceof AuthorizedMember) this.member.assertUser();
   }
 
-  /** Whether the request identifies a user, if authentication is enabled. */
+  /** Whether the request identifies a user. Always true while authentication is disabled. */
   get showsUser(): boolean {
     try {
       this.assertUser();
@@ -164,7 +164,7 @@ export class Exchange {
     this.send(httpStatusOf(code), headers, JSON.stringify(errorBody(code, message, detail)));
   }
 
-  /** Like `fail`, but explains why the admin token was rejected by a call that requires a user. */
+  /** Like `fail`, but with a clearer message if the caller sent the admin token to a route that requires a user. */
   async failExplained(error: unknown): Promise<void> {
     const { member, adminAuth, logger } = this.api;
     const isAdminToken =
@@ -217,8 +217,8 @@ export class Exchange {
 }
 
 /**
- * Sends the body. Node writes the headers and a string body in one write, but needs two for a buffer. Latin-1 is the
- * cheapest encoding.
+ * Sends the body. Node sends the headers and a string body in one write, but needs two writes for a buffer. So a small
+ * buffer is converted to a string in Latin-1, the cheapest encoding.
  */
 function endWith(response: ServerResponse, body: string | Buffer, sizeBytes: number): void {
   if (typeof body === 'string') response.end(body, sizeBytes === body.length ? 'latin1' : 'utf8');

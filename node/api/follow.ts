@@ -1,7 +1,8 @@
 /**
- * The routes that `quorate follow` uses. `GET /v1/follow` returns the replication state, `POST /v1/replication` changes
- * it, and `POST /v1/replay` applies revisions of the source. `POST /v1/follow` is the older way to change the state,
- * from data format 5.
+ * The routes for `quorate follow`, the process that replicates a source cluster to a standby cluster:
+ * - `GET /v1/follow` returns the replication state.
+ * - `POST /v1/replication` changes that state. `POST /v1/follow` is its older equivalent, from data format 5.
+ * - `POST /v1/replay` applies revisions that were read from the source.
  */
 import { z } from 'zod';
 import type { ApiFollow, ApiFollowed, ApiReplayAnswer, ApiReplicationChange } from '../../client/types.ts';
@@ -20,8 +21,8 @@ import { requestOptions, requestParameters } from './request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
 /**
- * One body may use up to 1/N of the request buffer, where N is this number. The limit is high because earlier releases
- * of `quorate follow` send a whole revision in one request.
+ * A request body may be as large as `maxBufferedBytes` divided by this number. The limit is high because earlier
+ * releases of `quorate follow` send a whole revision in one request.
  */
 const SHARE_OF_BUFFER = 4;
 
@@ -98,7 +99,8 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
   const body = await readBodyAs(exchange, changeSchema, undefined, api.limits.maxBufferedBytes / SHARE_OF_BUFFER);
   const other = body.kind === 'Attach' ? body.source : body.kind === 'Fence' ? body.successor : null;
   if (other === member.position().clusterId) throw invalid('a cluster cannot follow itself');
-  // Check the cluster ID first, so that a fence sent to the wrong cluster does not raise that cluster's data format.
+  // A fence makes a cluster reject writes. Check the cluster ID before `raiseFormat`, so that a fence sent to the wrong
+  // cluster does not irreversibly upgrade that cluster's data format.
   if (body.kind === 'Fence' && body.cluster !== member.position().clusterId) {
     throw new RequestError('follower', `this is not cluster ${body.cluster}: it was not fenced`);
   }

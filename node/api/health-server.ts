@@ -19,8 +19,8 @@ export type HealthServerOptions = {
   readonly drain: Drain;
   readonly prestopTimeoutMs: number;
   /**
-   * The secret in `/prestop/KEY`, needed because that call removes the member from Services. If null, `/prestop` is
-   * open to any caller.
+   * The secret in the path `/prestop/KEY`. The call needs protection because it makes the member unready. If null,
+   * `/prestop` is open to any caller.
    */
   readonly prestopKey: string | null;
   /** The minimum wait of `/prestop`. See `PrestopOptions.drainMs`. */
@@ -103,8 +103,9 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
 }
 
 /**
- * The member's readiness without the check that a standby cluster has a complete copy. That check concerns the whole
- * cluster, and a supervisor must be able to restart or replace members one at a time while the copy is incomplete.
+ * The member's readiness without the standby check, which fails until a standby cluster has a complete copy of its
+ * source. That check fails on all members at once, and a supervisor must still be able to restart or replace members
+ * one at a time.
  */
 function ownReadiness(member: Member): ApiReadiness {
   const readiness = member.readiness();

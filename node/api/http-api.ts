@@ -119,8 +119,9 @@ async function assertAdministrator(exchange: Exchange): Promise<void> {
 }
 
 /**
- * Treats a caller with the admin token as an administrator. Such a caller can already take a snapshot, so it may also
- * list keys and leases, which `quorate follow` needs. User tokens are recognized without reading the token file.
+ * Treats a caller with the admin token as an administrator. `quorate follow` needs this to list keys and leases. It
+ * exposes nothing new, because such a caller can already take a snapshot. Requests with a valid user token return
+ * early, so they never read the token file.
  */
 async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;

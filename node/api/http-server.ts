@@ -118,7 +118,10 @@ export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOpt
 type SharedServer = {
   readonly server: Server | HttpsServer;
   readonly undecided: Undecided | null;
-  /** HTTP/1.1 connections, including in-memory ones, each with its latest response (null before the first request). */
+  /**
+   * The latest response of each HTTP/1.1 connection, or null before its first request. Includes the in-memory
+   * connections that carry HTTP/2 requests.
+   */
   readonly connections: ReadonlyMap<Duplex, ServerResponse | null>;
 };
 
@@ -129,7 +132,8 @@ function createServers(api: HttpApi, tls: ServerTls | null, http2: Http2Acceptor
   if (tls === null) return [createPlainServer(api, http2)];
   const secure = createTlsServer(api, tls, http2);
   if (tls.allowsPlaintext !== true) return [secure];
-  // Node starts to enforce request timeouts and to track idle connections on this event.
+  // The TLS server never listens itself. Emit the event anyway, because it makes Node enforce request timeouts and
+  // track idle connections.
   secure.server.emit('listening');
   return [createPlainServer(api, http2, secure.server), secure];
 }
@@ -184,8 +188,8 @@ async function closeServer(
   deadlineMs: number,
 ): Promise<void> {
   const [{ server, undecided }] = servers;
-  // Node's HTTP `close` and `closeIdleConnections` would also abort a finished response that a slow client is still
-  // receiving.
+  // Call the TCP server's `close`. The HTTP server's `close` and `closeIdleConnections` would also abort a finished
+  // response that a slow client is still receiving.
   const closed = new Promise<void>((resolve) => Listener.prototype.close.call(server, () => resolve()));
   api.endStreams();
   http2?.close();
@@ -205,7 +209,8 @@ async function closeServer(
 function closeIdleConnections({ server, connections }: SharedServer): void {
   const isSending = [...connections.keys()].some(({ writableLength }) => writableLength > 0);
   if (!isSending) return server.closeIdleConnections();
-  // Close keep-alive connections, so that clients do not send their next request to a stopped member.
+  // Node's method would abort the responses that are still being sent. Close the idle connections individually, so that
+  // clients do not send their next request to a stopped member.
   for (const [connection, answer] of connections) {
     if (connection.writableLength === 0 && answer?.closed === true) connection.destroy();
   }

@@ -37,10 +37,7 @@ const inPath: Readonly<Record<Verb, ReadonlySet<string>>> = {
   delete: new Set(deleteParameters),
 };
 
-/**
- * Parameters of `/v1/kv` when the query names a single key, as needed for keys such as `..` that cannot appear in a
- * path.
- */
+/** Parameters of `/v1/kv?key=KEY`. This form exists for keys such as `..` that cannot appear in a path. */
 export const inQuery: Readonly<Record<Verb, ReadonlySet<string>>> = {
   get: new Set([...getParameters, ...keysParameters]),
   put: new Set([...putParameters, ...keysParameters]),

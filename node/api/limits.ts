@@ -3,8 +3,8 @@ export type ApiLimits = {
   /** Maximum size of one value, and of all keys and values in a transaction. */
   readonly maxRequestBytes: number;
   /**
-   * Maximum number of operations in a transaction, counted as in etcd: the compares, and each branch including nested
-   * operations.
+   * Maximum number of operations in a transaction, as in etcd. It applies separately to the compares and to each
+   * branch. A branch includes its nested operations.
    */
   readonly maxTxnOperations: number;
   /** Maximum size of a JSON body. Larger than `maxRequestBytes` to allow for base64 and escapes. */
@@ -23,9 +23,9 @@ export type ApiLimits = {
   readonly maxPageBytes: number;
   readonly requestTimeoutMs: number;
   readonly maxTimeoutMs: number;
-  /** Interval between comments on an idle event stream, which keep proxies from closing it and detect dead clients. */
+  /** Interval between heartbeats on an idle event stream. They keep proxies from closing it and detect dead clients. */
   readonly heartbeatIntervalMs: number;
-  /** Interval between cluster views on /v1/events. */
+  /** Interval between the reports of all members' statuses on /v1/events. */
   readonly viewIntervalMs: number;
 };
 

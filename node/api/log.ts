@@ -15,8 +15,8 @@ export async function log(exchange: Exchange): Promise<void> {
   const ended = new AbortController();
   const end = (): void => ended.abort();
   response.once('close', end);
-  // The log exposes every key. Stop sending it if the reader loses access, because authentication was enabled or its
-  // user was deleted.
+  // The log exposes every key. Stop sending it if the client loses access, for example when authentication is enabled
+  // or the client's user is deleted.
   const endIfRefused = (): void => {
     try {
       exchange.assertRoot();
@@ -24,7 +24,7 @@ export async function log(exchange: Exchange): Promise<void> {
       end();
     }
   };
-  // All entries sent so far are committed, so a clean end of the stream is all that the archiver needs.
+  // If the leader is lost, end the stream without an error. All entries sent so far are committed and stay valid.
   const remove = api.streams.add({ end, leaderLost: end, heartbeat: endIfRefused });
   try {
     const pieces = await exchange.member.readLog(from, ended.signal);

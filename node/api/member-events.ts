@@ -15,8 +15,8 @@ export class MemberEvents {
   }
 
   /**
-   * Returns the events, oldest first. This object's listener is registered first, so when a later listener is called,
-   * its event is already in the list.
+   * Returns the events, oldest first. Other `onEvent` listeners can rely on the current event being in the list,
+   * because this class registers its listener first.
    */
   all(): readonly ApiMemberEvent[] {
     return this.#events;

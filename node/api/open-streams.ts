@@ -8,15 +8,15 @@ import { RequestError } from '../server/request-error.ts';
 export type OpenStream = {
   heartbeat(): void;
   end(): void;
-  /** Ends the stream. Implemented only by streams whose clients would mistake silence for an idle cluster. */
+  /** Ends the stream when the member loses its leader. Needed if the client would take silence to mean "no changes". */
   leaderLost?(why: RequestError): void;
 };
 
 /** Heartbeats are staggered over this many groups, because thousands of writes at once would block the event loop. */
 const heartbeatGroups = 16;
 /**
- * The number of streams to end per batch, which takes a few milliseconds. Ending thousands at once would delay the
- * election.
+ * The number of streams to end per batch after the leader is lost. A batch takes a few milliseconds. Ending thousands
+ * at once would block the event loop and delay the election of a new leader.
  */
 const endedAtOnce = 100;
 

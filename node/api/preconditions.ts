@@ -1,6 +1,7 @@
 /**
- * `If-Match` and `If-None-Match` (RFC 9110, section 13), with modification revisions as ETags. For writes, `"0"` means
- * that the key does not exist, so the ETag from a failed precondition can be sent back unchanged.
+ * `If-Match` and `If-None-Match` (RFC 9110, section 13), with modification revisions as ETags. For writes, the ETag
+ * `"0"` means that the key does not exist. A client can therefore retry with the revision that a failed precondition
+ * reports, even if that is 0.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { rangeOf } from '../store/reads/range-of.ts';
@@ -80,7 +81,7 @@ function matches(revisions: Revisions, modRevision: number): boolean {
   return revisions === 'Any' || revisions.includes(modRevision);
 }
 
-/** Parses the revisions in a header. Other tags can never match and are dropped. */
+/** Parses the revisions in a header. Tags that are not revisions can never match, and are dropped. */
 function parseRevisions(text: string, header: string): Revisions {
   const tags = parseEntityTags(text);
   if (tags === null) {

@@ -41,7 +41,7 @@ export async function removeLimit(exchange: Exchange): Promise<void> {
   const query = exchange.query(changeParameters);
   const prefix = prefixOf(query);
   await exchange.member.readBarrier(requestOptions(query, exchange.api));
-  // A quota change raises the data format, which is irreversible. So skip the change if there is no quota to remove.
+  // Any quota change upgrades the cluster's data format, which is irreversible. So skip it if no quotas exist.
   if (exchange.member.limits().length > 0)
     return change(exchange, query, { prefix, keys: null, bytes: null, writesPerSecond: null });
   const answer: ApiLimitAnswer = { had_limit: false };
@@ -50,7 +50,7 @@ export async function removeLimit(exchange: Exchange): Promise<void> {
 
 async function change(exchange: Exchange, query: Query, limits: PrefixLimit): Promise<void> {
   const command: SetLimit = { kind: 'SetLimit', ...limits };
-  // Validate first, so that a rejected request does not raise the data format.
+  // Validate first, so that a rejected request does not upgrade the data format.
   const refusal = validate(command);
   if (refusal !== null) throw refusalOf(refusal);
   await exchange.member.raiseFormat(firstFormatOf(command), requestOptions(query, exchange.api));

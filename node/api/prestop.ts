@@ -18,8 +18,8 @@ export type PrestopOptions = {
 export type PrestopResponse = { readonly waited_ms: number; readonly quorum_critical: boolean };
 
 /**
- * If the member is still running this long after the hook has returned, it becomes ready again. A real shutdown would
- * have followed the hook immediately.
+ * SIGTERM normally follows the hook immediately. If the member is still running this long after the hook has returned,
+ * no shutdown is coming, so the member becomes ready again.
  */
 const takeBackAfterMs = 10_000;
 const lookEveryMs = 100;
@@ -45,8 +45,8 @@ export async function prestop(options: PrestopOptions, signal: AbortSignal): Pro
 }
 
 /**
- * Whether this member is currently needed for quorum and waiting can change that. With one or two voters, every voter
- * is always needed, so waiting would only delay restarts.
+ * Whether stopping this member now would lose quorum, and waiting could help. With one or two voters, every voter is
+ * always needed, so waiting would only delay restarts.
  */
 export function mustWait(status: MemberStatus): boolean {
   if (status.state === 'Parked' || !status.isQuorumCritical || status.membership === null) return false;

@@ -37,8 +37,9 @@ export async function propose(
 }
 
 /**
- * The write options for an administrator, who need not be a user. With authentication enabled, the store rejects an
- * entry unless it carries the auth revision at which it was authorized.
+ * Extra write options for an administrator. With authentication enabled, the store rejects an entry unless it carries
+ * the auth revision at which it was authorized. An administrator skips the permission check that normally sets that
+ * revision, so it is set here.
  */
 export function adminPrivilege({ api, member }: Exchange): Pick<WriteOptions, 'authRevision'> {
   const { isEnabled, revision } = member.auth();

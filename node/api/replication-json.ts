@@ -24,7 +24,9 @@ export function followedToJson(
   };
 }
 
-/** Returns the `replication` field of a response. It is omitted if data format 5 can represent the state. */
+/**
+ * Returns the `replication` field of a response. Omits it for the simple states that already existed in data format 5.
+ */
 export function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
   const { role, follower } = replication;
   const { epoch, activeMs, problem, sourceProcess, mayRecopy } = follower;

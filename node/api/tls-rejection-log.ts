@@ -1,6 +1,7 @@
 /**
  * Logs rejected TLS connections on the client port with the reason, which the client itself rarely learns. Clients
- * retry immediately, so each client and reason is logged once per minute, and the total per minute is capped.
+ * retry immediately, so each pair of address and reason is logged only once per minute. The total per minute is capped
+ * too.
  */
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';

@@ -37,14 +37,14 @@ export async function watch(exchange: Exchange): Promise<void> {
   next.catch(() => undefined);
   let stream: EventStream;
   try {
-    // A compacted start revision fails the first read, without I/O. Wait for that read, so that the error is sent as an
-    // HTTP status instead of an event.
+    // If the start revision is compacted, the first read fails at once, without I/O. Wait briefly for that read before
+    // sending headers, so that the error becomes an HTTP status instead of an event.
     if (startRevision <= source.revision) await Promise.race([next, setImmediate()]);
     stream = new EventStream(exchange, {
       needsLeader: true,
       ended: () => source.close(),
-      // Prefer a progress event to a plain heartbeat, because it advances the client's resume revision. Skip it if
-      // there is no leader, because this member then cannot know that nothing has changed.
+      // Prefer a progress event to a plain heartbeat, because it advances the client's resume revision. Without a
+      // leader, skip it: this member cannot be sure that nothing has changed.
       quiet: () => {
         if (exchange.api.member.position().leader !== 0) source.requestProgress();
       },
@@ -88,7 +88,8 @@ function failureOf(exchange: Exchange, error: unknown): RequestError {
 /**
  * Formats a batch as Server-Sent Events. Each revision is one event, even if a large revision spans several batches. A
  * client joins the `data:` lines and dispatches the event only when it ends. So a client that disconnects midway
- * requests the whole revision again. The id is the last line, because some clients record it before the event ends.
+ * requests the whole revision again. The `id:` line comes last, because some clients record the ID as soon as they read
+ * it, and would then skip the rest of the revision.
  *
  * @param isBegun whether the previous batch has started the event
  */

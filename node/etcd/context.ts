@@ -25,7 +25,7 @@ export type EtcdLimits = {
   readonly maxStallMs: number;
 };
 
-/** See `ApiPolicies` in node/config/. */
+/** Settings from the command line. They are documented at `ApiPolicies` in node/config/api-policies.ts. */
 export type EtcdPolicies = {
   readonly anonymousStatus: boolean;
   readonly bcryptCost: number;
@@ -68,7 +68,7 @@ export type EtcdOptions = {
   readonly version: string;
   /** The URL scheme for peer addresses, which etcd's API reports as URLs. */
   readonly peerScheme: 'http' | 'https';
-  /** Set if the members use etcd's command line. Otherwise an added member joins with `quorate node --join`. */
+  /** Set only if the member was started with etcd's flags. Otherwise, new members join with `quorate node --join`. */
   readonly reconfiguration?: ReconfigurationRules | undefined;
   /** Rejects callers without administrator credentials, if any are configured. Shared with the HTTP API. */
   readonly assertAdmin: (request: AdminRequest) => Promise<void>;
@@ -122,7 +122,7 @@ export class EtcdContext {
 
   /** The member, restricted to the caller's permissions. */
   memberOf(call: Call): AuthorizedMember {
-    // Cache it for the whole call, because the caller's identity cannot change during a stream.
+    // Cache the wrapper for the whole call, because the caller's identity cannot change during a stream.
     call.kept ??= new AuthorizedMember(this.member, {
       token: () => call.token,
       certificateName: () => call.certificateName,
@@ -134,8 +134,8 @@ export class EtcdContext {
 
   /**
    * Rejects callers that are not administrators.
-   * - With authentication enabled, `memberOf` requires the root role. The admin token counts as root, so that a lost
-   *   root password can be reset.
+   * - With authentication enabled, the check is left to `memberOf`, which requires the root role. The admin token
+   *   counts as root, so that a lost root password can be reset.
    * - With authentication disabled, the admin token or a client certificate is required, if one is configured.
    *   Otherwise gRPC would bypass the protection of `/v1`.
    * @throws GrpcError, RequestError
@@ -164,8 +164,8 @@ export class EtcdContext {
   }
 
   /**
-   * The member's health. It consists of the readiness checks of `/readyz`, plus a check that fails for each replicated
-   * alarm. Those checks fail even though the member still serves reads.
+   * The member's health. It consists of the readiness checks of `/readyz`, plus a failing check while a replicated
+   * alarm (CORRUPT or NOSPACE) is active. An alarm makes the member unhealthy even though it still serves reads.
    *
    * @param ignored names of checks to skip
    */

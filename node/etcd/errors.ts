@@ -128,8 +128,8 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
 }
 
 /**
- * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended. etcd would have
- * refused such a connection, so its message alone does not point to the certificate.
+ * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended. etcd itself
+ * would have refused the TLS connection, so users would not suspect the certificate from this message alone.
  */
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');

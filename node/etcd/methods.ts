@@ -13,7 +13,7 @@ import { reflectionMethods } from './services/reflection/reflection.ts';
 import { watchMethods } from './services/watch/watch.ts';
 
 export function allMethods(etcd: EtcdContext): Methods {
-  // The service names for health and reflection. Computed lazily, because those two services are in the list
+  // The service names for health and reflection. Computed lazily, because the list must include health and reflection
   // themselves.
   const services = (): readonly string[] => servicesOf(methods);
   const methods: Record<string, Method> = {

@@ -1,4 +1,4 @@
-/** etcd's `/livez` and `/readyz`, with their individual checks as subpaths and the parameters `exclude` and `verbose`. */
+/** etcd's `/livez` and `/readyz`, with a subpath per check and the parameters `exclude` and `verbose`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Member } from '../server/types.ts';
 import type { Range } from '../store/types.ts';
@@ -26,7 +26,7 @@ const serializableRead: Check = (member, timeoutMs) =>
 
 const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   livez: {
-    // A member that waits for its cluster has nothing to read yet, and a restart would not help it.
+    // Skip the read while the member is not ready. It may be waiting for its cluster, and a restart would not help.
     serializable_read: async (member, timeoutMs) => {
       if (member.readiness().ready) await serializableRead(member, timeoutMs);
     },

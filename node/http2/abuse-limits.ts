@@ -15,7 +15,7 @@ const RESETS = { burst: 10_000, perSecond: 1000 };
  */
 const CONTROL = { burst: 10_000, perSecond: 1000 };
 /**
- * Extra control frames allowed for each new stream, and for each `PIECE_BYTES` of data sent (see sender.ts). A
+ * Extra control frames allowed for each new stream, and for each 4 KiB of data sent (`CHUNK_BYTES` in sender.ts). A
  * well-behaved client may respond to that much data with a ping and two window updates. It also sends control frames
  * when it opens a stream.
  */

@@ -2,7 +2,7 @@
  * The server side of one HTTP/2 connection (RFC 9113). It is optimized for thousands of small requests with short,
  * repetitive responses, alongside streams that last for days. It implements neither server push nor prioritization.
  *
- *     const connection = new Connection(socket, { onStream: (stream) => receiver, onClose, turn });
+ *     const connection = new Connection(socket, { onStream: (stream) => receiver, onClose, … });
  */
 import type { Socket } from 'node:net';
 import type { BufferedResponse, ResponseBudget } from '../server/response-budget.ts';
@@ -29,7 +29,7 @@ export type ConnectionOptions = {
   readonly onStream: (stream: Stream) => Receiver | null;
   readonly onClose: (connection: Connection) => void;
   readonly flushScheduler: FlushScheduler;
-  /** The budget for buffered responses, shared by all connections. */
+  /** The memory limit for buffered responses, shared by all connections. */
   readonly responseBudget: ResponseBudget;
   readonly maxStreams?: number | null;
   readonly settingsTimeoutMs?: number;
@@ -112,7 +112,7 @@ export class Connection implements StreamOwner {
 
   /**
    * Pings the client. With `mustAnswerPings`, a client that has not acknowledged the previous ping is disconnected.
-   * Without that setting, only TCP detects a dead client, when the ping's bytes are never acknowledged.
+   * Without that setting, the ping only makes TCP notice a dead client.
    */
   ping(): void {
     if (this.#isOver) return;
@@ -425,9 +425,10 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Aborts a stream whose client is not reading, because the response budget is exhausted. It sends trailers if the
-   * stream has any, which is possible because trailers bypass flow control. Unlike a reset, trailers can say that the
-   * client was not at fault and that the request may have been executed (section 8.7).
+   * Aborts a stream to free memory, when the response budget is exhausted and the client is not reading. Sends the
+   * stream's error trailers if it has any, and otherwise resets it. Trailers can still be sent, because they bypass
+   * flow control. Unlike a reset, trailers can say that the client was not at fault and that the request may have been
+   * executed (section 8.7).
    */
   #abortStream(stream: Stream): void {
     if (stream.aborted === null) return this.reset(stream);

@@ -25,7 +25,8 @@ export class Http1Bridge implements Receiver {
 
   /** @param isDraining whether the member is shutting down, so that clients should move to another member */
   constructor(stream: Stream, serve: Http1Server, isDraining: () => boolean, onClose: () => void) {
-    // Programs such as curl do not acknowledge pings while they are blocked on their output.
+    // Do not disconnect this client for a missed ping. Programs such as curl ignore pings while their stdout is
+    // blocked.
     stream.session.mustAnswerPings = false;
     this.#stream = stream;
     this.#serve = serve;
@@ -89,7 +90,8 @@ export class Http1Bridge implements Receiver {
       if (!CONNECTION_SPECIFIC.has(name)) fields.push([name, rawHeaders[at + 1]!]);
     }
     stream.sendHeaders(encodeHeaders(fields));
-    // Ignore the response's Connection header, which may say "close" only because a request body was rejected.
+    // Close the HTTP/2 connection only at shutdown. A `Connection: close` header is no reason to, because it may only
+    // mean that one request's body was rejected.
     if (this.#isDraining()) stream.session.close();
     response.on('data', (chunk: Buffer) => {
       const drained = stream.send(chunk);

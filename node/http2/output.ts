@@ -65,8 +65,8 @@ export class Output {
     this.#cut();
     const pieces = this.#pieces;
     this.#pieces = [];
-    // Shrink gradually, so that a few bytes between bursts, such as a ping acknowledgement, do not fragment the next
-    // burst.
+    // Shrink the slab size gradually. Otherwise, one small write between two bursts, such as a ping acknowledgement,
+    // would make the next burst start with a tiny slab.
     this.#nextSlabBytes = Math.min(
       MAX_SLAB_BYTES,
       Math.max(MIN_SLAB_BYTES, this.#bytes * 4, this.#nextSlabBytes >>> 1),
@@ -81,7 +81,7 @@ export class Output {
     this.#bytes += 4;
   }
 
-  /** Writes a frame header and reserves `room` bytes after it. Returns the payload's offset in the slab. */
+  /** Writes a frame header and reserves `reservedBytes` after it. Returns the payload's offset in the slab. */
   #head(length: number, type: number, flags: number, streamId: number, reservedBytes: number): number {
     if (this.#slab.length - this.#end < FRAME_HEAD_BYTES + reservedBytes) this.#grow(FRAME_HEAD_BYTES + reservedBytes);
     const slab = this.#slab;

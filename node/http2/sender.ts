@@ -34,7 +34,9 @@ export class Sender {
   readonly #flushScheduler: FlushScheduler;
   /** Called when a stream has been completely sent. */
   readonly #onFinished: (stream: Stream) => void;
-  /** Charges a slow client's buffered response to the response budget. */
+  /**
+   * Counts a slow client's buffered response toward the response budget, the memory limit that all connections share.
+   */
   readonly #hold: (stream: Stream, bytes: number) => BufferedResponse;
   #window = DEFAULT_WINDOW_BYTES;
   #streamWindow = DEFAULT_WINDOW_BYTES;
@@ -67,7 +69,7 @@ export class Sender {
     return this.#waitingBytes;
   }
 
-  /** The total number of `PIECE_BYTES` blocks of data sent. Each DATA frame counts as at least one. */
+  /** The total number of `CHUNK_BYTES` blocks of data sent. Each DATA frame counts as at least one. */
   get dataChunks(): number {
     return this.#dataChunks;
   }

@@ -19,8 +19,8 @@ import type { Receiver, Stream } from './stream.ts';
 
 export type Http2Limits = {
   /**
-   * Maximum concurrent requests passed to the HTTP/1.1 server. That server should have a lower limit of its own,
-   * because its rejection can tell the client the reason.
+   * Maximum concurrent requests passed to the HTTP/1.1 server. This is a backstop. The HTTP/1.1 server should enforce a
+   * lower limit, because it can respond with an error that explains the reason.
    */
   readonly maxHttp1Requests: number;
   /** Interval between pings. A connection that has not acknowledged a ping when the next is due is considered dead. */
@@ -43,7 +43,7 @@ export type Http2Service = {
 
 export type Http2ServerOptions = {
   readonly service: Http2Service;
-  /** The budget for responses that clients have not read yet. */
+  /** The memory limit for responses that clients have not read yet. */
   readonly responseBudget: ResponseBudget;
   /**
    * Whether the member is shutting down. Responses from the HTTP/1.1 server then close their connection, so that

@@ -1,4 +1,4 @@
-/** Parses the client SETTINGS that a server without push needs, and encodes our own (RFC 9113, section 6.5). */
+/** Parses the client's SETTINGS and encodes the server's (RFC 9113, section 6.5). */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode, MAX_WINDOW_BYTES, Setting } from './protocol.ts';
 

@@ -29,8 +29,8 @@ export type StreamOwner = {
 };
 
 /**
- * A stream's receive window. It exceeds the HTTP/2 default, so that a large value does not need a round trip every 64
- * KiB.
+ * A stream's receive window. It exceeds the HTTP/2 default, so that a large value does not need a round trip every
+ * 64 KiB.
  */
 export const STREAM_WINDOW_BYTES: number = 1 << 20;
 /** `send` applies backpressure once this many bytes are queued. */
@@ -45,8 +45,8 @@ export class Stream {
   readonly head: RequestHead;
   readonly session: StreamOwner;
   /**
-   * The trailers to send if the response is aborted. Null if the protocol has no status in its trailers. In that case,
-   * an abort resets the stream, because a truncated response would otherwise look complete.
+   * The error trailers to send if the response is aborted, as in gRPC. If null, an abort resets the stream, because a
+   * truncated response would otherwise look complete.
    */
   aborted: Buffer | null = null;
 
@@ -60,7 +60,7 @@ export class Stream {
   sendWindow: number;
   /** Data waiting to be sent. Most streams never wait, and share one empty queue until `hold` is called. */
   waiting: SendQueue = EMPTY_QUEUE;
-  /** The charge against the response budget, once the queued data is large. */
+  /** Once the queued data is large, this counts it toward the member's memory limit for unsent responses. */
   held: BufferedResponse | null = null;
   /** Trailers to send after the queued data. */
   trailers: Buffer | null = null;

@@ -1,4 +1,4 @@
-/** Caches series. Looking one up by its labels costs more than updating it, and each request would need two lookups. */
+/** Caches metric series. A lookup by labels costs more than the update itself, and each request updates two series. */
 
 /** @param name the series' key in `known` */
 export function series<K, T>(known: Map<K, T>, name: K, create: () => T): T {

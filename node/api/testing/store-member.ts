@@ -49,7 +49,7 @@ export class StoreMember implements Member {
   readinessResponse: ApiReadiness = { ready: true, checks: [{ name: 'leader', ok: true }] };
   /** Overrides for status fields. */
   statusChange: Partial<RunningStatus> = {};
-  /** Why the member is parked, or null if it is not. */
+  /** Why the member is parked (not participating in a cluster), or null if it is not. */
   parked: (Pick<ParkedStatus, 'reason' | 'message'> & Partial<ParkedStatus>) | null = null;
   membership: Membership = initialMembership;
   /** Client URLs by member ID. */

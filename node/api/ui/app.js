@@ -1,4 +1,4 @@
-/** The console's entry point: a keys tab, and a cluster tab fed by the stream of cluster views. */
+/** The console's entry point: a keys tab, and a cluster tab with the live status of all members. */
 import { Connection } from './connection.js';
 import { byId } from './dom.js';
 import { EventList } from './event-list.js';

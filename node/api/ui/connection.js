@@ -1,6 +1,6 @@
 /**
- * Receives the stream of cluster views and events, and shows the connection status. The status is live only while views
- * arrive, because a connection to a hung member stays open.
+ * Receives the stream of events and cluster views (periodic reports of all members' statuses), and shows the connection
+ * status. It shows "live" only while views arrive, because a connection to a hung member stays open.
  */
 import { byId, setText } from './dom.js';
 

@@ -1,6 +1,6 @@
 /**
- * The key editor dialog. It overwrites only the revision that it displayed. After a concurrent change, it shows the new
- * value next to the user's input and lets the user choose.
+ * The key editor dialog. A save succeeds only if the key is still at the revision that the dialog displayed. After a
+ * concurrent change, it shows the new value next to the user's input and lets the user choose.
  */
 import { readBytes } from './bytes-text.js';
 import { byId, messageOf, setText } from './dom.js';
@@ -53,7 +53,7 @@ export class Editor {
       if (this.#style !== null) this.#say(isJson(this.#value.value) ? 'JSON' : 'The value is not valid JSON.');
     });
     this.#key.addEventListener('input', () => {
-      // The known value belongs to the previous key name.
+      // The user changed the key's name, so the value that was read for the old name no longer applies.
       this.#known = null;
       this.#conflict.hidden = true;
       this.#clearWarning();

@@ -9,7 +9,7 @@ const maxEvents = 200;
 
 export class EventList {
   #list = byId('event-list');
-  /** Events held until the first view provides the member names. @type {MemberEvent[]} */
+  /** Events held until the first cluster status provides the member names. @type {MemberEvent[]} */
   #early = [];
   /** Events already seen, in order. Used to deduplicate, because every new connection replays recent events. */
   #seen = /** @type {Set<string>} */ (new Set());

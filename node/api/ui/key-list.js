@@ -10,7 +10,7 @@ import { lineOf } from './locks.js';
 import { LogIn } from './login.js';
 import { count } from './text.js';
 
-/** The maximum fraction of time spent reloading a page, however often its keys change. */
+/** Limits live updates: reloading the list may take at most this fraction of the time, however often keys change. */
 const largestShareOfTime = 1 / 20;
 const shortestPauseMs = 300;
 const retryMs = 2000;
@@ -69,7 +69,7 @@ export class KeyList {
         await waitForChange({ prefix: place.prefix, from_base64: place.from, to_base64: to }, page.revision, signal);
       } catch (error) {
         if (signal.aborted) return;
-        // The page's revision was compacted while the tab was hidden. Reload the page of keys.
+        // `compacted` means that the list fell behind while the browser tab was hidden. Reload it without an error.
         const isBehind = error instanceof Refusal && error.code === 'compacted';
         if (!isBehind) this.#fail(error);
         if (error instanceof Refusal && !isBehind && !isPassing(error)) return;

@@ -36,7 +36,7 @@ export async function listFolder(
   const { count, revision } = answer;
   for (let answers = 1; ; answers++) {
     addRows(rows, answer.items, prefix, count - answer.count);
-    // If a response has few items although `more` is set, it has reached the page size limit in bytes.
+    // If a response has fewer items than requested although `more` is set, it hit the server's size limit in bytes.
     const isFull = rows.length >= pageRows || answer.items.length < pageRows || answers === mostAnswers;
     if (!answer.more || isFull) break;
     start = startAfter(rows);

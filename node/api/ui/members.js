@@ -41,8 +41,8 @@ export function leaderOf(/** @type {ClusterView} */ view) {
 }
 
 /**
- * The range of log indexes that each member's strip of recent entries shows. It is the same for all, so that the strips
- * line up.
+ * The console draws each member's recent log entries as a strip of cells. Returns the range of log indexes to draw,
+ * which is the same for all members so that the strips line up.
  */
 export function stripWindow(/** @type {ClusterView} */ view, /** @type {number} */ cells) {
   const last = Math.max(0, ...view.members.map(({ status }) => status?.last_index ?? 0));
@@ -131,7 +131,7 @@ export function describeLeader(
   return { kind: 'leader', text: `${name} is the leader in term ${event.term}` };
 }
 
-/** Describes an event of the serving member. Returns null for events that the views already show. */
+/** Describes an event of the member that serves the console. Returns null if `changesBetween` already reports it. */
 export function describeEvent(
   /** @type {import('../../../client/types.ts').ApiMemberEvent} */ event,
   /** @type {string} */ self,

@@ -9,7 +9,7 @@ import { call, Refusal } from './keys-api.js';
 const precisionMs = 10_000;
 const mostRemembered = 1000;
 
-/** @typedef {{ timeMs: number, isEarlier: boolean }} Moment `isEarlier`: older than the retained history */
+/** @typedef {{ timeMs: number, isEarlier: boolean }} Moment `isEarlier`: the revision was compacted */
 
 /** Cache by revision. A revision's time never changes. @type {Map<number, Promise<Moment | null>>} */
 const moments = new Map();

@@ -14,7 +14,7 @@ export type Alarm = { readonly memberId: string; readonly type: number };
 
 export const AlarmType = { NoSpace: 1, Corrupt: 2 } as const;
 
-/** The parts of the backend that a snapshot conversion leaves out, but that decide how the WAL is replayed. */
+/** The backend's metadata. It is not imported, but it determines how the WAL entries are applied. */
 export type Backend = {
   readonly path: string;
   /** The index of the last entry that the backend contains. */
@@ -73,8 +73,8 @@ export function readBackend(path: string): Promise<Backend> {
 }
 
 /**
- * Hashes and measures the keys, leases and users. The result does not depend on the page layout, which defragmentation
- * changes and which differs between directories that were restored from one snapshot.
+ * Hashes and measures the keys, leases and users. The result must not depend on the page layout: defragmentation
+ * changes the layout, and two restores of one snapshot produce different layouts.
  */
 export function digestBackend(
   path: string,

@@ -1,4 +1,4 @@
-/** Identifies the state of etcd's files at the import, so that a restart can tell cheaply whether they have changed. */
+/** Fingerprints etcd's files when they are imported, so that a later start can cheaply detect changes to them. */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { systemDisk } from '../../storage/system-disk.ts';
@@ -34,8 +34,9 @@ function stampOf(database: string): Promise<string> {
 }
 
 /**
- * Hashes the start of the last record, whose checksum covers the whole log, and the bytes after it, where etcd would
- * append. etcd appends whenever it starts an election.
+ * Hashes two samples of the WAL:
+ * - The start of the last record. Its checksum covers the whole log.
+ * - The bytes after that record. They change if etcd runs again, because etcd appends a record for every election.
  */
 async function hashWalTail({ path }: Segment, { start, end }: Wal['lastRecord']): Promise<string> {
   const file = await systemDisk.open(path, 'read');
@@ -49,8 +50,8 @@ async function hashWalTail({ path }: Segment, { start, end }: Wal['lastRecord'])
 }
 
 /**
- * Compares the files that still exist. Reads only a few pages, unless a tool such as `etcdutl defrag` has rewritten the
- * database.
+ * Compares etcd's files with the fingerprint, ignoring deleted files. Reads only a few pages, unless a tool such as
+ * `etcdutl defrag` has rewritten the database.
  */
 export async function isUnchanged(files: EtcdFiles, known: Fingerprint, signal: AbortSignal): Promise<boolean> {
   const last = files.segments.at(-1);

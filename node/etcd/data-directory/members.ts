@@ -34,7 +34,7 @@ export function applyConfChange(membership: EtcdMembership, { index, type, data 
     return present === undefined ? membership : { members: others, removedIds: [...removedIds, id] };
   }
   const member = decodeMember(id, change.bytes(4));
-  // A promotion has the type of an addition, but carries no URLs.
+  // etcd encodes the promotion of a learner as an addition without URLs, so a promotion has no effect here.
   const hasFreeUrls =
     member.peerUrls.length > 0 && !others.some(({ peerUrls }) => peerUrls.some((url) => member.peerUrls.includes(url)));
   const isUpdate = change.number(2) === ChangeType.Update;

@@ -1,4 +1,4 @@
-/** Decides whether an etcd member's data may be imported, and which WAL entries belong to it. */
+/** Decides whether an etcd member's data may be imported, and which WAL entries to include. */
 import type { Backend } from './backend.ts';
 import { ImportRefused } from './import-refused.ts';
 import { applyConfChange, type EtcdMember } from './members.ts';
@@ -33,7 +33,8 @@ export function planImport(
   const committed = Math.max(wal.commitIndex, backend.consistentIndex);
   const lastIndex = Math.max(wal.lastIndex, committed);
   const members = [membersAt(committed), membersAt(lastIndex)].find((found) => !isAlone(found));
-  // A sole member commits every entry that it has synced, and may have acknowledged entries past the recorded index.
+  // In a single-member cluster, every synced entry is committed. Import all entries, because etcd may have acknowledged
+  // writes beyond the commit index that the WAL records.
   if (members === undefined) return { kind: 'Alone', lastIndex };
   // Like etcd, discard the entries that a quorum may not have accepted.
   if (forceNewCluster) return { kind: 'Alone', lastIndex: committed };
@@ -44,7 +45,8 @@ export function planImport(
         '--wal-dir belongs to another member. To use the data anyway, start once with --force-new-cluster',
     );
   }
-  // A restore writes one entry per member and a snapshot of them. The first election would raise the term.
+  // Detect a directory that etcd has not run on since `etcdutl snapshot restore`. The restore writes one entry per
+  // member and a snapshot at the last entry. The first election would have raised the term above 1.
   if (wal.term === 1 && wal.snapshotIndex === lastIndex && lastIndex === members.length) {
     return { kind: 'Restored', self, members };
   }

@@ -1,4 +1,4 @@
-/** Decodes the request in a WAL entry, an `etcdserverpb.InternalRaftRequest`, into the store's terms. */
+/** Decodes the request in a WAL entry, an `etcdserverpb.InternalRaftRequest`, into a command for the store. */
 import { randomBytes } from 'node:crypto';
 import type { AuthChange } from '../../store/auth/state.ts';
 import { tokenKeyFrom } from '../../store/auth/token-key.ts';
@@ -33,13 +33,13 @@ const HEADER = 100;
 const TOKEN_KEY_BYTES = 32;
 
 /**
- * The requests that change nothing that is imported: reads, logins, member attributes, downgrade settings, and lease
- * checkpoints (every imported lease starts with its full TTL).
+ * The field numbers of the requests that do not affect the imported data: reads, logins, member attributes, downgrade
+ * settings, and lease checkpoints (every imported lease starts with its full TTL).
  */
 const WITHOUT_EFFECT = new Set([3, 11, 1012, 1013, 1102, 1106, 1107, 1202, 1301, 1302, 9900]);
 
 /**
- * Returns null for an entry that has no effect in any state.
+ * Returns null for an entry that can never affect the imported data.
  *
  * @throws NotReplayable, MalformedMessage, GrpcError
  */
@@ -47,7 +47,8 @@ export function decodeRaftRequest(data: Buffer): { readonly request: RaftRequest
   if (data.length === 0) return null;
   const fields = new ProtoFields(data);
   if (!fields.delimited.has(HEADER)) {
-    // A request of the v2 API, through which etcd 3.5 publishes its version and its member's attributes under /0.
+    // Without a header, this is a v2 API request. etcd 3.5 uses those internally, to publish its version and member
+    // attributes under /0.
     if (['SYNC', 'QGET'].includes(fields.text(2)) || fields.text(3).startsWith('/0/')) return null;
     throw new NotReplayable('it is a write of the v2 API, whose keys are never imported');
   }

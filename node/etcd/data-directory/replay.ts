@@ -1,6 +1,7 @@
 /**
- * Applies the WAL entries that etcd's backend lacks. The store executes them, because it has etcd's semantics. This
- * file adds the checks that etcd makes at apply time and Quorate makes earlier: alarms and permissions.
+ * Applies the WAL entries that etcd's backend lacks. Quorate's store executes them, because it has the same semantics
+ * as etcd. One difference remains: etcd checks alarms and permissions at apply time, and Quorate checks them earlier.
+ * This file adds those checks.
  */
 import { putAuth } from '../../store/auth/state-codec.ts';
 import type { Engine } from '../../store/engine.ts';
@@ -31,7 +32,10 @@ export type Replayed = {
   readonly alarms: readonly Alarm[];
 };
 
-/** The failures that etcd has too. Any other failure means that etcd applied a write that the store cannot. */
+/**
+ * Errors with which etcd would have rejected the entry too. Any other error means that etcd applied a write that
+ * Quorate's store cannot apply.
+ */
 const SHARED_FAILURES: readonly StoreErrorCode[] = [
   'compacted',
   'future_revision',
@@ -159,7 +163,10 @@ class Replayer {
     return true;
   }
 
-  /** etcd 3.5 skips its permission checks from the activation of an alarm until it restarts. */
+  /**
+   * Throws unless etcd has certainly denied the request. After an alarm is activated, etcd 3.5 skips its permission
+   * checks until it restarts, so it may have applied the request.
+   */
   #assertDenied({ user }: Caller): void {
     if (this.#etcdMinor > 5 || this.alarms.length === 0) return;
     throw new NotReplayable(`user ${user} lacks the permission for it, which etcd 3.5 may ignore during an alarm`);
@@ -193,8 +200,8 @@ function hasPut(operation: TxnOperation): boolean {
 }
 
 /**
- * Drops the results, which the store limits in size and etcd does not. A read keeps its revision, because a compacted
- * or future revision fails the whole transaction.
+ * Rewrites an operation so that it returns no keys or values, because the store limits the size of results and etcd
+ * does not. A read is kept with its revision, because a compacted or future revision fails the whole transaction.
  */
 function withoutResults(operation: TxnOperation): TxnOperation {
   switch (operation.kind) {

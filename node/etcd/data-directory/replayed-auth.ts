@@ -1,6 +1,6 @@
 /**
- * Users, roles and permission checks during a replay. etcd authorizes a request when it applies it, so its WAL also
- * holds the requests that it denied.
+ * Users, roles and permission checks while etcd's WAL is replayed. etcd checks permissions at apply time, so the WAL
+ * also holds requests that etcd denied.
  */
 import { isRoot, type Need, needsOf, permits } from '../../store/auth/authorization.ts';
 import { applyAuthChange } from '../../store/auth/change.ts';
@@ -27,7 +27,10 @@ export class ReplayedAuth {
     return !this.state.isEnabled || isRoot(this.state, user);
   }
 
-  /** Applies a change unless etcd rejected it. The auth revision must match etcd's, because later entries carry it. */
+  /**
+   * Applies a change unless etcd rejected it. The resulting auth revision must match etcd's, because later entries are
+   * checked against it.
+   */
   change(requested: AuthChange, etcdMinor: number): void {
     const { state } = this;
     if (isNoOp(state, requested)) return;
@@ -65,7 +68,8 @@ export class ReplayedAuth {
       throw new NotReplayable('it is a transaction with an empty key range, for which permissions are undefined');
     }
     if (await this.#allows(write, caller, leaseKeys)) return true;
-    // Patch releases of 3.5 and 3.6 added permission checks to transactions, and etcd does not record its patch version.
+    // Patch releases of 3.5 and 3.6 added permission checks to transactions, and etcd does not record its patch
+    // version. If only those newer checks fail, it is unknown whether etcd applied the transaction.
     if (write.kind === 'Txn' && etcdMinor < 7 && (await this.#allows(alwaysChecked(write), caller, leaseKeys))) {
       throw new NotReplayable(`it is a transaction of user ${caller.user} that only some etcd releases permit`);
     }
@@ -97,7 +101,10 @@ function coversNoKeys(permission: Permission): boolean {
   return key.length === 0 || isEmpty({ key, rangeEnd: end.length === 0 ? null : end });
 }
 
-/** etcd compares a grant only with the first permission that has the same start key, and otherwise keeps both. */
+/**
+ * Adds a permission as etcd does. etcd looks only at the first existing permission with the same start key. It replaces
+ * that permission if the range end matches too, and otherwise keeps both.
+ */
 function granted(permissions: readonly Permission[], permission: Permission): readonly Permission[] {
   const at = permissions.findIndex(({ key }) => key === permission.key);
   return permissions[at]?.rangeEnd === permission.rangeEnd

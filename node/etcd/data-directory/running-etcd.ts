@@ -1,6 +1,7 @@
 /**
- * Detects a running etcd by the write lock that it holds on its last WAL segment. Node has no call for file locks, but
- * SQLite requests a read lock before it reads a file. This works across containers that share a volume.
+ * Detects a running etcd by the write lock that it holds on its last WAL segment. Node has no API for file locks, so
+ * this code opens the segment with SQLite. SQLite requests a read lock before it reads a file, and reports SQLITE_BUSY
+ * if etcd holds its lock. This works across containers that share a volume.
  */
 import { DatabaseSync } from 'node:sqlite';
 

@@ -64,7 +64,7 @@ export async function* readRecords(segments: readonly Segment[]): AsyncGenerator
         if (record === null || end > reader.sizeBytes) {
           const isTorn = n === segments.length - 1 && (end > reader.sizeBytes || hasZeroSector(body, start));
           if (size > 0 && !isTorn) throw damaged(path, start, 'a record does not match its checksum');
-          // etcd would discard the later records, although they may hold acknowledged writes.
+          // Refuse if data follows. etcd would discard that data, but it may hold acknowledged writes.
           if (!(await reader.isZeroFrom(end))) throw damaged(path, start, 'more data follows an incomplete record');
           break;
         }
@@ -89,8 +89,8 @@ async function readFrame(reader: BufferedReader, start: number): Promise<{ size:
 }
 
 /**
- * Returns null if the record is malformed or fails its checksum. An intact record in a frame of another size is
- * reported separately, because no torn write produces one.
+ * Returns null if the record is malformed or fails its checksum. Returns `WrongSize` if the record is intact but
+ * shorter than its frame says. A torn write cannot cause that, so it always means corruption.
  *
  * @param previous the checksum so far, or null before the first record
  */
@@ -131,7 +131,7 @@ function damaged(path: string, offset: number, what: string): ImportRefused {
   );
 }
 
-/** Serves small, ascending reads from large ones. */
+/** Reads the file in large blocks to serve small reads. Read positions must not decrease. */
 class BufferedReader {
   readonly #file: DiskFile;
   readonly sizeBytes: number;

@@ -1,6 +1,7 @@
 /**
- * Interprets etcd's WAL as a Raft log. The WAL is append-only, so an entry replaces all earlier entries with the same
- * or a higher index. A first pass finds these replacements, which lets a second pass stream the surviving entries.
+ * Interprets etcd's WAL as a Raft log. The WAL is append-only, so etcd truncates its Raft log by appending: an entry
+ * replaces all earlier entries with the same or a higher index. A first pass finds these replacements, which lets a
+ * second pass stream the surviving entries.
  */
 import { ImportRefused } from './import-refused.ts';
 import { ProtoFields } from './proto-fields.ts';

@@ -39,7 +39,10 @@ const JSON_OVERHEAD = 2;
 /** Maximum size of the events that a watch combines into one message. */
 const MAX_JOINED_BYTES = 4 << 20;
 
-/** All that etcd serves over HTTP without its gateway. `/v1` and the console would bypass that restriction. */
+/**
+ * The only HTTP paths that are served with `--enable-grpc-gateway=false`, as in etcd. Quorate's `/v1` API and web
+ * console are blocked too, because they would expose the same data as the gateway.
+ */
 const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
 
 export class Gateway {
@@ -80,8 +83,8 @@ export class Gateway {
   }
 
   /**
-   * Serves `/health`. Supports the parameters used by the probes in etcd's manifests, because a liveness probe must not
-   * require a leader.
+   * Serves `/health`. Supports `serializable` and `exclude`, which the probes in etcd's manifests use. For example, a
+   * liveness probe sets `serializable=true` so that it does not require a leader.
    */
   #health(response: ServerResponse, query: URLSearchParams): void {
     const isLocal = query.get('serializable') === 'true';
@@ -235,8 +238,8 @@ function line(body: object): string {
 }
 
 /**
- * The error body of a unary call. etcd 3.6 sends `code` and `message`, and 3.5 also sent the text as `error`. Clients of
- * both versions are in use, so the body has the fields of both.
+ * The error body of a unary call. etcd 3.6 sends `code` and `message`, and 3.5 also sent the text as `error`. Clients
+ * of both versions are in use, so the body has the fields of both.
  */
 function errorBody({ code, message }: GrpcError): object {
   return { error: message, code, message, details: [] };

@@ -27,7 +27,7 @@ export class Call {
   readonly deadlineMs: number | null;
   /** Maximum response message size, for methods that combine results into one message. */
   maxReplyBytes: number = 64 << 20;
-  /** A slot for state that the handler keeps for the duration of the call. */
+  /** State that the handler keeps for the duration of the call. */
   kept: unknown = null;
   readonly #headers: Metadata;
   readonly #stream: CallStream;

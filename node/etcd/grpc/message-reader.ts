@@ -11,8 +11,8 @@ export type Encoding = 'identity' | 'gzip';
 const HEAD_BYTES = 5;
 const COMPRESSED = 1;
 /**
- * Limits a message's buffer to this multiple of the bytes received, so that a five-byte prefix cannot reserve megabytes
- * of the budget.
+ * Limits a message's buffer to this multiple of the bytes received. Otherwise, a client could reserve megabytes by
+ * sending only a prefix that announces a large message.
  */
 const MAX_GROWTH_FACTOR = 8;
 const EMPTY = Buffer.alloc(0);
@@ -34,7 +34,7 @@ export class MessageReader {
   #end = 0;
   /** Whether the reader owns the buffer and can append after `#end`. Otherwise the buffer is the latest chunk. */
   #isOwn = false;
-  /** The bytes charged to the budget. */
+  /** The bytes counted toward `#budget`, the memory limit that all calls share. */
   #charged = 0;
 
   constructor(maxBytes: number, encoding: Encoding, budget: BufferBudget) {
@@ -82,8 +82,8 @@ export class MessageReader {
 
   /**
    * Copies the remaining bytes to a private buffer and charges them to the budget. Call this after consuming all
-   * complete messages. A chunk also holds frames of other streams, so a few leftover bytes would otherwise keep the
-   * whole chunk in memory.
+   * complete messages. Without the copy, a few leftover bytes would keep the whole network buffer in memory, including
+   * frames of other streams.
    * @throws GrpcError if the budget is exceeded
    */
   charge(): void {

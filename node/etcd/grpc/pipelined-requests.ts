@@ -6,7 +6,7 @@ import { MessageReader, soleMessage } from './message-reader.ts';
 import type { Method } from './method.ts';
 import type { StreamReply } from './reply.ts';
 
-/** The server's interface to these calls. */
+/** The limits and callbacks that the gRPC server provides. */
 export type PipelinedRequestHandler = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;

@@ -43,7 +43,7 @@ export type GrpcServerOptions = {
   /** The error that ends streaming calls at shutdown. */
   readonly stopped: GrpcError;
   readonly tooMany: GrpcError;
-  /** The error used instead of `tooMany` for streams and aborted responses, because clients retry after it. */
+  /** Replaces `tooMany` for streams and aborted responses. Clients retry after this error, but not after `tooMany`. */
   readonly overloaded: GrpcError;
 };
 

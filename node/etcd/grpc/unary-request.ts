@@ -5,7 +5,7 @@ import type { Call } from './call.ts';
 import { MessageReader, soleMessage } from './message-reader.ts';
 import { Code, GrpcError } from './status.ts';
 
-/** The server's interface to these calls. */
+/** The limits and callbacks that the gRPC server provides. */
 export type UnaryRequestHandler<M> = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;

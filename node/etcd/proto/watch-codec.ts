@@ -75,7 +75,10 @@ const MAX_SHARED_BYTES = 64 * 1024;
 let sharedEvents: readonly WatchedEvent[] | null = null;
 let sharedBytes: Buffer | null = null;
 
-/** Writes events. Watches on the same key receive the same array consecutively, so its encoding is cached. */
+/**
+ * Writes events. All watches on a key are sent the same array of events, one after another, so the encoding of the last
+ * array is cached.
+ */
 function encodeSharedEvents(writer: ProtoWriter, events: readonly WatchedEvent[]): void {
   if (events === sharedEvents && sharedBytes !== null) {
     writer.raw(sharedBytes);

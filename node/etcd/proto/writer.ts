@@ -10,11 +10,11 @@
  */
 
 const INITIAL_BYTES = 16 * 1024;
-/** Extra space that is added to the previous large message's size, because similar messages vary slightly in size. */
+/** Headroom in a buffer that is sized after the previous large message, because similar messages vary slightly. */
 const SLACK_BYTES = 1024;
 /**
- * The maximum size to preallocate based on the previous large message. The next message may be much smaller, and would
- * keep the whole buffer in memory.
+ * The maximum size of a buffer that is sized after the previous large message. The next message may be much smaller,
+ * and would still keep the whole buffer in memory.
  */
 const MOST_EXPECTED_BYTES = 64 * 1024;
 const FRAME_HEAD_BYTES = 5;
@@ -28,9 +28,7 @@ export class ProtoWriter {
   readonly #own = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   #buffer: Buffer = this.#own;
   #start: number = INITIAL_BYTES;
-  /**
-   * The size of the last message that outgrew the reusable buffer, so that the next one can be allocated in one step.
-   */
+  /** The size of the last message that outgrew the reusable buffer. Used to size the next large buffer in one step. */
   #largeBytes = 0;
 
   /** The current position, measured from the end of the message. Pass it to `message` or `copySince`. */

@@ -1,8 +1,10 @@
 /**
- * `etcdserverpb.Cluster`. In etcd's API, a member is added before it starts. Its incarnation (the random ID of its data
- * directory) is not known yet, so the new member ID is unclaimed. The process that later joins from that peer address
- * claims the ID through a log entry. It starts as a learner even if a voter was requested, so that the cluster
- * never waits for a member that has not started. It is promoted once it has caught up.
+ * `etcdserverpb.Cluster`. In etcd's API, a member is added before it starts. Quorate binds each member ID to a data
+ * directory, which does not exist yet. The new ID is therefore "unclaimed" until a process joins from that peer address
+ * and claims it through a log entry.
+ *
+ * The new member starts as a learner even if a voter was requested, so that quorum never depends on a member that has
+ * not started. It is promoted once it has caught up.
  */
 import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
@@ -25,7 +27,7 @@ type MemberMessage = {
 type Members = { readonly header: HeaderMessage; readonly members: readonly MemberMessage[] };
 type ById = { readonly ID: bigint };
 
-/** The membership must fit into the small frames of the peer handshake. */
+/** Limited because members exchange the membership in their connection handshake, whose frames are small. */
 const MAX_PEER_URLS = 8;
 
 const addRequest = reflected<{ peerURLs: string[]; isLearner: boolean }>('etcdserverpb.MemberAddRequest');
@@ -101,7 +103,7 @@ async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): 
 async function assertHealthy(etcd: EtcdContext, removed: number | null, call: Call): Promise<void> {
   if (etcd.reconfiguration?.strictReconfigCheck !== true) return;
   etcd.memberOf(call).assertRoot();
-  // The local membership lets a member without a quorum respond at once.
+  // Use the local copy of the membership, so that a member without a quorum can respond at once.
   const status = await etcd.member.status();
   if (status.state === 'Parked' || status.membership === null) return;
   const view = {
@@ -150,7 +152,10 @@ function membersOf({ peerScheme }: EtcdContext, { members }: ShownMembership): M
   );
 }
 
-/** Members dial the first peer URL. Only a cluster that uses etcd's command line accepts and stores several. */
+/**
+ * Members dial the first peer URL. Several URLs are accepted and stored only if the member was started with etcd's
+ * flags.
+ */
 function addressOf(etcd: EtcdContext, urls: readonly string[]): Pick<MemberRecord, 'peerAddress' | 'peerUrls'> {
   const peerUrls = urls.map((url) => url.replace(/\/$/, '')).sort();
   const [peerAddress] = peerUrls.map(peerAddressOf);

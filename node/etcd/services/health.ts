@@ -13,9 +13,7 @@ const response = reflected<HealthResponse>('grpc.health.v1.HealthCheckResponse')
 const SERVING = 1;
 const NOT_SERVING = 2;
 const SERVICE_UNKNOWN = 3;
-/**
- * Health watches poll the readiness, because it can change without an event, such as after some time without a leader.
- */
+/** Health watches poll, because readiness can change without an event, for example after a period without a leader. */
 const LOOK_EVERY_MS = 500;
 
 /** @param services the valid service names, which all report the server's health */

@@ -128,16 +128,16 @@ function toCompare(request: CompareRequest): Compare {
     case 'Value':
       return { ...keys, comparison, target, value: request.value };
     case 'Lease':
-      // Commands cannot encode a negative lease ID. No key has a negative lease or a negative version, so comparing the
-      // version with -1 gives the same result.
+      // Commands cannot encode a negative lease ID. Compare the version with -1 instead. The result is the same,
+      // because neither a key's lease nor its version is ever negative.
       if (request.lease < 0n) return { ...keys, ...compareWith(comparison, -1), target: 'Version' };
       return { ...keys, comparison, target, lease: request.lease };
   }
 }
 
 /**
- * Normalizes a comparison whose operand may be negative or at least 2^53. No key has such a value, so the result is the
- * same for all keys.
+ * Rewrites a comparison whose operand is negative or at least 2^53. No key has such a value, so the comparison is
+ * either always true or always false. It is replaced with a comparison that has a valid operand and the same result.
  */
 function compareWith(comparison: Comparison, number: number): { comparison: Comparison; number: number } {
   if (Number.isSafeInteger(number) && number >= 0) return { comparison, number };

@@ -102,7 +102,7 @@ async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call
   }
 }
 
-/** Whether the lease no longer exists. This is reported in the response instead of as an error. */
+/** Whether the lease no longer exists. etcd's API reports that through the response's TTL, not as an error. */
 function isGone(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'lease_not_found';
 }

@@ -69,7 +69,9 @@ function lowerLimit(keys: number, limit: number | null): number {
   return limit === null ? keys : Math.min(keys, limit);
 }
 
-/** The key limit for the next part: doubled while parts fit the request size limit, and halved when they exceed it. */
+/**
+ * The key limit for the next part: halved if the last part exceeded `maxBytes`, and doubled if it used at most half.
+ */
 function nextPartKeys(keys: number, { items }: RangeResult, maxBytes: number): number {
   let bytes = 0;
   for (const { key, value } of items) bytes += key.length + value.length;

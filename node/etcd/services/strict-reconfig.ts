@@ -13,7 +13,10 @@ export type VoterView = {
 /** etcd's `HealthInterval`. */
 const STABLE_MS = 5000;
 
-/** The stable voters must be a quorum of the enlarged cluster. A single member may always add a second. */
+/**
+ * The voters that have been connected for `STABLE_MS` must be a quorum of the enlarged cluster. A single member may
+ * always add a second.
+ */
 export function mayAdd(view: VoterView): boolean {
   return view.voters.length === 1 || isQuorum(stableVoters(view), view.voters.length + 1);
 }

@@ -1,4 +1,4 @@
-/** The write path of all services: checks limits, proposes the command, and maps rejections to etcd's errors. */
+/** The write path of all services: proposes the command and maps rejections to etcd's errors. */
 import type { Command, Failed, Result } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode } from '../errors.ts';

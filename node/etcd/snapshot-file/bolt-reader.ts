@@ -1,6 +1,6 @@
 /**
- * Reads a read-only bbolt file by bucket and page. The checks here keep a damaged or
- * crafted file from causing out-of-bounds reads or cycles.
+ * Reads a bbolt file by bucket and page. The checks here keep a damaged or crafted file from causing out-of-bounds
+ * reads or cycles.
  */
 import type { DiskFile } from '../../storage/disk.ts';
 import { SnapshotDamaged } from '../../storage/errors.ts';

@@ -1,11 +1,11 @@
 /**
- * Writes a bbolt file sequentially, so that it can be streamed. The second meta page refers to the last pages, so the
- * buckets are read twice: once to count pages and once to send them. Only one page per tree level is held in memory.
+ * Writes a bbolt file sequentially, so that it can be streamed. The meta page near the start of the file must give the
+ * total page count and the root page, which is written last. So the buckets are read twice: once to count pages and
+ * once to send them. Only one page per tree level is held in memory.
  *
  * Counting can take minutes, and clients and proxies time out on an idle response. To keep the response active, the
- * writer sends the first page during the count, and sends that page's padding one byte at a time. This is possible
- * because the first page does not depend on the count: as in every new bbolt file, it is the meta page of an earlier,
- * empty state.
+ * writer slowly sends page 0 during the count. Page 0 does not depend on the count: as in every new bbolt file, it is
+ * the meta page of an earlier, empty state. Page 1 is the meta page that applies.
  */
 import {
   BRANCH,
@@ -40,8 +40,8 @@ const TRANSACTION = 3n;
 /** Pages are batched into chunks, because each chunk has a fixed cost to send. */
 const CHUNK_BYTES = 256 * 1024;
 /**
- * During the count, one padding byte is sent per this many chunks. That is a few bytes per second, and the padding
- * lasts for a 60 GB file.
+ * While pages are counted, one byte of page 0's padding is sent per this many chunks. That is a few bytes per second.
+ * There is enough padding for a 60 GB file.
  */
 const CHUNKS_PER_EARLY_BYTE = 64;
 const MIN_BRANCH_CHILDREN = 2;
@@ -49,7 +49,7 @@ const IS_BUCKET = 1;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * @param buckets the buckets to write. The first must be empty, because its page is also the root of the earlier state.
+ * @param buckets the buckets to write. The first must be empty, because page 0 uses that bucket's page as its root.
  * @returns the file's chunks. Most chunks during the count are empty; they let the caller stop early if the client has
  * disconnected.
  */
@@ -145,9 +145,9 @@ class Tree {
   #add(level: number, element: Element): void {
     this.#levels[level] ??= { elements: [], bytes: PAGE_HEAD_BYTES };
     const { elements, bytes } = this.#levels[level];
-    // bbolt panics when it rebalances the only child of a branch page, so every branch page needs two children. A full
-    // branch page therefore moves its last child to the next page, which then starts with two. If a full page has too
-    // few elements to be closed, it grows into overflow pages.
+    // bbolt panics when it rebalances the only child of a branch page, so every branch page needs two children. When a
+    // branch page is full, its last child therefore moves to the next page, together with the new child. If that would
+    // leave too few children behind, the page grows into overflow pages instead.
     const minElements = level === 0 ? 1 : MIN_BRANCH_CHILDREN;
     const carried = minElements - 1;
     if (elements.length >= minElements + carried && bytes + sizeOf(element) > PAGE_BYTES) {

@@ -8,10 +8,9 @@ import { withEtcdSnapshot } from './etcd-snapshot.ts';
 import { readUsers } from './etcd-users.ts';
 
 /**
- * Reads everything that a restore reads, so that it rejects the same files.
+ * Reads everything that a restore reads, in order to reject the same files as a restore.
  *
- * @returns a summary, in which the row count is the number of events and leases, and the hash is the file's trailing
- * SHA-256
+ * @returns a summary. `rowCount` is the number of events and leases. `hash` is the SHA-256 at the end of the file.
  * @throws SnapshotDamaged
  */
 export function summarizeEtcdSnapshot(path: string): Promise<SnapshotSummary> {

@@ -60,7 +60,8 @@ export class EventLoader {
       // `etcdutl snapshot restore --bump-revision` writes an event without a key, which only advances the revision.
       if (item.key.length === 0) continue;
       // An index row links an event to the key's previous version. If that version was compacted, a put needs no index
-      // row, because reads never look further back. A delete always needs one, because watches look up every delete.
+      // row, because reads never look further back. A delete always needs an index row, because watches look up every
+      // delete.
       if ((replaced !== null || kind === 'Delete') && isIndexed(event, this.#format)) {
         const key = indexKey(item.key, item.modRevision);
         operations.push({ kind: 'Put', key, value: encodeIndex(event, replaced) });
@@ -104,12 +105,13 @@ export class EventLoader {
     const events = await this.#engine.getMany(versions.map(({ modRevision, sub }) => historyKey(modRevision, sub)));
     const operations = versions.flatMap((version, n): EngineOperation[] => {
       const event = decodeEvent({ revision: version.modRevision, sub: version.sub }, events[n]!);
-      // For a large value, this row stores only the size.
+      // The row of a key's latest version stores only the size of a large value, so a placeholder of that size
+      // suffices.
       const value = version.value ?? Buffer.alloc(version.valueBytes);
       return [
         { kind: 'Delete', key: attachments[n]! },
         { kind: 'Put', key: currentKey(version.key), value: encodeCurrent({ ...version, value }) },
-        // Update the history row too, because members use both rows to compare their data.
+        // Update the history row too, because the consistency check between members uses both rows.
         putHistory({ ...event, item: { ...event.item, lease: 0n } }),
       ];
     });
@@ -127,7 +129,8 @@ export class EventLoader {
 /** Writes an event's history row without the value, which is the last field of the row. */
 function putHistory(event: StoredEvent): EngineOperation {
   const { item, sub } = event;
-  // History must not contain invalid lease IDs. The latest version keeps its ID until `detachFromGoneLeases`.
+  // History must not contain invalid lease IDs. The row of the key's latest version keeps the invalid ID until
+  // `detachFromGoneLeases` runs.
   const lease = item.lease > LAST_LEASE ? 0n : item.lease;
   const value = encodeEvent({ ...event, item: { ...item, lease, value: EMPTY } });
   return { kind: 'Put', key: historyKey(item.modRevision, sub), value };

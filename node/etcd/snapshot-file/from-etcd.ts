@@ -1,11 +1,11 @@
 /**
  * Converts an etcd snapshot to a Quorate snapshot, preserving keys, revisions, versions, history, leases, users and
- * roles. The output is deterministic, because the initial members compare their starting state.
+ * roles. The output is deterministic, because each initial member converts the file itself and the results must match.
  *
- * A Quorate snapshot consists of rows, the key-value pairs that the store keeps in RocksDB. etcd's history is in the
- * same order as Quorate's, and the conversion scans it twice. The first scan builds all rows without values in a
- * temporary store. The second fills in the values while writing the snapshot. Memory use is therefore constant, and the
- * disk holds only one extra copy of the values.
+ * A Quorate snapshot consists of rows, the key-value pairs that the store keeps in RocksDB. The conversion scans etcd's
+ * history twice. The first scan builds all rows without values in a temporary store. The second fills in the values
+ * while writing the snapshot, which works because both histories have the same order. Memory use is therefore constant,
+ * and the disk holds only one extra copy of the values.
  */
 import { createWriteStream } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';

@@ -63,8 +63,8 @@ async function* eventEntries(rows: EngineReader, revision: number): AsyncGenerat
     yield page.map(({ key, value }) => encodeEtcdEvent(writer, decodeEvent(positionOfHistory(key), value)));
     last = positionOfHistory(page.at(-1)!.key).revision;
   }
-  // After a restore, the store's revision is higher than that of its last event. Older etcd versions resume from the
-  // last event and would reuse revisions. To prevent that, add the empty event that `etcdutl snapshot restore
+  // A restore bumps the store's revision above that of its last event. Older etcd versions take their revision from the
+  // last event, and would reuse revision numbers. To prevent that, add the empty event that `etcdutl snapshot restore
   // --bump-revision` writes.
   if (last < revision) yield [{ key: encodePosition(revision, 0), value: Buffer.alloc(0) }];
 }

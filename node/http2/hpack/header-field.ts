@@ -1,4 +1,6 @@
-/** A header field, validated once. Most fields of a request are references to previously sent ones. */
+/**
+ * A header field. It is validated once, when it is created, because later requests reuse it through the HPACK tables.
+ */
 
 /** The per-field overhead in table and list sizes (RFC 7541, section 4.1; RFC 9113, section 6.5.2). */
 const OVERHEAD_BYTES = 32;

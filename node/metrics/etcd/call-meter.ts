@@ -53,8 +53,8 @@ export class EtcdCallMeter implements CallMeter {
   }
 
   /**
-   * As in etcd, every series exists from the start. Otherwise, `rate` would miss the first failure, and the number of
-   * open streams, which is started minus handled, would be empty until a stream ends.
+   * As in etcd, every series exists from the start. Otherwise, PromQL's `rate` would miss the first failure. Also,
+   * dashboards compute open streams as started minus handled, which would have no value until a stream ends.
    */
   #seriesOf(path: string, kind: Method['kind']): MethodSeries {
     const [, service = '', method = ''] = path.split('/');

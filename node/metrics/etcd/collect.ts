@@ -19,7 +19,8 @@ export function etcdCollector(metrics: EtcdSeries): (sample: MemberSample) => vo
     metrics.watchers.set(counts.watcherCount);
     metrics.slowWatchers.set(counts.unsyncedWatcherCount);
     collectPeers(metrics, running?.memberId ?? 0, peers);
-    // etcd also observes the smoothed value at an interval, so the rate of scrapes does not affect the quantiles.
+    // Record one sample of the smoothed round-trip time per scrape. etcd also samples a smoothed value periodically.
+    // The scrape interval changes the number of samples, but not the quantiles.
     for (const { id, roundTripMs } of peers) {
       if (roundTripMs === null) continue;
       series(roundTrips, id, () => metrics.peerRoundTripSeconds.addSeries({ To: hex(id) })).observe(roundTripMs / 1000);
@@ -40,8 +41,10 @@ function collectStatus(metrics: EtcdSeries, running: RunningStatus | null): void
 }
 
 /**
- * An unknown value is absent. A quota of 0 would fire etcd's quota alerts, and the jump in size when a member installs
- * its first snapshot or finishes counting would look like excessive growth.
+ * Omits unknown values instead of reporting 0, to avoid false alerts:
+ * - A quota of 0 would fire etcd's quota alerts.
+ * - The size is unknown until the member has installed its first snapshot and measured its history. The jump to the
+ *   real size would look like excessive growth.
  */
 function collectSize({ sizeBytes, sizeInUseBytes, quotaBytes }: EtcdSeries, running: RunningStatus | null): void {
   for (const gauge of [sizeBytes, sizeInUseBytes, quotaBytes]) gauge.remove();

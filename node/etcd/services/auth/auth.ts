@@ -35,8 +35,8 @@ export function authMethods(etcd: EtcdContext): Methods {
       etcd,
       'AuthEnable',
       (_request, call) => toEnable(etcd, call),
-      // Do nothing if authentication is already enabled. Enabling it again would change the key and invalidate all
-      // tokens.
+      // Do nothing if authentication is already enabled. Enabling it again would change the signing key and invalidate
+      // all tokens.
       ({ isEnabled }) => isEnabled,
     ),
     '/etcdserverpb.Auth/AuthDisable': change(
@@ -117,14 +117,15 @@ export function authMethods(etcd: EtcdContext): Methods {
 /**
  * Builds the change that enables authentication.
  *
- * An external token issuer must read the auth revision before authentication is enabled, because afterward etcd reports
- * it only to authenticated users. The issuer's tokens therefore carry that earlier revision. They stay valid only if
- * the cluster records when authentication was enabled, which requires a newer data format.
+ * If JWTs come from an external issuer, this first upgrades the data format. The issuer must read the auth revision
+ * before authentication is enabled, because afterward etcd reports it only to authenticated users. Its tokens therefore
+ * carry an outdated revision. To accept them, the cluster must record the revision at which authentication was enabled,
+ * and only the newer format can store that.
  */
 async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthChange> {
   if (!etcd.tokens.canIssue) {
     await etcd.member.raiseFormat(ENABLED_AT_FORMAT, { timeoutMs }).catch((error: unknown) => {
-      // While the cluster has older members, enable authentication in the older format.
+      // The upgrade is rejected while some members run an older release. Enable authentication anyway.
       if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
     });
   }
@@ -179,8 +180,8 @@ function authenticate(etcd: EtcdContext): Method {
     const state = await presentState(etcd, call);
     if (!state.isEnabled) throw etcdError('authNotEnabled');
     const user = state.users.find((one) => one.name === name);
-    // The decoy is the hash that is verified for an unknown user (see decoy-user.ts). Look it up for existing users
-    // too, so that timing does not differ.
+    // For an unknown user, verify the password against a decoy hash, so that the response time does not reveal which
+    // users exist (see decoy-user.ts). For the same reason, look up the decoy for existing users too.
     const decoy = decoyUserFor(name, state);
     const isWanted = (): boolean => !call.isOver && performance.now() - call.startedMs < call.timeoutMs;
     const isRight = await isPassword(password, user?.passwordHash ?? decoy, isWanted);
@@ -207,8 +208,8 @@ function assertAdministers(state: AuthState, caller: string | null): void {
 }
 
 /**
- * Hashes a password. Client-supplied hashes are rejected: they use bcrypt, which members of the previous release cannot
- * verify.
+ * Hashes a password. Rejects a hash that the client computed: such hashes use bcrypt, which members of the previous
+ * release cannot verify.
  */
 async function hashOf(etcd: EtcdContext, { password, hashedPassword, options }: Password): Promise<string | null> {
   if (options?.no_password) return null;

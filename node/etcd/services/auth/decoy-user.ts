@@ -12,8 +12,8 @@ import type { AuthState } from '../../../store/auth/state.ts';
  * token key.
  */
 export function decoyUserFor(name: string, { users, tokenKey }: AuthState): string | null {
-  // Sort the hashes, which groups them by type and cost. Adding a user then changes the login time of very few unknown
-  // names.
+  // Sort the hashes, which groups them by type and cost. When a user is added, an unknown name may move to a
+  // neighboring hash, but that hash almost always takes the same time.
   const hashes = users.flatMap(({ passwordHash }) => passwordHash ?? []).sort();
   const share = createHmac('sha256', tokenKey).update(`stands in for ${name}`).digest().readUInt32BE(0) / 2 ** 32;
   return hashes[Math.floor(share * hashes.length)] ?? null;

@@ -1,6 +1,8 @@
 /**
- * `Maintenance.Alarm`. CORRUPT, and NOSPACE for the backend quota, are replicated and last until an administrator
- * disarms them. NOSPACE for a nearly full disk is known to the leader and clears automatically.
+ * `Maintenance.Alarm`. There are three alarms:
+ * - CORRUPT is replicated, and lasts until an administrator disarms it.
+ * - NOSPACE for the backend quota behaves the same way.
+ * - NOSPACE for a nearly full disk is tracked by the leader, and clears automatically.
  */
 
 import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
@@ -72,7 +74,8 @@ async function disarm(member: AuthorizedMember, request: AlarmRequest, { timeout
     disarmed.push(...result.members.map((memberID) => ({ memberID, alarm: kind })));
   };
   if (isAsked(request, NOSPACE)) {
-    // Propose only if there is an alarm, because a cluster that never had one may lack the command's format.
+    // Propose only if an alarm is active. A cluster that never had this alarm may use an older data format, which does
+    // not support the command.
     await member.readBarrier({ timeoutMs });
     if (member.membersOverQuota().length > 0) await propose(NOSPACE, { kind: 'MarkOverQuota', members, isOver: false });
   }

@@ -93,8 +93,8 @@ async function moveLeader(etcd: EtcdContext, targetId: bigint, call: Call): Prom
 const CANCEL = 2;
 
 /**
- * Rejects downgrades, because the data format never decreases (docs/internals/architecture.md). It returns the errors
- * that etcd returns when it has no valid downgrade target.
+ * Rejects downgrades, because a cluster cannot return to an older data format (docs/internals/architecture.md). Returns
+ * the errors that etcd returns when it has no valid downgrade target.
  */
 async function refuseDowngrade(action: number, version: string): Promise<never> {
   if (action === CANCEL) throw etcdError('noDowngrade');

@@ -27,8 +27,8 @@ type StatusResponse = {
 const ALARMS_TIMEOUT_MS = 500;
 
 export async function status(etcd: EtcdContext, call: Call): Promise<StatusResponse> {
-  // Wait for the member to catch up, because clients compare this response with those from before a restart. If
-  // catching up is slow, report the current position before the client times out.
+  // After a restart, wait for the member to catch up, so that clients do not see its position go backward. If that
+  // takes too long, report the current position before the client times out.
   await etcd.member.caughtUp({ timeoutMs: etcd.limits.requestTimeoutMs / 2 }).catch(() => undefined);
   if (!etcd.policies.anonymousStatus) etcd.memberOf(call).assertUser();
   const own = await etcd.member.status();

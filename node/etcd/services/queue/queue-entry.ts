@@ -73,8 +73,8 @@ export function head(etcd: EtcdContext, prefix: Buffer, call: Call): Promise<Ran
 }
 
 /**
- * Removes the entry, unless its key has been recreated. Also runs after the client has disconnected, when cleanup
- * matters most.
+ * Removes the entry, unless its key has been recreated. Callers also use this to clean up after the client has
+ * disconnected.
  */
 export async function dequeue(
   etcd: EtcdContext,

@@ -1,6 +1,7 @@
 /**
- * Combines the batches of a large revision, for clients that receive all of its events in one message. Events are held
- * in encoded form (about 50 bytes per delete) and count toward the member's response budget.
+ * The store delivers a large revision in several batches. This class combines them for clients that need a whole
+ * revision in one message. Events are held in encoded form (about 50 bytes per delete). They count toward the response
+ * budget, the member's memory limit for unsent responses.
  */
 import type { BufferedResponse, ResponseBudget } from '../../../server/response-budget.ts';
 import type { WatchedEvent } from '../../../store/types.ts';
@@ -43,7 +44,7 @@ export class JoinedEvents {
     if (this.#bytes > this.#maxBytes) throw new RevisionTooLarge(this.#revision, this.#maxBytes);
     this.#chunks.push(chunk);
     this.#held.add(chunk.length);
-    // Count new events as progress, like bytes read by a client, so that the response is not considered stalled.
+    // The budget aborts responses that make no progress. Report the new bytes as progress, although none were sent.
     this.#held.took(chunk.length, 0);
   }
 

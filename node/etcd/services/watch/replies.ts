@@ -1,7 +1,7 @@
 /**
- * Sends the responses of a watch stream. etcd's Go client reassembles only consecutive fragments: an interleaved
- * response of another watch would be lost, or would discard the earlier fragments. Other watches therefore wait until
- * the last fragment is sent.
+ * Sends the responses of a watch stream. etcd's Go client reassembles only consecutive fragments: if another watch's
+ * response comes between them, the client loses either that response or the earlier fragments. Other watches therefore
+ * wait until the last fragment is sent.
  */
 import type { Send } from '../../grpc/method.ts';
 import type { WatchResponse } from '../../proto/watch-codec.ts';

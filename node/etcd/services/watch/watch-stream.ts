@@ -30,7 +30,10 @@ type Watching = {
    * watch has delivered all events through a revision.
    */
   isNotified: boolean;
-  /** The events collected so far of a revision that spans several batches. Null if the client accepts fragments. */
+  /**
+   * The events collected so far, while a revision that spans several batches is being read. Null if the client accepts
+   * fragments.
+   */
   joined: JoinedEvents | null;
 };
 
@@ -47,8 +50,7 @@ export class WatchStream {
   /** IDs of watches ended by compaction. As in etcd, they remain in use until the client cancels them. */
   readonly #compacted = new Set<number>();
   /**
-   * The watches that have not yet delivered a progress mark for the pending progress request. Null if no request is
-   * pending.
+   * While a client's progress request is pending, the watches whose progress mark has not arrived yet. Otherwise null.
    */
   #unmarked: Set<Watching> | null = null;
   #lowestMark = 0;
@@ -136,8 +138,9 @@ export class WatchStream {
   /**
    * The reason for canceling one watch, or null if the error is not about permissions.
    *
-   * A client gets no token while authentication is disabled, and it cannot add one to an open stream. So if authentication was enabled
-   * later, the whole stream ends with a retryable status: clientv3 then logs in, reconnects and resumes its watches.
+   * A client gets no token while authentication is disabled, and it cannot add one to an open stream. So if
+   * authentication was enabled after the stream opened, this throws a retryable status that ends the whole stream.
+   * clientv3 then logs in, reconnects and resumes its watches.
    *
    * @throws GrpcError
    */
@@ -207,8 +210,9 @@ export class WatchStream {
   }
 
   /**
-   * The response fields that make the client reread its keys and watch from `compactRevision`, or null if the error
-   * does not require that. Clients recognize this case only by `compactRevision`.
+   * If the watch cannot continue without a gap, returns the response fields that make the client reread its keys.
+   * Otherwise returns null. Clients do that only if `compactRevision` is set, so a revision that is too large is
+   * reported as compacted too.
    */
   #endOfHistory(error: unknown): Pick<WatchResponse, 'compactRevision' | 'cancelReason'> | null {
     if (error instanceof RevisionTooLarge) {
@@ -311,8 +315,8 @@ export class WatchStream {
 }
 
 /**
- * Formats a permission error as the cancel reason that clientv3 matches to retry with a new token. Returns null for
- * other errors.
+ * Formats a permission error as a cancel reason. clientv3 matches this exact text to decide whether to retry with a new
+ * token. Returns null for other errors.
  */
 function refusalIn(error: unknown, call: Call): string | null {
   if (!(error instanceof RequestError && refusals.has(error.code))) return null;

@@ -1,4 +1,7 @@
-/** Builds zip archives as Go's archive/zip does for k3s: the local header has no sizes, and a data descriptor follows the data. */
+/**
+ * Builds zip archives as Go's archive/zip does for k3s: the local header has no sizes, and a data descriptor follows
+ * the data.
+ */
 import { crc32, deflateRawSync } from 'node:zlib';
 
 type ZipOptions = { readonly method?: number; readonly isZip64?: boolean };
