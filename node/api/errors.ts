@@ -69,8 +69,8 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   follower: {
     status: 409,
     meaning:
-      'The cluster is a standby of another cluster, and rejects changes to keys and leases until the ' +
-      'switchover. The request had no effect.',
+      'The cluster is a standby of another cluster, and rejects changes to keys and leases until the switchover. ' +
+      'While its copy is incomplete, it also rejects reads of keys. The request had no effect.',
   },
   revision_mismatch: {
     status: 409,
