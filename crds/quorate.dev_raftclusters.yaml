@@ -384,7 +384,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                     limits:
-                      description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
+                      description: "Resource limits of the container. A member needs at least 256Mi of memory: half for its heap, and the rest for the store and buffers."
                       maxProperties: 16
                       type: object
                       additionalProperties:
@@ -413,7 +413,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
+                          description: "Resource limits of the container. A member needs at least 256Mi of memory: half for its heap, and the rest for the store and buffers."
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -438,7 +438,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
+                          description: "Resource limits of the container. A member needs at least 256Mi of memory: half for its heap, and the rest for the store and buffers."
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -463,7 +463,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
+                          description: "Resource limits of the container. A member needs at least 256Mi of memory: half for its heap, and the rest for the store and buffers."
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -488,7 +488,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
+                          description: "Resource limits of the container. A member needs at least 256Mi of memory: half for its heap, and the rest for the store and buffers."
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -506,7 +506,7 @@ spec:
                   type: object
                   properties:
                     defaults:
-                      description: "Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack it, also set topologySpreadConstraints to [], which requires only different nodes. Defaults to Preferred."
+                      description: "Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack this label, set topologySpreadConstraints to []. Required then only places members on different nodes. Defaults to Preferred."
                       default: Preferred
                       enum:
                         - Preferred
@@ -1613,7 +1613,7 @@ spec:
                   description: ID of the Raft cluster. It changes after a quorum recovery.
                   type: string
                 adoptedUID:
-                  description: UID of the deleted RaftCluster whose pods this one adopted. The pods keep using a key derived from it.
+                  description: UID of the deleted RaftCluster whose pods this one adopted. Their preStop key is still derived from it.
                   type: string
                 operator:
                   description: The operator that manages this cluster. No other operator changes it.
@@ -1913,7 +1913,7 @@ spec:
                       description: Time when the replacement started (RFC 3339).
                       type: string
                 lastMove:
-                  description: The last voter that was moved off a node whose loss would have lost quorum.
+                  description: The last voter that the operator moved so that the cluster survives a node failure.
                   required:
                     - name
                     - podUID

@@ -52,7 +52,7 @@ export function define(command: Command): void {
     .option('--accept-incomplete', 'with --without-source: promote a standby that has no complete copy')
     .option(
       '--allow-recopy',
-      "let a waiting follower overwrite the standby's keys, although the source may have been restored",
+      "resume replication that stopped because the source may have been restored; overwrites the standby's keys",
     )
     .option('--yes', 'do not ask for confirmation');
   addSourceOptions(command);

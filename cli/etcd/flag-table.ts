@@ -136,7 +136,7 @@ const current = {
 
   // Access
   cors: mapped(list, '*', 'Origins whose pages may call the JSON gateway.'),
-  'host-whitelist': mapped(list, '*', 'Hosts that HTTP requests without TLS may name.'),
+  'host-whitelist': mapped(list, '*', 'Allowed values of the Host header in plain HTTP requests.'),
   'enable-grpc-gateway': mapped(
     bool,
     'true',

@@ -220,8 +220,8 @@ const shape = {
   logArchiveBytes: always(sizeBytes('0', '16TiB'), 'Disk', 'log-archive-size', '0', {
     placeholder: 'SIZE',
     help:
-      'Amount of truncated Raft log to retain for lagging readers of GET /v1/log. It is deleted first when disk ' +
-      'space is low.',
+      'Amount of old Raft log to keep on disk, so that quorate backup follow can catch up. It is deleted first when ' +
+      'disk space is low.',
   }),
   minFreeBytes: always(sizeBytes('0', '1TiB'), 'Disk', 'min-free-space', '256MiB', {
     placeholder: 'SIZE',

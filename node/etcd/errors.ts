@@ -128,8 +128,9 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
 }
 
 /**
- * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended. etcd itself
- * would have refused the TLS connection, so users would not suspect the certificate from this message alone.
+ * etcd's "user name is empty" error. If the client's certificate was rejected, the reason is appended. etcd rejects
+ * such a certificate in the TLS handshake, but Quorate accepts the connection. Without the reason, users would not
+ * suspect the certificate.
  */
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');

@@ -42,7 +42,7 @@ export class SendQueue {
     this.#chunks[this.#next] = TAKEN;
     this.#next += 1;
     this.#offset = 0;
-    // Compact the array in batches, because that moves all remaining chunks.
+    // Compacting the array copies all remaining chunks, so do it only once per 32 chunks.
     if (this.#next < 32 && this.#next < this.#chunks.length) return;
     this.#chunks = this.#chunks.slice(this.#next);
     this.#next = 0;

@@ -130,7 +130,9 @@ export const raftClusterStatus = z.object({
   adoptedUID: z
     .string()
     .optional()
-    .describe('UID of the deleted RaftCluster whose pods this one adopted. The pods keep using a key derived from it.'),
+    .describe(
+      'UID of the deleted RaftCluster whose pods this one adopted. Their preStop key is still derived from it.',
+    ),
   operator: z
     .object({
       name: z.string().describe('Name of the operator: NAMESPACE/NAME of its leader election Lease.'),
@@ -268,7 +270,7 @@ export const raftClusterStatus = z.object({
       at: time.describe('Time when the move was started (RFC 3339).'),
     })
     .optional()
-    .describe('The last voter that was moved off a node whose loss would have lost quorum.'),
+    .describe('The last voter that the operator moved so that the cluster survives a node failure.'),
   leaving: z
     .object({
       name: z.string().describe('Name of the member.'),

@@ -154,7 +154,7 @@ export const raftUserStatus = z.object({
     .boolean()
     .optional()
     .describe(
-      "True while the RaftCluster is a standby. After the switchover, the source cluster's newest login for this name stays valid.",
+      'True while the RaftCluster is a standby. After the switchover, the newest credentials that this RaftUser had on the source cluster still work.',
     ),
   conditions: z
     .array(

@@ -33,9 +33,8 @@ function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite
 
 /**
  * Why the cluster must not grow to this many voters; null if drains would preserve quorum. If the operator could not
- * raise the budget's `minAvailable`, each added voter lets a drain evict one more pod, which can break the quorum. If
- * there is no budget at all, an extra voter does not make drains any less safe, so a replacement member can still be
- * promoted.
+ * raise the budget's `minAvailable`, each added voter lets a drain evict one more pod, which can break the quorum.
+ * Without a budget, drains are already unprotected, so adding a voter is allowed. This lets a replacement finish.
  */
 export function votersBlocker({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;

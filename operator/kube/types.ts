@@ -271,8 +271,8 @@ export interface Cache<T extends KubeObject> {
 export interface Leadership {
   readonly isLeader: boolean;
   /**
-   * Monotonic time (Clock.nowMs) until which no other operator can be leader, counted from just before the last
-   * successful renewal was sent; -Infinity if this one is not the leader.
+   * The monotonic time (Clock.nowMs) until which no other operator can be leader. The Lease's duration counts from just
+   * before the last successful renewal was sent. -Infinity if this operator is not the leader.
    */
   readonly validUntilMs: number;
 }

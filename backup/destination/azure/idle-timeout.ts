@@ -6,7 +6,7 @@ import { StoreUnavailable } from '../types.ts';
 
 const UPLOAD_SLICE_BYTES = 64 * 1024;
 
-/** Aborts one request when no data moves for too long. Time in which the caller is not waiting does not count. */
+/** Aborts one request when no data moves for too long. The timer runs only while the caller waits. */
 export class IdleTimeout {
   readonly #controller = new AbortController();
   readonly #address: string;

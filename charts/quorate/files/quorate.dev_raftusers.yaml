@@ -213,7 +213,7 @@ spec:
                   items:
                     type: string
                 awaitsSwitchover:
-                  description: True while the RaftCluster is a standby. After the switchover, the source cluster's newest login for this name stays valid.
+                  description: True while the RaftCluster is a standby. After the switchover, the newest credentials that this RaftUser had on the source cluster still work.
                   type: boolean
                 conditions:
                   description: Conditions of the RaftUser.

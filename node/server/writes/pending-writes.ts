@@ -5,8 +5,8 @@
  * term precede those of later terms. So if the write is still pending when an entry of a later term is applied, it was
  * never committed. It can then be handed to the new leader without the risk of being applied twice.
  *
- * A queued write can be dropped at no cost. It therefore stays queued until its caller's deadline, provided that other
- * writes make progress.
+ * A queued write has not reached a leader, so it can fail safely at any time. It may wait until its caller's deadline
+ * while other writes make progress.
  */
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
@@ -38,8 +38,8 @@ export type Pending = {
 };
 
 /**
- * Rejections that the store does not record under the idempotency key. If a write was submitted twice, such a rejection
- * does not prove that it had no effect: the other copy can still succeed, for example after an alarm is disarmed.
+ * Rejections that the store does not record under the idempotency key. If a write was submitted twice, one copy can be
+ * rejected and the other applied, for example after an alarm is disarmed. The outcome is then unknown.
  */
 const UNSTORED_REJECTIONS: ReadonlySet<StoreErrorCode> = new Set(['auth_outdated', 'corrupt', 'follower', 'no_space']);
 
@@ -54,7 +54,7 @@ export class PendingWrites {
   #waitingBytes = 0;
   /** Resubmitted writes that an earlier leader may have committed. A refusal does not prove that they had no effect. */
   readonly #uncertain = new Set<number>();
-  /** Writes that may never have reached the leader. Their outcome is unknown until a later term or their timeout. */
+  /** Writes that may never have reached the leader. They stay pending until a later term begins or they time out. */
   readonly #maybeLost = new Set<number>();
   #maybeLostBytes = 0;
   /**

@@ -1,6 +1,6 @@
 /**
  * Keeps the most recently published events, from which a slightly lagging watch catches up. Under continuous writes,
- * engine reads alone would never catch up, because new events are applied during each read.
+ * a watch that read only from the engine would never catch up, because new events arrive during each read.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Position } from '../rows/row-values.ts';

@@ -25,7 +25,7 @@ export const resources = z
     limits: amounts
       .optional()
       .describe(
-        'Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.',
+        'Resource limits of the container. A member needs at least 256Mi of memory: half for its heap, and the rest for the store and buffers.',
       ),
   })
   .meta(
@@ -47,7 +47,7 @@ export const scheduling = z
       .enum(['Preferred', 'Required', 'None'])
       .default('Preferred')
       .describe(
-        'Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack it, also set topologySpreadConstraints to [], which requires only different nodes. Defaults to Preferred.',
+        'Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack this label, set topologySpreadConstraints to []. Required then only places members on different nodes. Defaults to Preferred.',
       ),
     nodeSelector: text.optional().describe('Node selector of the pods, as in a Pod.'),
     affinity: z
