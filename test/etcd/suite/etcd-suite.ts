@@ -62,6 +62,7 @@ export class EtcdSuite {
       join(BUILT, 'common'),
       `-bin-dir=${join(this.directory, 'bin')}`,
       '-test.v',
+      '-test.failfast',
       `-test.run=^${name}$`,
       `-test.timeout=${TEST_TIMEOUT}`,
     ]);

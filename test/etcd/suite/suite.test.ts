@@ -12,11 +12,14 @@ const SKIPPED_UPSTREAM = /^Test(?:Downgrade|MoveLeader|Snapshot)With\w+Auth$/;
 /** Replaces the runner's limit for one test, which would apply to the whole group. Go limits each test. */
 const SUITE_TIMEOUT_MS = 90 * 60_000;
 
+/** Many tests allow ten seconds in total, including the start of three members, which needs two cores. */
+const CONCURRENCY = Math.max(1, Math.floor(availableParallelism() / 2));
+
 const suite = await EtcdSuite.build();
 const names = await suite.list(process.env['QUORATE_ETCD_TESTS'] ?? '.');
 assert.notEqual(names.length, 0, "QUORATE_ETCD_TESTS matches none of etcd's tests");
 
-describe("etcd's tests/common", { concurrency: availableParallelism(), timeout: SUITE_TIMEOUT_MS }, () => {
+describe("etcd's tests/common", { concurrency: CONCURRENCY, timeout: SUITE_TIMEOUT_MS }, () => {
   let keepsLogs = false;
   after(() => (keepsLogs ? undefined : rm(suite.directory, { recursive: true })));
 
