@@ -49,16 +49,23 @@ for (const release of releasesUnderTest) {
           if (before === null) continue;
           taken++;
           const said = JSON.stringify({ ...flags, ...env, file });
-          assert.partialDeepStrictEqual(
-            parseConfig(flags, env, () => file),
-            before,
-            said,
-          );
+          assert.partialDeepStrictEqual(inReleasedShape(parseConfig(flags, env, () => file)), before, said);
         }
       }
     }
     assert.ok(taken > settingNames.length);
   });
+}
+
+/** Adds the fields that releases had at the top level, and that are now nested. */
+function inReleasedShape(config: Config): object {
+  const { listeners, autoCompaction } = config;
+  return {
+    ...config,
+    listenClient: listeners.client[0]?.at,
+    listenPeer: listeners.peer[0]?.at,
+    historyRetentionMs: autoCompaction.kind === 'Periodic' ? autoCompaction.retentionMs : 0,
+  };
 }
 
 /** The parsed settings; null if they are rejected. */
