@@ -14,6 +14,8 @@ export type StandbyRun = Pick<World, 'failure' | 'counts' | 'trace'>;
 
 const FAULT_PHASE_MS = 28_000;
 const COMMAND_TIMEOUT_MS = 60_000;
+/** In simulated time. Without this limit, a command that retries forever would hang the whole batch. */
+const RUN_TIMEOUT_MS = 15 * 60_000;
 
 export function simulateStandby(seed: string): Promise<StandbyRun> {
   return synchronously(() => {
@@ -21,9 +23,16 @@ export function simulateStandby(seed: string): Promise<StandbyRun> {
     let isDone = false;
     world.spawn(new Scenario(world).run().then(() => (isDone = true)));
     drainMicrotasks();
-    while (!isDone && world.failure === null) if (!world.scheduler.step()) world.fail('the run is stuck');
+    while (!isDone && world.failure === null) {
+      if (!world.scheduler.step()) world.fail('the run is stuck');
+      else if (world.scheduler.nowMs > RUN_TIMEOUT_MS) world.fail('the run does not finish');
+    }
     return world;
   });
+}
+
+function asksForConsent(standby: Site): boolean {
+  return standby.store.replication.follower.problem?.includes('--allow-recopy') === true;
 }
 
 class Scenario {
@@ -91,7 +100,7 @@ class Scenario {
     const run = this.#commands.follow(a, b, 'Follow');
     const awaited = world.random.pick(['Copying', 'Following']);
     const isReached = () => b.state === 'Following' || (b.state === awaited && b.store.revision === a.store.revision);
-    while (run.error === undefined && !isReached()) await world.sleep(5);
+    while (run.error === undefined && !isReached() && !asksForConsent(b)) await world.sleep(5);
     this.#commands.kill(run);
     await this.#restore(backup);
     await this.#workload.addRole(a);
@@ -160,8 +169,7 @@ class Scenario {
 
   #consentIfAsked(): void {
     const standby = this.#standby;
-    if (standby.store.replication.follower.problem?.includes('--allow-recopy'))
-      this.#commands.allowRecopy(this.#invariants.other(standby), standby);
+    if (asksForConsent(standby)) this.#commands.allowRecopy(this.#invariants.other(standby), standby);
   }
 
   #useWrongAddress(): void {
