@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { RequestError } from '../../server/request-error.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 
 test('members are added by address only, and membership changes reach the member', async (t) => {
@@ -26,6 +27,20 @@ test('members are added by address only, and membership changes reach the member
       { kind: 'Remove', id: 2 },
     ],
   );
+});
+
+test('without the strict check, a change waits for a new leader to settle, but still needs a quorum', async (t) => {
+  const reconfiguration = { strictReconfigCheck: false, maxLearners: null, connectedMs: () => 0 };
+  const { call, member } = await startTestEtcd(t, { reconfiguration, electionTimeoutMs: 100 });
+  const { mock } = t.mock.method(member, 'changeMembership');
+  const remove = () => call('Cluster/MemberRemove', 'MemberRemoveRequest', { ID: 2n });
+  mock.mockImplementationOnce(() => Promise.reject(new RequestError('configuration_pending', '')), 0);
+  mock.mockImplementationOnce(() => Promise.reject(new RequestError('quorum_at_risk', '')), 1);
+  await remove();
+  assert.equal(mock.callCount(), 3);
+
+  mock.mockImplementation(() => Promise.reject(new RequestError('quorum_at_risk', '')));
+  await assert.rejects(remove(), /not enough started members$/);
 });
 
 test('invalid peer URLs and member IDs are rejected', async (t) => {

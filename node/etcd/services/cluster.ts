@@ -6,6 +6,7 @@
  * The new member starts as a learner even if a voter was requested, so that quorum never depends on a member that has
  * not started. It is promoted once it has caught up.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
 import type { MemberRecord, MembershipChange } from '../../store/types.ts';
@@ -89,13 +90,27 @@ export function clusterMethods(etcd: EtcdContext): Methods {
   };
 }
 
-/** @returns the ID of the added or changed member */
+/** A new leader returns these errors until it has committed an entry and heard from its followers. */
+const NEW_LEADER_ERRORS: readonly string[] = ['configuration_pending', 'quorum_at_risk'];
+const RETRY_MS = 50;
+
+/**
+ * With `--strict-reconfig-check=false`, etcd accepts a change right after an election. Quorate's leader always checks
+ * for a quorum, so the change is retried for up to one election timeout.
+ *
+ * @returns the ID of the added or changed member
+ */
 async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): Promise<number> {
-  try {
-    return (await etcd.memberOf(call).changeMembership(wanted, null, { timeoutMs: call.timeoutMs })).id;
-  } catch (error) {
-    if (error instanceof RequestError && error.code === 'member_exists') throw etcdError('peerUrlExists');
-    throw error;
+  const retryForMs = etcd.reconfiguration?.strictReconfigCheck === false ? etcd.limits.electionTimeoutMs : 0;
+  for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
+    try {
+      return (await etcd.memberOf(call).changeMembership(wanted, null, { timeoutMs: call.timeoutMs })).id;
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      if (error.code === 'member_exists') throw etcdError('peerUrlExists');
+      if (waitedMs >= retryForMs || !NEW_LEADER_ERRORS.includes(error.code)) throw error;
+      await sleep(RETRY_MS);
+    }
   }
 }
 

@@ -34,7 +34,7 @@ export type TestEtcd = TestApi & {
 
 export async function startTestEtcd(
   t: TestContext,
-  limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits> = {},
+  limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits & Pick<EtcdOptions, 'reconfiguration'>> = {},
   options: TestApiOptions = {},
   assertAdmin: EtcdOptions['assertAdmin'] = async () => {},
   meter?: EtcdOptions['meter'],
@@ -53,6 +53,7 @@ export async function startTestEtcd(
           readiness: () => drain.readiness(member.readiness()),
           limits: { ...testLimits, ...limits },
           policies: { ...testPolicies, ...limits },
+          ...(limits.reconfiguration && { reconfiguration: limits.reconfiguration }),
           version: '3.7.4',
           peerScheme: 'http',
           assertAdmin,
