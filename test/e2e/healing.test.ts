@@ -44,12 +44,12 @@ test('with healing disabled, a lost member is reported but not replaced', async 
   const former = await memberStatus(cluster, 'db-2');
   await kubectl.run(['delete', 'pvc', 'data-db-2', '--wait=false']);
   await kubectl.run(['delete', 'pod', 'db-2', '--force', '--grace-period=0']);
-  const degraded = await untilCluster(
+  // Other blockers can come first, such as a pod that cannot be created while its claim is being deleted.
+  await untilCluster(
     cluster,
-    'Degraded, with a plan that says why nothing is done',
-    (object) => isConditionTrue(object, 'Degraded') && object.status.plan.blockers.length > 0,
+    'Degraded, with a plan that names the healing setting',
+    (object) => isConditionTrue(object, 'Degraded') && /healing/i.test(JSON.stringify(object.status.plan)),
   );
-  assert.match(JSON.stringify(degraded.status.plan), /healing/i);
   const { members = [] } = await memberStatus(cluster, 'db-0');
   assert.ok(
     members.some(({ incarnation }) => incarnation === former.incarnation),
