@@ -13,7 +13,13 @@ const LONG_TIMEOUT_MS = 60 * TIMEOUT_MS;
 
 export type RangeReply = {
   readonly header: { readonly revision: bigint };
-  readonly kvs: readonly { readonly key: Buffer; readonly value: Buffer; readonly version: bigint }[];
+  readonly kvs: readonly {
+    readonly key: Buffer;
+    readonly value: Buffer;
+    readonly version: bigint;
+    readonly mod_revision: bigint;
+  }[];
+  readonly more: boolean;
   /** The number of keys in the range, regardless of `limit`. */
   readonly count: bigint;
 };
@@ -25,13 +31,19 @@ const DELETE = etcdMethod('KV/DeleteRange', 'DeleteRange');
 const COMPACT = etcdMethod('KV/Compact', 'Compaction');
 const GRANT = etcdMethod('Lease/LeaseGrant', 'LeaseGrant');
 const STATUS = etcdMethod('Maintenance/Status', 'Status');
+const COMPARE_MOD_REVISION = 2;
 
 export class EtcdClient {
   readonly connection: GrpcConnection;
 
   static async connect(member: MemberProcess): Promise<EtcdClient> {
-    const tls = member.caPath === null ? {} : { ca: readFileSync(member.caPath) };
-    return new EtcdClient(await GrpcConnection.open(urlOf(member), tls, { detectsSilence: false }));
+    const { tls } = member;
+    const files = tls && {
+      ca: readFileSync(tls.caPath),
+      cert: readFileSync(tls.certPath),
+      key: readFileSync(tls.keyPath),
+    };
+    return new EtcdClient(await GrpcConnection.open(urlOf(member), files ?? {}, { detectsSilence: false }));
   }
 
   private constructor(connection: GrpcConnection) {
@@ -46,6 +58,21 @@ export class EtcdClient {
   async put(key: string, value: Buffer, lease: bigint = 0n): Promise<bigint> {
     const request = { key: Buffer.from(key), value, lease };
     return (await this.#call<{ header: { revision: bigint } }>(PUT, request)).header.revision;
+  }
+
+  /**
+   * Sends kube-apiserver's transaction for an update, or for a create if `modRevision` is 0. Resolves with its revision.
+   * @throws Error if the key has another revision
+   */
+  async compareAndPut(keyText: string, modRevision: bigint, value: Buffer, lease: bigint): Promise<bigint> {
+    const key = Buffer.from(keyText);
+    const { header, succeeded } = await this.#call<{ header: { revision: bigint }; succeeded: boolean }>(TXN, {
+      compare: [{ key, target: COMPARE_MOD_REVISION, mod_revision: modRevision }],
+      success: [{ request_put: { key, value, lease } }],
+      failure: modRevision === 0n ? [] : [{ request_range: { key } }],
+    });
+    if (!succeeded) throw new Error(`${keyText} is not at revision ${modRevision}`);
+    return header.revision;
   }
 
   /** Puts all items in one transaction. */

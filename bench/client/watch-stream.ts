@@ -12,6 +12,7 @@ export type WatchReply = {
   readonly cancel_reason: string;
   readonly events: readonly {
     readonly kv: { readonly value: Buffer; readonly version: bigint; readonly mod_revision: bigint };
+    readonly prev_kv?: object | null;
   }[];
 };
 

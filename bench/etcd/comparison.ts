@@ -31,6 +31,7 @@ const columns: readonly Column[] = [
   { title: 'requests/s', of: (cost) => cost.perSecond, digits: 0, up: true },
   { title: 'p50 ms', of: (cost) => cost.p50Ms, digits: 2, up: false },
   { title: 'p99 ms', of: (cost) => cost.p99Ms, digits: 2, up: false },
+  { title: 'watch p99 ms', of: (cost) => cost.watchP99Ms, digits: 2, up: false },
   { title: 'CPU µs/request', of: (cost) => cost.cpuUsPerRequest, digits: 0, up: false },
   { title: 'resident MiB', of: (cost) => cost.residentBytes / 2 ** 20, digits: 0, up: false },
 ];

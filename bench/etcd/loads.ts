@@ -25,7 +25,7 @@ export const RANGED_KEY = 'range-01';
 export const VALUE_BYTES = 256;
 const SIZES = ['--key-size=8', `--val-size=${VALUE_BYTES}`];
 /** The fraction of the requests that a quick run sends. A quick run is a smoke test, not a measurement. */
-const QUICK_SHARE = 0.1;
+export const QUICK_SHARE = 0.1;
 
 export function loadsOf(isQuick: boolean): Load[] {
   const many = { clients: 1000, connections: 100 };

@@ -14,8 +14,9 @@ import { cleanUpOnExit } from '../clean-up-on-exit.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { Acknowledged, sequentialKey } from './acknowledged.ts';
 import { type Rounds, table } from './comparison.ts';
+import { CONTROL_PLANE, runControlPlane } from './control-plane/run.ts';
 import { etcd } from './etcd.ts';
-import { type Load, loadsOf, manyKeys, RANGED_KEY, type Setting, VALUE_BYTES, warmUp } from './loads.ts';
+import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, type Setting, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
 import { quorate } from './quorate.ts';
 import { type Cost, runLoad } from './run-load.ts';
@@ -25,7 +26,7 @@ import { withWatchedKeys } from './watched-keys.ts';
 import { measureWriteGap } from './write-gap.ts';
 
 const options = new Command('bench:etcd')
-  .description("Compare three-member Quorate and etcd clusters with etcd's benchmark tool.")
+  .description("Compare three-member Quorate and etcd clusters with etcd's benchmark tool and a Kubernetes load.")
   .option('--quick', 'run one short round as a smoke test', false)
   .option(
     '--rounds <n>',
@@ -48,9 +49,13 @@ cleanUpOnExit();
 console.log(`etcd ${etcdVersion()}`);
 
 const rounds = options.rounds ?? (options.quick ? 1 : 3);
-const loads = loadsOf(options.quick).filter(({ name }) =>
-  options.only.split(',').some((prefix) => name.startsWith(prefix)),
-);
+const isSelected = (name: string): boolean => options.only.split(',').some((prefix) => name.startsWith(prefix));
+const loads = loadsOf(options.quick).filter(({ name }) => isSelected(name));
+if (loads.length === 0 && !isSelected(CONTROL_PLANE)) {
+  const names = new Set([...loadsOf(false).map(({ name }) => name), CONTROL_PLANE]);
+  console.error(`bench:etcd: no workload matches --only '${options.only}'. Choose from: ${[...names].join('; ')}`);
+  process.exit(2);
+}
 
 type Recorded = { readonly costs: Map<string, Cost[]>; readonly gapsMs: number[] };
 const recorded = new Map<System, Recorded>([quorate, etcd].map((system) => [system, { costs: new Map(), gapsMs: [] }]));
@@ -70,9 +75,17 @@ const threads = threadTable(recorded.get(quorate)!.costs);
 if (threads !== null) console.log(`\nQuorate’s CPU µs/request, by thread type\n\n${threads}`);
 
 async function runRound(system: System, recorded: Recorded, title: string): Promise<void> {
-  await runSetting(system, 'few keys', recorded, title);
-  for (const setting of ['TLS', 'many keys'] as const) {
+  for (const setting of ['few keys', 'TLS', 'many keys'] as const) {
     if (loads.some((load) => load.setting === setting)) await runSetting(system, setting, recorded, title);
+  }
+  if (!isSelected(CONTROL_PLANE)) return;
+  const cluster = await system.start({ tls: await makeCertificates() });
+  try {
+    const cost = await runControlPlane(cluster, options.quick ? QUICK_SHARE : 1);
+    console.log(`${title}: ${describe(CONTROL_PLANE, cost)}`);
+    recorded.costs.set(CONTROL_PLANE, [...(recorded.costs.get(CONTROL_PLANE) ?? []), cost]);
+  } finally {
+    await cluster.stop();
   }
 }
 
@@ -88,7 +101,7 @@ async function runSetting(system: System, setting: Setting, { costs, gapsMs }: R
     for (const load of [warmUp(options.quick), ...loads.filter((each) => each.setting === setting)]) {
       const cost = await withWatchedKeys(cluster, load, () => runLoad(cluster, load));
       acknowledged.add(load, cost.failures);
-      console.log(`${title}: ${describe(load, cost)}`);
+      console.log(`${title}: ${describe(titleOf(load), cost)}`);
       if (load.name !== 'warm-up') costs.set(titleOf(load), [...(costs.get(titleOf(load)) ?? []), cost]);
     }
     if (setting !== 'few keys') return;
@@ -127,10 +140,10 @@ function titleOf({ name, clients, isPaced }: Load): string {
   return isPaced ? name : `${name}, ${clients} ${clients === 1 ? 'client' : 'clients'}`;
 }
 
-function describe(load: Load, cost: Cost): string {
+function describe(title: string, cost: Cost): string {
   const failed = cost.failures > 0 ? `, ${cost.failures} FAILED` : '';
   return (
-    `${titleOf(load)}: ${cost.perSecond === null ? '' : `${Math.round(cost.perSecond)}/s, `}p50 ${cost.p50Ms.toFixed(2)} ms, p99 ${cost.p99Ms.toFixed(2)} ms, ` +
+    `${title}: ${cost.perSecond === null ? '' : `${Math.round(cost.perSecond)}/s, `}p50 ${cost.p50Ms.toFixed(2)} ms, p99 ${cost.p99Ms.toFixed(2)} ms, ` +
     `${Math.round(cost.cpuUsPerRequest)} µs CPU, ${Math.round(cost.residentBytes / 2 ** 20)} MiB${failed}`
   );
 }

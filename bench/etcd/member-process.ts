@@ -2,6 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
+import type { TlsPaths } from '../../test/harness/member-commands.ts';
 import { until } from '../../test/harness/until.ts';
 
 /** On a busy machine, three Node processes can take more than a minute to start. */
@@ -10,8 +11,7 @@ const WAIT_TIMEOUT_MS = 5 * 60_000;
 export type MemberProcess = {
   /** The address of the member's client port, `host:port`. */
   readonly endpoint: string;
-  /** The path of the CA certificate, or null if the member does not use TLS. */
-  readonly caPath: string | null;
+  readonly tls: TlsPaths | null;
   readonly process: () => ChildProcess;
   /** Restarts the member with its existing data. */
   readonly restart: () => void;
@@ -31,7 +31,7 @@ export type StartOptions = {
   /** The round-trip time between members. If absent, no delay is added to loopback. */
   readonly roundTripMs?: number;
   /** The certificate that all members present to clients and peers, and its CA. If absent, TLS is disabled. */
-  readonly tls?: { readonly certPath: string; readonly keyPath: string; readonly caPath: string };
+  readonly tls?: TlsPaths;
 };
 
 export type System = { readonly name: string; readonly start: (options?: StartOptions) => Promise<RunningCluster> };
@@ -51,11 +51,11 @@ export async function leaderOf({ members }: RunningCluster): Promise<MemberProce
 export async function withClient<T>(member: MemberProcess, use: (etcd: Etcd3) => Promise<T>): Promise<T> {
   const etcd = new Etcd3({
     hosts: urlOf(member),
-    ...(member.caPath === null ? {} : { credentials: { rootCertificate: readFileSync(member.caPath) } }),
+    ...(member.tls === null ? {} : { credentials: { rootCertificate: readFileSync(member.tls.caPath) } }),
     grpcOptions: {
       'grpc.max_receive_message_length': -1,
       // This client cannot verify a certificate against an IP address.
-      ...(member.caPath === null ? {} : { 'grpc.ssl_target_name_override': 'localhost' }),
+      ...(member.tls === null ? {} : { 'grpc.ssl_target_name_override': 'localhost' }),
     },
   });
   try {
@@ -65,6 +65,6 @@ export async function withClient<T>(member: MemberProcess, use: (etcd: Etcd3) =>
   }
 }
 
-export function urlOf({ endpoint, caPath }: MemberProcess): string {
-  return `${caPath === null ? 'http' : 'https'}://${endpoint}`;
+export function urlOf({ endpoint, tls }: MemberProcess): string {
+  return `${tls === null ? 'http' : 'https'}://${endpoint}`;
 }

@@ -1,0 +1,90 @@
+/**
+ * The load of a large Kubernetes control plane, sent as fast as the members accept it. Heartbeats, events and lists are
+ * fixed shares of the writes, so that a write stands for the same work in a faster and in a slower system.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pick, randomFrom } from '../../../node/raft/testing/random.ts';
+import { peakMiBDuring, secondsSince, waitUntilIdle, withClients } from '../../large/members.ts';
+import { fillStore } from '../../large/store/fill-store.ts';
+import type { RunningCluster } from '../member-process.ts';
+import { type Cost, startCpuMeter } from '../run-load.ts';
+import { ApiServers } from './api-servers.ts';
+import { NODE_LEASE_BYTES, NODES, nodeLeaseKey, OBJECT_PREFIXES, objectBytes, objectKey } from './objects.ts';
+
+export const CONTROL_PLANE = 'control plane';
+
+const OBJECTS = 300_000;
+const WRITERS = 64;
+const HEARTBEAT_SHARE = 0.15;
+const EVENT_SHARE = 0.1;
+const WRITES_PER_LIST = 20_000;
+const WARM_UP_MS = 10_000;
+const MEASURED_MINUTES = 2;
+
+/** @param scale the fraction of the full number of objects and of the full duration */
+export async function runControlPlane(cluster: RunningCluster, scale: number): Promise<Cost> {
+  const objects = OBJECTS * scale;
+  await fillStore(cluster, { keys: objects, keyOf: objectKey, valueBytes: objectBytes });
+  await fillStore(cluster, { keys: NODES, keyOf: nodeLeaseKey, valueBytes: () => NODE_LEASE_BYTES });
+  return withClients(cluster.members, async (clients) => {
+    const servers = new ApiServers(clients);
+    await servers.start();
+    await servers.compact(servers.revision);
+    await waitUntilIdle(cluster);
+    const done = new AbortController();
+    const [cost] = await Promise.all([
+      measure(cluster, servers, scale).finally(() => done.abort()),
+      write(servers, objects, done.signal),
+    ]);
+    await servers.verifyWatches();
+    return cost;
+  });
+}
+
+async function measure(cluster: RunningCluster, servers: ApiServers, scale: number): Promise<Cost> {
+  await sleep(WARM_UP_MS * scale);
+  const readCpu = await startCpuMeter(cluster);
+  servers.resetLatencies();
+  const startedMs = performance.now();
+  const peakMiB = await peakMiBDuring(cluster.members, async () => {
+    for (let minute = 0; minute < MEASURED_MINUTES; minute++) {
+      await sleep(20_000 * scale);
+      // Keep the last ten seconds of history for the lists and watches in progress.
+      const { revision } = servers;
+      await sleep(10_000 * scale);
+      await Promise.all([servers.compact(revision), sleep(30_000 * scale)]);
+    }
+  });
+  const { writeLatencies, watchDelays } = servers;
+  return {
+    ...readCpu(writeLatencies.count),
+    perSecond: writeLatencies.count / secondsSince(startedMs),
+    p50Ms: writeLatencies.percentileMs(0.5),
+    p99Ms: writeLatencies.percentileMs(0.99),
+    watchP99Ms: watchDelays.percentileMs(0.99),
+    residentBytes: peakMiB * 2 ** 20,
+    failures: 0,
+  };
+}
+
+async function write(servers: ApiServers, objects: number, signal: AbortSignal): Promise<void> {
+  const random = randomFrom(1);
+  let writes = 0;
+  const runWriter = async (writer: number): Promise<void> => {
+    // Each writer has its own keys, so that no comparison fails.
+    const drawOwn = (count: number): number => Math.floor(random() * Math.floor(count / WRITERS)) * WRITERS + writer;
+    while (!signal.aborted) {
+      if (++writes % WRITES_PER_LIST === 0) await servers.list(pick(random, OBJECT_PREFIXES));
+      const share = random();
+      if (share < EVENT_SHARE) {
+        await servers.createEvent();
+      } else if (share < EVENT_SHARE + HEARTBEAT_SHARE) {
+        await servers.update(nodeLeaseKey(drawOwn(NODES)), NODE_LEASE_BYTES);
+      } else {
+        const n = drawOwn(objects);
+        await servers.update(objectKey(n), objectBytes(n));
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: WRITERS }, (_, writer) => runWriter(writer)));
+}
