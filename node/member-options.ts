@@ -47,6 +47,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
       maxAwaitedLogBytes: Math.min(MAX_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
     },
     autoCompaction: config.autoCompaction,
+    scrubIntervalMs: config.scrubIntervalMs,
     stopTimeoutMs: config.stopTimeoutMs,
   };
 }

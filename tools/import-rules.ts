@@ -13,7 +13,7 @@ type ModuleRules = {
   readonly packages?: readonly string[];
 };
 
-const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util'];
+const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util', 'node:zlib'];
 
 /**
  * Development dependencies that only `file` may import. The build bundles them into that file, so they are not

@@ -28,7 +28,7 @@ const refused = row('Refused');
 const BBOLT = 'Quorate stores its data in RocksDB, not in bbolt.';
 const LOG_SIZE = 'Quorate truncates the Raft log by size. See QUORATE_MAX_LOG_SIZE and QUORATE_LOG_TAIL_SIZE.';
 const COMPACTION = 'Quorate paces compaction automatically.';
-const CORRUPTION = 'Quorate always verifies checksums, and compares hashes after each compaction.';
+const CORRUPTION = 'Quorate always verifies checksums, and compares the members after each compaction.';
 const KEEPALIVE = 'Quorate uses fixed keepalive settings.';
 const SOCKETS = 'Quorate always sets SO_REUSEADDR, and never shares a port with another process.';
 const TRACING = 'Quorate does not export traces.';
@@ -180,7 +180,7 @@ const current = {
   'bootstrap-defrag-threshold-megabytes': ignored(uint, '0', BBOLT),
   'memory-mlock': ignored(bool, 'false', MLOCK),
   'unsafe-no-fsync': ignored(bool, 'false', 'Quorate always syncs the Raft log to disk.'),
-  'corrupt-check-time': ignored(duration, '0', CORRUPTION),
+  'corrupt-check-time': mapped(duration, '0', 'Interval between comparisons of all keys on all members. 0 means 24h.'),
   'compact-hash-check-time': ignored(duration, '1m', CORRUPTION),
   'downgrade-check-time': ignored(duration, '5s', DOWNGRADE),
   'feature-gates': ignored(featureGates, '', "etcd's feature gates tune internals that Quorate does not have."),

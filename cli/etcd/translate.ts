@@ -47,6 +47,7 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
     },
     etcdImport: { walDirectory: values['wal-dir'] || null },
     autoCompaction: autoCompaction(flags),
+    scrubIntervalMs: values['corrupt-check-time'] > 0 ? values['corrupt-check-time'] : base.scrubIntervalMs,
     grpcGateway: values['enable-grpc-gateway'],
     // etcd treats any other value as basic.
     etcdMetrics: values.metrics === 'extensive' ? 'extensive' : 'basic',

@@ -237,6 +237,10 @@ const shape = {
     placeholder: 'TIME',
     help: 'Retention period of old revisions for historical reads and watches. A number without a unit means hours, as in etcd. 0 disables auto-compaction.',
   }),
+  scrubIntervalMs: always(durationMs('1s', '3650d'), 'Disk', 'scrub-interval', '24h', {
+    placeholder: 'TIME',
+    help: 'Interval between scrubs. A scrub reads all keys on all members in the background, and raises the CORRUPT alarm if they differ.',
+  }),
 
   peerTlsCert: maybe(filePath, 'Security', 'peer-tls-cert', {
     placeholder: 'FILE',

@@ -56,8 +56,8 @@ export type ComponentEvents = LogWriterEvents &
     received: NetworkEvents['frame'];
     receiving: NetworkEvents['receiving'];
     connected(peer: MemberId): void;
-    /** Handles the `hash` call from another member. */
-    hashAsked(revision: number): Promise<string>;
+    /** For the handlers of calls from other members, which are created before this component. */
+    hashes(): StateHashes;
   };
 
 /** The components for the disk: the log, the applied state and the free space. */
@@ -167,7 +167,8 @@ function agreementParts(
   const peers = new Peers(id, options.clientUrl, network, clock, timings, electionTimeoutMs);
   const calls = new Calls(random, (to, frame) => network.send(to, frame), {
     ...callHandlers,
-    hash: ({ revision }) => loop.hashAsked(revision),
+    hash: (request) => loop.hashes().own(request),
+    compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
     reportSpace: async (isLow, from) => {
       space.reported(from, isLow);
       return null;
@@ -241,7 +242,7 @@ function requestParts(
     isStateStalled: () => state.isStalled,
     schedule,
   });
-  const hashes = new StateHashes({ self: id, state, reads, calls, clock, electionTimeoutMs });
+  const hashes = new StateHashes({ self: id, state, reads, calls, peers, clock, electionTimeoutMs });
   const leadership = new Leadership({ raft, state, writes, peers, hashes, clock, observer, options, schedule });
   return { writes, reads, hashes, leadership };
 }

@@ -57,6 +57,8 @@ export type MemberOptions = {
     readonly backendQuotaBytes: number | null;
   };
   readonly autoCompaction: CompactionPolicy;
+  /** The interval between comparisons of all keys on all members. */
+  readonly scrubIntervalMs: number;
   /** The time limit for a graceful shutdown. */
   readonly stopTimeoutMs: number;
 };

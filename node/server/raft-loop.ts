@@ -193,8 +193,8 @@ export class RaftLoop implements ComponentEvents {
     this.components.writes.connected(peer);
   }
 
-  hashAsked(revision: number): Promise<string> {
-    return this.components.hashes.own(revision);
+  hashes(): Components['hashes'] {
+    return this.components.hashes;
   }
 
   #tick(nowMs: number): void {

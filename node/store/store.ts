@@ -31,7 +31,7 @@ import { SnapshotReads } from './reads/snapshot-reads.ts';
 import type { Replication } from './replication/state.ts';
 import { AbsentRows } from './rows/absent-rows.ts';
 import { BlockSplitter } from './rows/block-splitter.ts';
-import { Compaction, readCompactionProgress } from './rows/compaction.ts';
+import { Compaction, type CompactionChecksum, readCompactionProgress } from './rows/compaction.ts';
 import { History } from './rows/history.ts';
 import type { BlockSizes } from './rows/key-blocks.ts';
 import { type Applied, type Meta, readMeta } from './rows/meta.ts';
@@ -209,6 +209,10 @@ export class Store {
 
   get compactedRevision(): number {
     return this.#meta.applied.compactedRevision;
+  }
+
+  get keyCount(): number {
+    return this.#meta.applied.keyCount;
   }
 
   get membership(): Membership {
@@ -461,6 +465,11 @@ export class Store {
     return this.#compaction.step(revision, maxRows, this.#hub.largeValueRevision);
   }
 
+  /** See `Compaction.checksumAt`. */
+  compactionChecksum(revision: number): CompactionChecksum | null {
+    return this.#compaction.checksumAt(revision);
+  }
+
   /** The number of events that `compactStep` has deleted. The engine reclaims their disk space only on request. */
   get erasedEvents(): number {
     return this.#compaction.erasedEvents;
@@ -529,9 +538,10 @@ export class Store {
   /**
    * The digest of all keys at a revision (0 means the newest). Members with the same data get the same digest.
    *
+   * @param pause awaited between steps
    * @throws StoreError with `compacted` or `future_revision`
    */
-  async hash(revision: number): Promise<StateHash> {
+  async hash(revision: number, pause?: () => Promise<void>): Promise<StateHash> {
     await this.settle();
     const hash = await this.#snapshotReads.read(revision, async ({ reader }, applied, { tombstonedAt }) => {
       // Another large delete was applied in the meantime.
@@ -541,10 +551,10 @@ export class Store {
         revision: applied.revision,
         hashedRevision,
         compactedRevision: applied.compactedRevision,
-        hash: await hashKeys(reader, hashedRevision, applied.revision),
+        hash: await hashKeys(reader, hashedRevision, applied.revision, pause),
       };
     });
-    return hash ?? this.hash(revision);
+    return hash ?? this.hash(revision, pause);
   }
 
   /** The newest version of each key, possibly without its value, or null for a key that does not exist. */

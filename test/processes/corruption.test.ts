@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openRocksDbEngine } from '../../node/storage/rocksdb-engine.ts';
-import { currentKey } from '../../node/store/rows/row-keys.ts';
+import { currentKey, historyKey } from '../../node/store/rows/row-keys.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 
@@ -22,7 +22,7 @@ test('a value modified on disk is detected at the next compaction, and writes ar
     // Stop the member cleanly. After a crash, RocksDB would start from its last flush and the log would replay the
     // rest.
     await cluster.stop(victim);
-    await changeValue(victim, 'key/7');
+    await flipBit(victim, currentKey(Buffer.from('key/7')));
     cluster.restart(victim);
     await cluster.settled();
     assert.deepEqual(await alarms(leader, {}), [], 'nobody has looked yet');
@@ -62,6 +62,35 @@ test('a value modified on disk is detected at the next compaction, and writes ar
   }
 });
 
+for (const { age, finder, flags } of [
+  { age: 'recent', finder: 'next compaction', flags: [] },
+  { age: 'compacted', finder: 'scrub', flags: ['--scrub-interval=1s'] },
+]) {
+  test(`in a store with many keys, the ${finder} finds a flipped bit in a ${age} value`, async () => {
+    const cluster = await LocalCluster.form(3, flags);
+    try {
+      const client = cluster.client();
+      const { revision } = await client.put('damaged', 'x'.repeat(2000));
+      for (let n = 0; n < 30; n++)
+        await Promise.all(Array.from({ length: 50 }, (_, i) => client.put(`${n}/${i}`, 'v')));
+      const compact = () => client.compact(revision + 1500);
+      if (age === 'compacted') await compact();
+      await cluster.settled();
+      const leader = await cluster.leader();
+      const victim = cluster.members.find((member) => member !== leader)!;
+      const raised = [{ memberID: String((await cluster.answerOf(victim)).member_id), alarm: 'CORRUPT' }];
+      await cluster.stop(victim);
+      await flipBit(victim, historyKey(revision, 0));
+      cluster.restart(victim);
+      if (age === 'recent') await cluster.settled().then(compact);
+      await until('the alarm', async () => ((await alarms(leader, {})).length > 0 ? true : null));
+      assert.deepEqual(await alarms(leader, {}), raised);
+    } finally {
+      await cluster.remove();
+    }
+  });
+}
+
 async function alarms(member: Member, request: object): Promise<readonly Alarm[]> {
   const response = await fetch(`${member.url}/v3/maintenance/alarm`, { method: 'POST', body: JSON.stringify(request) });
   const answer = (await response.json()) as { alarms?: readonly Alarm[] };
@@ -69,13 +98,13 @@ async function alarms(member: Member, request: object): Promise<readonly Alarm[]
   return answer.alarms ?? [];
 }
 
-/** Modifies the row that serves reads. */
-async function changeValue(member: Member, key: string): Promise<void> {
+/** Modifies the value at the end of a row, with a valid RocksDB checksum. */
+async function flipBit(member: Member, key: Buffer): Promise<void> {
   const directory = (await readdir(member.directory)).find((name) => name.startsWith('state'));
   const engine = await openRocksDbEngine(join(member.directory, directory!));
-  const row = await engine.get(currentKey(Buffer.from(key)));
+  const row = await engine.get(key);
   row![row!.length - 1]! ^= 1;
-  await engine.write([{ kind: 'Put', key: currentKey(Buffer.from(key)), value: row! }]);
+  await engine.write([{ kind: 'Put', key, value: row! }]);
   await engine.flush();
   await engine.close();
 }

@@ -42,18 +42,18 @@ function start({ missingBytes = 0, areCompactionsStopped = false } = {}) {
       clock.advance(100);
     }
   };
-  return { pieces, reclaimer, pass, fatal };
+  return { pieces, reclaimer, pass, fatal, clock };
 }
 
 test('erased space is reclaimed with throttling, and not again until more is erased', async () => {
   const { pieces, reclaimer, pass } = start();
   await pass(5);
   assert.equal(pieces.length, 0, 'nothing was erased');
-  reclaimer.erased();
+  reclaimer.erased(1);
   await pass(60);
   assert.equal(pieces.length, PIECES);
   for (let at = 1; at < PIECES; at++) assert.ok(pieces[at]! - pieces[at - 1]! >= 4 * PIECE_MS, `${pieces}`);
-  reclaimer.erased();
+  reclaimer.erased(1);
   await pass(60);
   assert.equal(pieces.length, PIECES, 'the pause is proportional to the work');
   await pass(300);
@@ -87,7 +87,7 @@ test('reclamation that lacked free space is retried', async () => {
 
 test('a requested reclamation is not throttled, and closing the engine waits for only one step', async () => {
   const { pieces, reclaimer, pass } = start();
-  reclaimer.erased();
+  reclaimer.erased(1);
   await pass(2);
   assert.equal(pieces.length, 1);
   const asked = reclaimer.reclaim();
@@ -109,7 +109,7 @@ test('a member whose engine stopped compacting on a full disk restarts only afte
   const { fatal, reclaimer, pass } = start({ areCompactionsStopped: true });
   await pass(60, true);
   assert.equal(fatal.length, 0);
-  reclaimer.erased();
+  reclaimer.erased(1);
   await pass(60, false);
   assert.equal(fatal.length, 0, 'there is free space');
   await pass(60, true);
@@ -120,4 +120,17 @@ test('a member whose engine stopped compacting on a full disk restarts only afte
     await pass(10);
     await asked;
   }, CompactionsStopped);
+});
+
+test('a small deletion is reclaimed only with more deletions, after an hour, or when space is low', async () => {
+  for (const trigger of ['more', 'hour', 'low']) {
+    const { pieces, reclaimer, pass, clock } = start();
+    reclaimer.erased(0.3);
+    await pass(30);
+    assert.equal(pieces.length, 0);
+    if (trigger === 'more') reclaimer.erased(0.3);
+    if (trigger === 'hour') clock.advance(3_600_000);
+    await pass(30, trigger === 'low');
+    assert.equal(pieces.length, PIECES, trigger);
+  }
 });

@@ -24,6 +24,12 @@ const PAUSE_FACTOR = 3;
 /** After a complete run, wait for this multiple of its duration, unless space is low. */
 const REST_FACTOR = 20;
 const MIN_REST_MS = 10_000;
+/**
+ * A run can rewrite the whole store, so it waits until this share of the store was deleted. The share counts events,
+ * not bytes, so the wait is limited: a few events can be large.
+ */
+const MIN_ERASED_SHARE = 0.5;
+const MAX_WAIT_MS = 3_600_000;
 const WAIT_STEP_MS = 100;
 
 export class SpaceReclaimer {
@@ -34,6 +40,8 @@ export class SpaceReclaimer {
    * run.
    */
   #deletedRows: 'Unknown' | 'Some' | 'None' = 'Unknown';
+  /** The deletions since the last run started. */
+  #erased: { readonly sinceMs: number; share: number } | null = null;
   #isUrgent = false;
   #isHeld = false;
   #last = { endedMs: Number.NEGATIVE_INFINITY, tookMs: 0 };
@@ -42,8 +50,14 @@ export class SpaceReclaimer {
     this.#with = dependencies;
   }
 
-  /** Records that rows were permanently deleted, so that there is space to reclaim. */
-  erased(): void {
+  /**
+   * Records that rows were permanently deleted, so that there is space to reclaim.
+   *
+   * @param share the number of erased events per key in the store
+   */
+  erased(share: number): void {
+    this.#erased ??= { sinceMs: this.#with.clock.nowMs(), share: 0 };
+    this.#erased.share += share;
     this.#deletedRows = 'Some';
   }
 
@@ -54,6 +68,7 @@ export class SpaceReclaimer {
     if (this.#running !== null || this.#isHeld || this.#with.clock.nowMs() < this.#last.endedMs + restMs) return;
     const wasDeleted = this.#deletedRows === 'Some';
     if (!wasDeleted && !(isLow && this.#deletedRows === 'Unknown')) return;
+    if (!isLow && this.#isWaitingForMore) return;
     this.#start(isLow).catch((error: unknown) => {
       // After its disk fills up, RocksDB does not compact until it is reopened. A fatal error restarts the member,
       // which reopens RocksDB. That helps only if rows were deleted since the disk filled up. Otherwise compaction
@@ -100,7 +115,13 @@ export class SpaceReclaimer {
     if (this.#deletedRows === 'None') this.#deletedRows = 'Unknown';
   }
 
+  get #isWaitingForMore(): boolean {
+    if (this.#erased === null) return false;
+    return this.#erased.share < MIN_ERASED_SHARE && this.#with.clock.nowMs() < this.#erased.sinceMs + MAX_WAIT_MS;
+  }
+
   #start(isUrgent: boolean): Promise<number> {
+    this.#erased = null;
     this.#isUrgent = isUrgent;
     this.#running = this.#run().finally(() => {
       this.#running = null;

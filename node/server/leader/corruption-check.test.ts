@@ -3,10 +3,15 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { COMMANDS } from '../../store/commands.ts';
+import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
+import { UnknownCall } from '../peers/calls.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 
+const DAY_MS = 86_400_000;
+const LARGE = { keyCount: 1_000_000 };
+const MARK_2 = { kind: 'MarkCorrupt', members: [2], isCorrupt: true };
 const THREE: Membership = {
   configIndex: 1,
   lastMemberId: 4,
@@ -16,9 +21,15 @@ const THREE: Membership = {
 };
 
 /** A check of three members whose hashes are equal until a test changes `hashOf`. */
-function subject() {
+function subject({ keyCount = 20, leaderTimeAtStartMs = 0 } = {}) {
   const clock = new ManualClock();
-  const store = { compactedRevision: 5, format: COMMANDS.MarkCorrupt.since, corrupt: [] as readonly number[] };
+  const store = {
+    keyCount,
+    revision: 50,
+    compactedRevision: 5,
+    format: COMMANDS.MarkCorrupt.since,
+    corrupt: [] as readonly number[],
+  };
   const world = {
     clock,
     store,
@@ -26,15 +37,21 @@ function subject() {
     asked: [] as [member: number, revision: number][],
     proposed: [] as Command[],
     hashOf: async (_member: number): Promise<string> => 'same',
+    checksumOf: async (_member: number): Promise<CompactionChecksum | null> => ({ afterRevision: 5, crc: 1 }),
   };
   const check = new CorruptionCheck({
     store,
     clock,
     observer: silentObserver,
     membership: () => world.membership,
-    hashOf: (member, revision) => {
-      world.asked.push([member, revision]);
-      return world.hashOf(member);
+    scrubIntervalMs: DAY_MS,
+    leaderTimeMs: () => leaderTimeAtStartMs + clock.nowMs(),
+    hashes: {
+      of: (member, { revision }) => {
+        world.asked.push([member, revision]);
+        return world.hashOf(member);
+      },
+      checksumOf: (member) => world.checksumOf(member),
     },
     propose: async (command) => void world.proposed.push(command),
   });
@@ -127,4 +144,52 @@ test('the check does not run under an older cluster format or in a joint configu
   world.membership = THREE;
   await tick();
   assert.equal(asked.length, 3);
+});
+
+for (const [situation, checksumOfSecond, isHashed] of [
+  ['has the same checksum', async () => ({ afterRevision: 5, crc: 1 }), false],
+  ['has restarted during the compaction', async () => null, false],
+  ['has combined two compactions', async () => ({ afterRevision: 2, crc: 7 }), false],
+  ['is down', () => Promise.reject(new Error('timeout')), false],
+  ['has another checksum', async () => ({ afterRevision: 5, crc: 7 }), true],
+  ['runs a release without checksums', () => Promise.reject(new UnknownCall(2, 'compactionChecksum')), true],
+] as const) {
+  test(`a large store is ${isHashed ? '' : 'not '}hashed after a compaction if a member ${situation}`, async () => {
+    const { world, tick, store, asked, proposed, checksumOf } = subject(LARGE);
+    world.checksumOf = (member) => (member === 2 ? checksumOfSecond() : checksumOf(member));
+    store.compactedRevision = 9;
+    for (let n = 0; n < 4; n++) await tick();
+    assert.equal(asked.length, isHashed ? 3 : 0);
+    assert.deepEqual(proposed, [], 'the hashes are equal');
+    world.checksumOf = checksumOf;
+    store.compactedRevision = 12;
+    for (let n = 0; n < 4; n++) await tick();
+    assert.equal(asked.length, isHashed ? 3 : 0, 'the next compaction needs only checksums');
+  });
+}
+
+test('a scrub runs once per interval without a compaction, and a new leader keeps the schedule', async () => {
+  const { tick, asked, clock } = subject({ ...LARGE, leaderTimeAtStartMs: 3.75 * DAY_MS });
+  const scrubs = [];
+  for (let quarter = 0; quarter < 6; quarter++) {
+    await tick();
+    scrubs.push(asked.length / 3);
+    clock.advance(DAY_MS / 4);
+  }
+  assert.deepEqual(scrubs, [0, 1, 1, 1, 1, 2]);
+  assert.deepEqual(asked[0], [1, 50]);
+});
+
+test('a scrub marks a damaged member, and the next compaction marks it again after a disarm', async () => {
+  const { world, tick, store, proposed, clock } = subject(LARGE);
+  world.hashOf = async (member) => (member === 2 ? 'other' : 'same');
+  clock.advance(DAY_MS);
+  await tick();
+  assert.deepEqual(proposed, [MARK_2]);
+  store.corrupt = [2];
+  await tick();
+  store.corrupt = [];
+  store.compactedRevision = 9;
+  await tick();
+  assert.deepEqual(proposed, [MARK_2, MARK_2]);
 });

@@ -1,7 +1,7 @@
 /**
- * The leader's corruption check. After each compaction, the leader asks all members for the hash of all keys at the
- * compacted revision. Compaction keeps that revision, so every member can still read it. The leader then proposes an
- * entry that marks the differing members as corrupt.
+ * The leader's corruption check. After each compaction, the leader compares checksums of the newly compacted events,
+ * which compaction reads anyway. Hashing all keys is expensive, so the leader does that only if the checksums differ,
+ * and in a periodic scrub that finds damage to old keys. Only a differing hash marks a member as corrupt.
  */
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
@@ -10,77 +10,130 @@ import type { Store } from '../../store/store.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
-import { divergedMembers } from './diverged-members.ts';
+import { UnknownCall } from '../peers/calls.ts';
+import type { HashRequest } from '../peers/member-calls.ts';
+import type { StateHashes } from '../reads/state-hashes.ts';
+import { divergedMembers, doChecksumsDiffer } from './diverged-members.ts';
 
 export type CorruptionCheckDependencies = {
-  readonly store: Pick<Store, 'compactedRevision' | 'format' | 'corrupt'>;
+  readonly store: Pick<Store, 'revision' | 'compactedRevision' | 'keyCount' | 'format' | 'corrupt'>;
   readonly clock: Clock;
   readonly observer: Observer;
+  readonly scrubIntervalMs: number;
+  /** The scrub's clock. It continues across leader changes, so frequent elections cannot postpone a scrub forever. */
+  readonly leaderTimeMs: () => number;
   /** The newest membership that is durable and in use. */
   readonly membership: () => Membership;
-  /** The hash of a member's keys at the revision. Rejects if the member fails or times out. */
-  readonly hashOf: (member: MemberId, revision: number) => Promise<string>;
+  readonly hashes: Pick<StateHashes, 'of' | 'checksumOf'>;
   readonly propose: (command: Command) => Promise<unknown>;
 };
 
-/**
- * Hashing reads the whole store. To limit that load, the next check waits for this multiple of the last check's
- * duration.
- */
+/** Hashing this many keys takes milliseconds, so such a store is hashed after every compaction. */
+const SMALL_STORE_KEYS = 1000;
+/** To limit the load of hashing all keys, the next hash waits for this multiple of the last one's duration. */
 const REST_PER_WORK = 10;
-/** If a member did not respond, the check is repeated after this time, at the latest compacted revision. */
+/** If a member did not report its hash, the comparison is repeated after this time. */
 const RETRY_AFTER_MS = 60_000;
 
 export class CorruptionCheck {
   readonly #with: CorruptionCheckDependencies;
-  /** The compacted revision of the last complete check. Compactions from before this leadership are not checked. */
-  #comparedAt: number;
-  #isComparing = false;
-  #notBeforeMs = Number.NEGATIVE_INFINITY;
+  /** The last checked compaction. Compactions from before this leadership are not checked. */
+  #checkedRevision: number;
+  #scrubbedPeriod: number;
+  /** Whether checksums cannot vouch for the members until their hashes have been compared. */
+  #needsHashes = false;
+  #isComparingChecksums = false;
+  /** When hashing may start again. The timers are separate, so that a slow scrub does not delay an urgent check. */
+  readonly #notBeforeMs = { scrub: Number.NEGATIVE_INFINITY, compaction: Number.NEGATIVE_INFINITY };
 
   constructor(dependencies: CorruptionCheckDependencies) {
     this.#with = dependencies;
-    this.#comparedAt = dependencies.store.compactedRevision;
+    this.#checkedRevision = dependencies.store.compactedRevision;
+    this.#scrubbedPeriod = this.#scrubPeriod();
   }
 
   tick(): void {
-    const { store, clock, membership } = this.#with;
-    const revision = store.compactedRevision;
-    if (this.#isComparing || revision <= this.#comparedAt || clock.nowMs() < this.#notBeforeMs) return;
+    const { store, membership } = this.#with;
+    // If the user disarms the alarm without replacing the member, the next compaction must raise it again.
+    if (store.corrupt.length > 0) this.#needsHashes = true;
     if (store.format < COMMANDS.MarkCorrupt.since || store.corrupt.length > 0 || membership().leaving !== null) return;
-    this.#isComparing = true;
-    const startedMs = clock.nowMs();
-    const done = (isComplete: boolean): void => {
-      this.#isComparing = false;
-      if (isComplete) this.#comparedAt = revision;
-      const nowMs = clock.nowMs();
-      this.#notBeforeMs = nowMs + Math.max(REST_PER_WORK * (nowMs - startedMs), isComplete ? 0 : RETRY_AFTER_MS);
-    };
-    // A rejection means that marking the members failed or has an unknown outcome. The next check proposes the mark
-    // again.
-    this.#compare(revision).then(done, () => done(false));
+    const period = this.#scrubPeriod();
+    if (period > this.#scrubbedPeriod) {
+      this.#startHashing('scrub', store.revision, () => {
+        this.#scrubbedPeriod = period;
+      });
+    }
+    const revision = store.compactedRevision;
+    if (revision <= this.#checkedRevision || this.#isComparingChecksums) return;
+    if (!this.#needsHashes && store.keyCount > SMALL_STORE_KEYS) return void this.#compareChecksums(revision);
+    this.#startHashing('compaction', revision, () => {
+      this.#checkedRevision = Math.max(this.#checkedRevision, revision);
+      this.#needsHashes = false;
+    });
   }
 
-  /** Compares all members at a revision. Returns false if a member's hash is missing. */
-  async #compare(revision: number): Promise<boolean> {
-    const { observer, membership, hashOf, propose } = this.#with;
+  #scrubPeriod(): number {
+    return Math.floor(this.#with.leaderTimeMs() / this.#with.scrubIntervalMs);
+  }
+
+  async #compareChecksums(revision: number): Promise<void> {
+    const { hashes, observer } = this.#with;
+    this.#isComparingChecksums = true;
+    const { responses, errors } = await this.#askAll(revision, (id) => hashes.checksumOf(id, revision));
+    this.#isComparingChecksums = false;
+    const isDifferent = doChecksumsDiffer([...responses.values()]);
+    if (isDifferent) observer.log('warn', 'checksums_differ', { revision, checksums: Object.fromEntries(responses) });
+    // Members of release 0.1.0 have no checksums.
+    if (isDifferent || errors.some((error) => error instanceof UnknownCall)) this.#needsHashes = true;
+    else this.#checkedRevision = revision;
+  }
+
+  /** Does nothing while hashing for this cause is in progress or has just ended. */
+  #startHashing(cause: 'scrub' | 'compaction', revision: number, onComplete: () => void): void {
+    const { clock, scrubIntervalMs } = this.#with;
+    const startedMs = clock.nowMs();
+    if (startedMs < this.#notBeforeMs[cause]) return;
+    this.#notBeforeMs[cause] = Number.POSITIVE_INFINITY;
+    const done = (isComplete: boolean): void => {
+      if (isComplete) onComplete();
+      const nowMs = clock.nowMs();
+      const retryAfterMs = isComplete ? 0 : Math.min(RETRY_AFTER_MS, scrubIntervalMs);
+      this.#notBeforeMs[cause] = nowMs + Math.max(REST_PER_WORK * (nowMs - startedMs), retryAfterMs);
+    };
+    // A rejection means that marking the members failed or has an unknown outcome. The retry proposes the mark again.
+    this.#compareHashes({ revision, isThrottled: cause === 'scrub' }).then(done, () => done(false));
+  }
+
+  /** Returns false if a member's hash is missing. */
+  async #compareHashes(request: HashRequest): Promise<boolean> {
+    const { observer, membership, hashes, propose } = this.#with;
+    const { revision } = request;
+    const { responses, errors } = await this.#askAll(revision, (id) => hashes.of(id, request));
+    const members = divergedMembers(responses, membership().voters);
+    if (members.length > 0) {
+      observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(responses) });
+      await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
+    }
+    return errors.length === 0;
+  }
+
+  async #askAll<T>(
+    revision: number,
+    ask: (member: MemberId) => Promise<T>,
+  ): Promise<{ readonly responses: ReadonlyMap<MemberId, T>; readonly errors: readonly unknown[] }> {
+    const { observer, membership } = this.#with;
     const ids = membership().members.flatMap((member) => (isUnclaimed(member) ? [] : [member.id]));
-    if (ids.length < 2) return true;
-    const hashes = new Map<MemberId, string>();
-    const ask = async (id: MemberId): Promise<void> => {
+    const responses = new Map<MemberId, T>();
+    const errors: unknown[] = [];
+    const askOne = async (id: MemberId): Promise<void> => {
       try {
-        hashes.set(id, await hashOf(id, revision));
+        responses.set(id, await ask(id));
       } catch (error) {
+        errors.push(error);
         observer.log('info', 'hash_not_told', { member: id, revision, error: String(error) });
       }
     };
-    await Promise.all(ids.map(ask));
-    const { voters } = membership();
-    const members = divergedMembers(hashes, voters);
-    if (members.length > 0) {
-      observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(hashes) });
-      await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
-    }
-    return hashes.size === ids.length;
+    if (ids.length > 1) await Promise.all(ids.map(askOne));
+    return { responses, errors };
   }
 }

@@ -1,5 +1,6 @@
 /** Determines which members have diverged, from their hashes at one revision. */
 import type { MemberId } from '../../raft/types.ts';
+import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import { agreedHash } from '../reads/quorum-hash.ts';
 
 /** Used when the hashes differ and no quorum shows which members are wrong, as in etcd's alarm. */
@@ -17,4 +18,13 @@ export function divergedMembers(
   const agreed = agreedHash(hashes, voters);
   if (agreed === null) return [UNKNOWN_MEMBER_ID];
   return [...hashes].filter(([, hash]) => hash !== agreed).map(([id]) => id);
+}
+
+/**
+ * Whether members disagree about the events up to one compacted revision. Only checksums that start at the same revision
+ * are comparable: a slow member may have combined two compactions.
+ */
+export function doChecksumsDiffer(checksums: readonly (CompactionChecksum | null)[]): boolean {
+  const known = checksums.filter((checksum) => checksum !== null);
+  return known.some((a) => known.some((b) => a.afterRevision === b.afterRevision && a.crc !== b.crc));
 }

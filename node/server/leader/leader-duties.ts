@@ -3,7 +3,6 @@
  * wall-clock time and upgrading the cluster's data format. They start once the leader has applied an entry of its own
  * term, and with it all entries of earlier terms. They end with its leadership.
  */
-import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import { AUTHORS_FORMAT, FORMAT } from '../../store/formats.ts';
 import { acceptsWrites } from '../../store/replication/state.ts';
@@ -11,6 +10,7 @@ import type { Store } from '../../store/store.ts';
 import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
+import type { StateHashes } from '../reads/state-hashes.ts';
 import { AutoCompactor, type CompactionPolicy } from './auto-compaction.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 import { LeaseManager } from './lease-manager.ts';
@@ -25,7 +25,8 @@ export type LeaderDutiesDependencies = {
   readonly observer: Observer;
   readonly propose: (command: Command) => Promise<Result>;
   readonly membership: () => Membership;
-  readonly hashOf: (member: MemberId, revision: number) => Promise<string>;
+  readonly hashes: StateHashes;
+  readonly scrubIntervalMs: number;
   /** The highest format that all members support, or null until all have reported theirs. */
   readonly commonFormat: () => number | null;
 };

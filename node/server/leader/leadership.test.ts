@@ -55,7 +55,7 @@ function setUp() {
     raft,
     writes,
     clock,
-    state: { servingStore: () => store as unknown as Store, membership: null },
+    state: { servingStore: () => store as unknown as Store, membership: { leaving: null } },
     peers: { commonFormat: () => null },
     observer: silentObserver,
     options: { autoCompaction: { kind: 'Off' }, timing: { electionTimeoutMs: 1000 } },

@@ -75,7 +75,8 @@ export class Leadership {
       leaderTimeMs: () => writes.leaderTimeMs,
       propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted }),
       membership: () => state.membership as Membership,
-      hashOf: (member, revision) => hashes.of(member, revision),
+      hashes,
+      scrubIntervalMs: options.scrubIntervalMs,
       commonFormat: () => peers.commonFormat(state.membership as Membership),
     });
   }

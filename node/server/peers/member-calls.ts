@@ -7,9 +7,13 @@
  */
 import { z } from 'zod';
 import type { MemberId } from '../../raft/types.ts';
+import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { MembershipChange } from '../../store/types.ts';
 
 type Call<Body, Answer> = { readonly body: Body; readonly answer: Answer };
+
+/** Members of release 0.1.0 ignore `isThrottled`. */
+export type HashRequest = { readonly revision: number; readonly isThrottled?: boolean };
 
 export type MemberCalls = {
   // Calls to the leader.
@@ -30,7 +34,9 @@ export type MemberCalls = {
   readonly reportSpace: Call<boolean, null>;
   // Calls to any member.
   /** Returns the hash of all keys at a revision. */
-  readonly hash: Call<{ readonly revision: number }, string>;
+  readonly hash: Call<HashRequest, string>;
+  /** Returns the checksum of the compaction at a revision once it is complete, or null if the member has none. */
+  readonly compactionChecksum: Call<{ readonly revision: number }, CompactionChecksum | null>;
 };
 
 export type CallName = keyof MemberCalls;
@@ -72,5 +78,9 @@ export const callSchemas: {
   raiseFormat: { body: z.object({ format: integer, timeoutMs: z.number() }), answer: z.null() },
   membersWithoutSpace: { body: z.null(), answer: z.array(integer) },
   reportSpace: { body: z.boolean(), answer: z.null() },
-  hash: { body: z.object({ revision: integer }), answer: z.string() },
+  hash: { body: z.object({ revision: integer, isThrottled: z.exactOptional(z.boolean()) }), answer: z.string() },
+  compactionChecksum: {
+    body: z.object({ revision: integer }),
+    answer: z.object({ afterRevision: integer, crc: integer }).nullable(),
+  },
 };

@@ -1,10 +1,13 @@
 /**
- * Collects the members' hashes of all keys at a revision. The leader compares them with each other, and backup
- * verification compares a backup with the quorum's hash.
+ * Collects the members' hashes of all keys at a revision, and their compaction checksums. The leader compares them with
+ * each other, and backup verification compares a backup with the quorum's hash.
  */
 import type { MemberId } from '../../raft/types.ts';
+import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { Clock } from '../clock.ts';
 import type { Calls } from '../peers/calls.ts';
+import type { CallBody, CallName, CallResult, HashRequest } from '../peers/member-calls.ts';
+import type { Peers } from '../peers/peers.ts';
 import { RequestError } from '../request-error.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 import { agreedHash } from './quorum-hash.ts';
@@ -15,12 +18,17 @@ export type StateHashesDependencies = {
   readonly state: AppliedState;
   readonly reads: ReadPath;
   readonly calls: Calls;
+  readonly peers: Peers;
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
 };
 
 /** The timeout is long because reading a large store takes minutes. */
 const HASH_TIMEOUT_MS = 1_800_000;
+/** A throttled hash pauses for this multiple of each step's duration. */
+const PAUSE_PER_WORK = 3;
+/** A step that took longer was waiting, for example for a large delete. */
+const MAX_PAUSE_MS = 200;
 
 export class StateHashes {
   readonly #with: StateHashesDependencies;
@@ -29,10 +37,27 @@ export class StateHashes {
     this.#with = dependencies;
   }
 
-  async of(member: MemberId, revision: number): Promise<string> {
-    const { self, calls, clock } = this.#with;
-    if (member === self) return this.own(revision);
-    return calls.ask(member, 'hash', { revision }, clock.nowMs() + HASH_TIMEOUT_MS);
+  of(member: MemberId, request: HashRequest): Promise<string> {
+    return this.#ask(member, 'hash', request, HASH_TIMEOUT_MS * (request.isThrottled ? 1 + PAUSE_PER_WORK : 1));
+  }
+
+  /** Rejects with `UnknownCall` if the member's release has no checksums. */
+  checksumOf(member: MemberId, revision: number): Promise<CompactionChecksum | null> {
+    return this.#ask(member, 'compactionChecksum', { revision }, HASH_TIMEOUT_MS);
+  }
+
+  async #ask<N extends CallName>(
+    member: MemberId,
+    name: N,
+    body: CallBody<N>,
+    timeoutMs: number,
+  ): Promise<CallResult<N>> {
+    const { self, calls, peers, clock } = this.#with;
+    if (member === self) return calls.answer(self, name, body);
+    // The network would drop the call, and the caller would wait for the whole timeout.
+    if (peers.connectedMs(member) === null)
+      throw new RequestError('not_ready', `member ${member} is not connected`);
+    return calls.ask(member, name, body, clock.nowMs() + timeoutMs);
   }
 
   /**
@@ -44,7 +69,7 @@ export class StateHashes {
     const voters = this.#with.state.membership?.voters ?? [];
     const hashes = new Map<MemberId, string>();
     const asked = voters.map(async (member) => {
-      hashes.set(member, await this.of(member, revision));
+      hashes.set(member, await this.of(member, { revision }));
       const agreed = agreedHash(hashes, voters);
       if (agreed === null)
         throw new RequestError('corrupt', `no quorum of members has identical keys at revision ${revision}`);
@@ -59,10 +84,31 @@ export class StateHashes {
   }
 
   /** This member's own hash. */
-  async own(revision: number): Promise<string> {
-    const { state, reads, electionTimeoutMs } = this.#with;
-    // Another member has applied the requested revision, but this one may not have yet.
-    await reads.barrier({ timeoutMs: electionTimeoutMs });
-    return (await state.hash(revision)).hash;
+  async own({ revision, isThrottled }: HashRequest): Promise<string> {
+    const { state, clock } = this.#with;
+    await this.#catchUp();
+    return (await state.hash(revision, isThrottled ? throttle(clock) : undefined)).hash;
   }
+
+  async ownChecksum(revision: number): Promise<CompactionChecksum | null> {
+    const { state } = this.#with;
+    await this.#catchUp();
+    await state.erased();
+    return state.servingStore().compactionChecksum(revision);
+  }
+
+  /** The caller has applied the requested revision, but this member may not have yet. */
+  async #catchUp(): Promise<void> {
+    await this.#with.reads.barrier({ timeoutMs: this.#with.electionTimeoutMs });
+  }
+}
+
+/** Returns a function that pauses in proportion to the time since its last pause. */
+function throttle(clock: Clock): () => Promise<void> {
+  let resumedMs = clock.nowMs();
+  return async () => {
+    const pauseMs = Math.min(MAX_PAUSE_MS, PAUSE_PER_WORK * (clock.nowMs() - resumedMs));
+    await new Promise<void>((resolve) => void clock.after(pauseMs, resolve));
+    resumedMs = clock.nowMs();
+  };
 }

@@ -139,8 +139,8 @@ export class AppliedState {
   }
 
   /** See `Store.hash`. @throws RequestError */
-  hash(revision: number): Promise<StateHash> {
-    return this.#readWhole((store) => asRequestErrors(() => store.hash(revision)));
+  hash(revision: number, pause?: () => Promise<void>): Promise<StateHash> {
+    return this.#readWhole((store) => asRequestErrors(() => store.hash(revision, pause)));
   }
 
   /**

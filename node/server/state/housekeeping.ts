@@ -26,9 +26,8 @@ export class Housekeeping {
     step: async (store) => {
       const { erasedEvents } = store;
       const hasMore = await store.compactStep(ROWS_PER_STEP);
-      // Reclaim only after history was erased. Otherwise there is nothing to gain, and the attempt would rewrite the
-      // whole store.
-      if (store.erasedEvents > erasedEvents) this.#reclaimer.erased();
+      const erased = store.erasedEvents - erasedEvents;
+      if (erased > 0) this.#reclaimer.erased(erased / Math.max(1, store.keyCount));
       return hasMore;
     },
     underWay: null,

@@ -8,6 +8,7 @@
  * 18089, 19179). The next compaction removes those deletes, so each scan starts at the previous compacted revision, not
  * after it.
  */
+import { crc32 } from 'node:zlib';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation, EngineReader, Row } from '../engine.ts';
@@ -24,6 +25,9 @@ import { decodeEvent, type Position } from './row-values.ts';
  */
 export type CompactionProgress = { readonly target: number; readonly next: Position; readonly isDone: boolean };
 
+/** The CRC-32 of the events that one scan has read: those after `afterRevision`, through the scan's target. */
+export type CompactionChecksum = { readonly afterRevision: number; readonly crc: number };
+
 const ROW = metaKey('compaction');
 const NOTHING_YET: CompactionProgress = { target: 0, next: { revision: 0, sub: 0 }, isDone: true };
 
@@ -35,6 +39,8 @@ export class Compaction {
   readonly #size: RetainedSize | null;
   #progress: CompactionProgress;
   #erasedEvents = 0;
+  /** Null for a scan that started before the store was opened. */
+  #checksum: CompactionChecksum | null = null;
 
   /** @param reader a reader that sees all applied changes, including those not yet written to the engine */
   constructor(
@@ -57,6 +63,11 @@ export class Compaction {
     return this.#erasedEvents;
   }
 
+  /** The checksum of the scan up to this revision, or null unless that scan is the latest one and is complete. */
+  checksumAt(revision: number): CompactionChecksum | null {
+    return this.#progress.isDone && this.#progress.target === revision ? this.#checksum : null;
+  }
+
   /**
    * Processes up to `maxRows` events, and returns true if more remain. Calls must not overlap.
    *
@@ -65,8 +76,10 @@ export class Compaction {
   async step(compactedRevision: number, maxRows: number, largeValueRevision: number): Promise<boolean> {
     if (this.#size !== null && (await this.#size.countStep(maxRows))) return true;
     let progress = this.#progress;
+    let checksum = this.#checksum;
     if (progress.isDone) {
       if (compactedRevision <= progress.target) return false;
+      checksum = { afterRevision: progress.target, crc: 0 };
       progress = { target: compactedRevision, next: progress.next, isDone: false };
     }
     const { target, next } = progress;
@@ -79,6 +92,7 @@ export class Compaction {
     operations.push({ kind: 'Put', key: ROW, value: encodeProgress(progress) });
     await this.#writes.run(() => this.#engine.write(operations));
     this.#progress = progress;
+    this.#checksum = checksum && extendChecksum(checksum, page.rows);
     this.#erasedEvents += erased.length;
     return !progress.isDone || compactedRevision > target;
   }
@@ -99,6 +113,12 @@ function encodeProgress({ target, next, isDone }: CompactionProgress): Buffer {
   writer.varint(next.revision);
   writer.varint(next.sub);
   return writer.finish();
+}
+
+function extendChecksum({ afterRevision, crc }: CompactionChecksum, rows: readonly Row[]): CompactionChecksum {
+  // The scan rereads the previous target's events, which the previous checksum has covered.
+  const unseen = rows.filter(({ key }) => positionOfHistory(key).revision > afterRevision);
+  return { afterRevision, crc: unseen.reduce((sum, { key, value }) => crc32(value, crc32(key, sum)), crc) };
 }
 
 type Erased = { readonly key: Buffer; readonly at: Position };

@@ -33,13 +33,19 @@ const HISTORY_READS = 16;
  * @param revision the revision to hash, at most `newest`
  * @param newest the store's revision in this view; history may already hold events of the next revision
  */
-export async function hashKeys(reader: EngineReader, revision: number, newest: number): Promise<string> {
+export async function hashKeys(
+  reader: EngineReader,
+  revision: number,
+  newest: number,
+  pause?: () => Promise<void>,
+): Promise<string> {
   const digest = new KeysDigest();
   const current = new CurrentSource(reader, 0, []);
   for await (const page of current.pages(ALL_KEYS, { descending: false, pageRows: PAGE_ROWS })) {
     for (const step of stepsOf(page.filter(({ modRevision }) => modRevision <= revision))) {
       const values = await loadValues(reader, step);
       for (const [n, version] of step.entries()) digest.add(version, values[n]!);
+      await pause?.();
     }
   }
   const history = new History(reader);

@@ -34,6 +34,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       backendQuotaBytes: plan.backendQuotaBytes,
     },
     autoCompaction: plan.autoCompaction,
+    scrubIntervalMs: 20 * plan.electionTimeoutMs,
     stopTimeoutMs: 5 * plan.electionTimeoutMs,
   };
 }
