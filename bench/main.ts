@@ -77,10 +77,21 @@ program
     parseLoads,
   )
   .option('--scale <factor>', 'multiplier for the numbers of keys, watches, leases or clients below', parseScale, 1)
+  .option('--rounds <n>', 'rounds per workload, of which the median is reported', parsePositive, 1)
   .option('--etcd', 'also run the workloads against etcd, which must be on PATH', false)
   .addHelpText('after', `\nWorkloads:\n${largeLoads.map((load) => `  ${titleOf(load, 1)}`).join('\n')}`)
-  .action(({ only = largeLoads, scale, etcd }: { only?: readonly Load[]; scale: number; etcd: boolean }) =>
-    measureLarge(only, scale, etcd),
+  .action(
+    ({
+      only = largeLoads,
+      scale,
+      rounds,
+      etcd,
+    }: {
+      only?: readonly Load[];
+      scale: number;
+      rounds: number;
+      etcd: boolean;
+    }) => measureLarge(only, scale, rounds, etcd),
   );
 
 cleanUpOnExit();

@@ -4,15 +4,21 @@
 import { InvalidArgumentError } from 'commander';
 import { isInstalled } from '../../tools/run-command.ts';
 import { etcd } from '../etcd/etcd.ts';
+import type { System } from '../etcd/member-process.ts';
 import { quorate } from '../etcd/quorate.ts';
 import { etcdVersion } from '../etcd/version.ts';
-import type { Load } from './load.ts';
+import type { Load, Outcome } from './load.ts';
 import { largeLoads } from './loads.ts';
 import { runLoads, titleOf } from './run.ts';
-import { table } from './table.ts';
+import { medianOutcome, table } from './table.ts';
 
 /** @param scale the fraction of the full size, which is ten million keys */
-export async function measureLarge(loads: readonly Load[], scale: number, compareWithEtcd: boolean): Promise<void> {
+export async function measureLarge(
+  loads: readonly Load[],
+  scale: number,
+  rounds: number,
+  compareWithEtcd: boolean,
+): Promise<void> {
   if (compareWithEtcd) {
     if (!isInstalled('etcd')) {
       console.error('bench large: etcd is not on PATH');
@@ -20,12 +26,19 @@ export async function measureLarge(loads: readonly Load[], scale: number, compar
     }
     console.log(`etcd ${etcdVersion()}`);
   }
-  const ours = await runLoads(quorate, loads, scale);
-  const theirs = compareWithEtcd ? await runLoads(etcd, loads, scale) : null;
+  const systems = compareWithEtcd ? [quorate, etcd] : [quorate];
+  const runs: { system: System; outcomes: Map<Load, Outcome> }[] = [];
+  for (let round = 0; round < rounds; round++) {
+    for (const system of round % 2 === 0 ? systems : systems.toReversed()) {
+      runs.push({ system, outcomes: await runLoads(system, loads, scale) });
+    }
+  }
+  const outcomeOf = (system: System, load: Load): Outcome =>
+    medianOutcome(runs.filter((run) => run.system === system).map(({ outcomes }) => outcomes.get(load)!));
   const rows = loads.map((load) => ({
     load: titleOf(load, scale),
-    quorate: ours.get(load)!,
-    etcd: theirs?.get(load) ?? null,
+    quorate: outcomeOf(quorate, load),
+    etcd: compareWithEtcd ? outcomeOf(etcd, load) : null,
   }));
   console.log(`\n${table(rows)}`);
 }

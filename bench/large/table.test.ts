@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { table } from './table.ts';
+import { medianOutcome, table } from './table.ts';
 
 test('each figure has a ratio, above 1 if Quorate is better, and a failure has its own row', () => {
   const quorate = {
@@ -29,4 +29,12 @@ test('each figure has a ratio, above 1 if Quorate is better, and a failure has i
       '|  | **failed** | a member exited |  |  |',
     ],
   );
+});
+
+test('several rounds report the median, and a failure in any round', () => {
+  const round = (value: number, failure: string | null = null) => ({
+    figures: [{ what: 'time', value, unit: 's' as const }],
+    failure,
+  });
+  assert.deepEqual(medianOutcome([round(9), round(1, 'a member exited'), round(2)]), round(2, 'a member exited'));
 });

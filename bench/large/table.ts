@@ -1,5 +1,5 @@
 /** Formats the results of the large loads as a Markdown table. */
-import { ratio } from '../etcd/comparison.ts';
+import { median, ratio } from '../etcd/comparison.ts';
 import type { Figure, Outcome, Unit } from './load.ts';
 
 export type Row = {
@@ -22,6 +22,18 @@ export function table(rows: readonly Row[]): string {
     for (const [n, line] of cells.entries()) lines.push(`| ${[n === 0 ? load : '', ...line].join(' | ')} |`);
   }
   return lines.join('\n');
+}
+
+/** The median of each figure over several rounds, and the first failure. */
+export function medianOutcome(rounds: readonly Outcome[]): Outcome {
+  const byName = Map.groupBy(
+    rounds.flatMap(({ figures }) => figures),
+    ({ what }) => what,
+  );
+  return {
+    figures: [...byName.values()].map((same) => ({ ...same[0]!, value: median(same.map(({ value }) => value)) })),
+    failure: rounds.find(({ failure }) => failure !== null)?.failure ?? null,
+  };
 }
 
 /** The names of the figures that Quorate or etcd reported. A system that failed may have reported only some of them. */

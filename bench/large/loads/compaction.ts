@@ -2,7 +2,7 @@
 import { leaderOf } from '../../etcd/member-process.ts';
 import { withBackgroundClients } from '../background-clients.ts';
 import type { Load } from '../load.ts';
-import { cpuSecondsOf, secondsSince, withEtcdClient } from '../members.ts';
+import { cpuSecondsOf, secondsSince, waitUntilIdle, withEtcdClient } from '../members.ts';
 import { KEYS_PREFIX, keyOf } from '../store/fill-store.ts';
 
 /** Keys are deleted in batches. delete-prefix.ts measures a single large delete. */
@@ -27,10 +27,13 @@ export const compaction: Load = {
         );
       }
       const revision = await client.put('compaction', Buffer.from('v'));
+      await waitUntilIdle(cluster);
       const cpuBefore = cpuSecondsOf(cluster.members);
       const startedMs = performance.now();
       await withBackgroundClients(leader, report, () => client.compact(revision));
       report('compaction', secondsSince(startedMs), 's');
+      // Include the work that follows the response: the followers' compactions and the corruption check.
+      await waitUntilIdle(cluster);
       report('CPU time of all members', cpuSecondsOf(cluster.members) - cpuBefore, 's');
       const after = await client.count(KEYS_PREFIX);
       if (after !== before - deleted) throw new Error(`expected ${before - deleted} keys, found ${after}`);
