@@ -82,7 +82,7 @@ export type BlockedAction = {
 };
 
 /**
- * The result of the consistency check. After a compaction, the leader compares the members' hashes of all keys. A
+ * The result of the consistency check, in which the leader compares the members' hashes of all keys. A
  * member that differs from the majority gets a CORRUPT alarm, and all members then reject writes.
  */
 export type Comparison =

@@ -55,8 +55,7 @@ export class StateHashes {
     const { self, calls, peers, clock } = this.#with;
     if (member === self) return calls.answer(self, name, body);
     // The network would drop the call, and the caller would wait for the whole timeout.
-    if (peers.connectedMs(member) === null)
-      throw new RequestError('not_ready', `member ${member} is not connected`);
+    if (peers.connectedMs(member) === null) throw new RequestError('not_ready', `member ${member} is not connected`);
     return calls.ask(member, name, body, clock.nowMs() + timeoutMs);
   }
 
