@@ -292,6 +292,7 @@ export class Store {
         version: (keyText, key) => this.#known(keyText, key),
         answer: (rowKeyText) =>
           this.#memory.absent.includes(rowKeyText) ? null : this.#writeBuffer.findStoredResult(rowKeyText),
+        isPreviousWatched: (keyText) => this.#hub.synced.wantsPrevious(keyText),
         engine: this.#engine,
       });
       const results: (Result | null)[] = [];
@@ -600,8 +601,9 @@ export class Store {
   /** The newest version of a key according to memory, or undefined if the engine must be read. */
   #known(keyText: string, key: Buffer): Version | null | undefined {
     if (this.#tombstones.includes(key)) return null;
-    const version = this.#memory.versions.get(keyText, key);
-    return version === undefined ? this.#writeBuffer.find(keyText) : version;
+    // The cache may lack a value that only the write buffer has.
+    const unwritten = this.#writeBuffer.find(keyText);
+    return unwritten === undefined ? this.#memory.versions.get(keyText, key) : unwritten;
   }
 
   #assertNext(entries: readonly CommittedEntry[]): void {

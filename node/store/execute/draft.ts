@@ -266,15 +266,22 @@ export class Draft {
   }
 
   /** Loads the large values, which are stored only with the key's event in history. The keys must already be loaded. */
-  async loadValues(keys: readonly Buffer[]): Promise<void> {
-    const absent = keys.map((key) => this.#loaded(textOf(key))).filter(({ version }) => version?.value === null);
+  async loadValues(keys: readonly Buffer[], reader: EngineReader = this.reader): Promise<void> {
+    const entries = new Set(keys.map((key) => this.#loaded(textOf(key))));
+    const absent = [...entries].filter(({ version }) => version?.value === null);
     if (absent.length === 0) return;
     const values = await loadValues(
-      this.reader,
+      reader,
       absent.map(({ version }) => version!),
     );
     absent.forEach((entry, n) => {
       entry.version = { ...entry.version!, value: values[n]! };
+    });
+  }
+
+  forEachWithoutValue(visit: (keyText: string, version: Version) => void): void {
+    this.#keys.forEach(({ version }, keyText) => {
+      if (version?.value === null) visit(keyText, version);
     });
   }
 

@@ -7,6 +7,7 @@
 import { invariant } from '../errors.ts';
 import { type ReadMemory, readRange } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
+import { fetchFailureValues } from '../rows/prefetch.ts';
 import { loadValues } from '../rows/row-source.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { satisfies } from './compare.ts';
@@ -76,6 +77,7 @@ async function decide(draft: Draft, txn: Txn): Promise<Path> {
       break;
     }
   }
+  if (!succeeded) await fetchFailureValues(draft, txn);
   const steps: Step[] = [];
   for (const operation of succeeded ? txn.success : txn.failure) {
     steps.push(operation.kind === 'Txn' ? { kind: 'Path', path: await decide(draft, operation) } : operation);

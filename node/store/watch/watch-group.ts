@@ -52,6 +52,15 @@ export class WatchGroup implements Group {
     for (const { keyText } of events) this.#index.forEach(keyText, visit);
   }
 
+  /** Whether a watch on this key wants previous values. */
+  wantsPrevious(keyText: string): boolean {
+    let isWanted = false;
+    this.#index.forEach(keyText, (watcher) => {
+      isWanted ||= watcher.wantsPrevious;
+    });
+    return isWanted;
+  }
+
   /** Skips to the first event that one of the watches needs. Returns false if there is nothing to skip. */
   skipAhead(): boolean {
     let first = startOf(Number.MAX_SAFE_INTEGER);

@@ -217,12 +217,16 @@ test('a watch continues without a gap in the store installed from a snapshot', a
   assert.equal(ahead.store.stats().watcherCount, 2);
 });
 
+/** A previous value that is too large to be loaded with its batch, so that the watch must look it up. */
+const NOT_PREFETCHED = 'x'.repeat(2 ** 20 + 1);
+
 test('a watch does not read the closed engine that a snapshot replaces', async () => {
   const behind = await StoreUnderTest.found();
   const ahead = await StoreUnderTest.found();
-  const large = 'x'.repeat(2000);
+  const large = NOT_PREFETCHED;
   const commands = [put('a', large), put('a', large), put('a', '3')];
   await behind.applyAll(commands.slice(0, 1));
+  await behind.store.writeBack();
   const [slow, made] = [2, 2].map((revision) => behind.store.watch(watching('a', null, revision)));
   const fast = behind.store.watch(watching('a', null, 0, { returnPrevious: true }));
   await behind.applyAll(commands.slice(1, 2));
@@ -247,7 +251,8 @@ test('a watch does not read the closed engine that a snapshot replaces', async (
 
 test('a held watch ends when it is closed', async () => {
   const subject = await StoreUnderTest.found();
-  await subject.apply(put('a', 'x'.repeat(2000)));
+  await subject.apply(put('a', NOT_PREFETCHED));
+  await subject.store.writeBack();
   const watches = [0, 2].map((revision) =>
     subject.store.watch(watching('a', null, revision, { returnPrevious: true })),
   );
@@ -255,7 +260,7 @@ test('a held watch ends when it is closed', async () => {
   subject.store.holdWatches();
   const ends = watches.map(async (watch) => watch.next());
   subject.store.close();
-  assert.deepEqual(await Promise.all(ends), [null, null]);
+  for (const end of await Promise.all(ends)) assert.ok(end === null);
 });
 
 test('a watch fails if an installed snapshot is compacted past its position', async () => {

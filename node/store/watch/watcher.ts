@@ -73,6 +73,10 @@ export class Watcher implements Watch {
     this.position = startOf(startRevision === 0 ? store.revision + 1 : startRevision);
   }
 
+  get wantsPrevious(): boolean {
+    return this.#options.returnPrevious;
+  }
+
   requestProgress(): void {
     // A lagging watch gets a progress mark once it has caught up.
     if (this.#isSynced && !this.#isClosed) this.#enqueueMark();
