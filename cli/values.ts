@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { parseDuration } from '../node/config/duration.ts';
+import { readSize } from '../node/config/size.ts';
 import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
-import { readSize } from '../node/config/values.ts';
 
 /** Parses a duration of up to one minute, such as `500ms` or `5s`, into milliseconds. */
 export function parseDurationMs(text: string): number {

@@ -1,5 +1,5 @@
 /** Reads etcd's flags from its YAML configuration file. */
-import { parse as parseYaml } from 'yaml';
+import { loadYaml } from '../../node/config/load-yaml.ts';
 import { suggestName } from '../../node/config/suggest-name.ts';
 import { reasonOf } from '../../node/file-error-reason.ts';
 import { UserError } from '../user-error.ts';
@@ -79,6 +79,7 @@ export function readConfigFile(file: string, readFile: (file: string) => string)
 }
 
 function parseFile(file: string, readFile: (file: string) => string): unknown {
+  const { parse: parseYaml } = loadYaml();
   try {
     // Read all values as strings, because the flag's type decides what 1.10 or `off` means.
     const options = { schema: 'failsafe', merge: true, uniqueKeys: false, logLevel: 'error' } as const;

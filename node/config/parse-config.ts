@@ -1,11 +1,12 @@
 /**
  * Merges flags, environment variables and a file, in that order of precedence, into a `Config`. It does no I/O itself.
  */
-import { parse as parseYaml, YAMLParseError } from 'yaml';
+
 import type { z } from 'zod';
 import { reasonOf } from '../file-error-reason.ts';
 import { type Config, configSchema } from './config.ts';
 import { etcdSettingAdvice } from './etcd-settings.ts';
+import { loadYaml } from './load-yaml.ts';
 import { aboutSetting, configFile, type SettingName, settingNames, settingVariables, variableOf } from './settings.ts';
 import { suggestName } from './suggest-name.ts';
 import { unexpandedPathProblem } from './unexpanded-path.ts';
@@ -153,6 +154,7 @@ function isListOfTexts(value: object): boolean {
 const QUOTES = "a value with braces, brackets or ': ' needs quotes, as in listen-client: '{{private}}:2379'";
 
 function parseFile(file: string, readFile: (file: string) => string): object {
+  const { parse: parseYaml, YAMLParseError } = loadYaml();
   let content: unknown;
   try {
     // Read all values as strings, so that 007, 1.10 or yes mean the same as in a flag. Text copied from a web page may

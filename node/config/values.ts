@@ -1,6 +1,7 @@
 /** Parsers for setting values. Values from every source arrive as strings. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { parseDuration } from './duration.ts';
+import { readSize } from './size.ts';
 
 export type TextType<T> = z.ZodType<T, string>;
 
@@ -59,29 +60,10 @@ function readDuration(text: string): number | null {
   return Math.abs(exactMs - wholeMs) <= 1e-6 * wholeMs ? wholeMs : null;
 }
 
-const sizeUnits = {
-  '': 1,
-  B: 1,
-  kB: 1e3,
-  KB: 1e3,
-  MB: 1e6,
-  GB: 1e9,
-  KiB: 2 ** 10,
-  MiB: 2 ** 20,
-  GiB: 2 ** 30,
-  TiB: 2 ** 40,
-} as const;
-
 /** Parses a size into bytes. */
 export function sizeBytes(min: string, max: string): TextType<number> {
   const inRange = between(readSize(min)!, readSize(max)!);
   return parsed(`a size such as 512KiB, 64MiB or 1GB, from ${min} to ${max}`, (text) => inRange(readSize(text)));
-}
-
-/** Parses a size such as 512KiB into bytes; null if it is invalid. */
-export function readSize(text: string): number | null {
-  const match = /^(\d+(?:\.\d+)?) ?([KMGT]iB|[kKMG]?B|)$/.exec(text);
-  return match === null ? null : Math.round(Number(match[1]) * sizeUnits[match[2] as keyof typeof sizeUnits]);
 }
 
 function between(min: number, max: number): (value: number | null) => number | null {

@@ -1,6 +1,6 @@
 /** Builds the file descriptors for server reflection from the .proto files, one file per package. */
 
-import type protobuf from 'protobufjs';
+import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 import { protoRoot } from '../../proto/reflected.ts';
 
@@ -76,7 +76,7 @@ function packageOf(root: protobuf.Root, name: string): string | null {
   }
   if (found.fullName.slice(1) !== name && found.fullName.slice(1) !== name.slice(0, name.lastIndexOf('.'))) return null;
   let at: protobuf.ReflectionObject | null = found;
-  while (at !== null && at.constructor.name !== 'Namespace') at = at.parent;
+  while (at !== null && Object.getPrototypeOf(at) !== protobuf.Namespace.prototype) at = at.parent;
   return at === null || at.fullName === '' ? null : at.fullName.slice(1);
 }
 

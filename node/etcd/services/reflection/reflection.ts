@@ -2,7 +2,7 @@
 import { answerEach, type Method, type Methods } from '../../grpc/method.ts';
 import { Code } from '../../grpc/status.ts';
 import { reflected } from '../../proto/reflected.ts';
-import { type Descriptors, describeProtos } from './descriptors.ts';
+import type { Descriptors } from './descriptors.ts';
 
 type Request = {
   readonly host?: string;
@@ -25,14 +25,14 @@ export function reflectionMethods(services: () => readonly string[]): Methods {
   );
 }
 
-/** Built on first use. */
+/** Loaded on first use, because few clients use reflection. */
 let descriptors: Descriptors | null = null;
 
 function reflectionOf(packageName: string, services: () => readonly string[]): Method {
   const request = reflected<Request>(`${packageName}.ServerReflectionRequest`);
   const response = reflected<Answer>(`${packageName}.ServerReflectionResponse`);
   return answerEach(request.decode, response.encode, async (one) => {
-    descriptors ??= describeProtos();
+    descriptors ??= (await import('./descriptors.ts')).describeProtos();
     return { valid_host: one.host ?? '', original_request: one, ...answerTo(one, descriptors, services()) };
   });
 }
