@@ -1,6 +1,6 @@
 /** The RaftCluster CRD, generated from the same schemas as its TypeScript types. */
 import { stringify } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { raftClusterRules, raftClusterSpec } from '../operator/api/spec.ts';
 import { raftClusterStatus } from '../operator/api/status.ts';
 import { group, kind, plural } from '../operator/api/types.ts';

@@ -6,7 +6,7 @@
 import { Readable, type Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { z } from 'zod';
+import * as z from 'zod';
 import { BackupError } from '../error.ts';
 import { splitAfter } from '../streams/split-after.ts';
 import { type ArchiveKeys, decrypt, encrypt, encryptionSchema, keyFor, newEncryption } from './encryption.ts';

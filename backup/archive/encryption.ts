@@ -4,7 +4,7 @@
  * flag, so missing, modified and reordered chunks are detected.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import { BackupError, PermanentError } from '../error.ts';
 import { inParts } from '../streams/in-parts.ts';
 

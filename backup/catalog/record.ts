@@ -1,5 +1,5 @@
 /** The metadata of a verified backup. It is stored as JSON next to the snapshot, and printed unchanged. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { BackupError } from '../error.ts';
 
 /** The newest record format. This build reads it and all earlier ones. */

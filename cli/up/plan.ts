@@ -1,7 +1,7 @@
 /**
  * Decides the members and ports of a local cluster. The plan is stored in the data directory and reused at every start.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { UserError } from '../user-error.ts';
 
 export type PlannedMember = {

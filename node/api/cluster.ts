@@ -1,5 +1,5 @@
 /** Routes for status, bootstrap, membership and leadership, used by the operator and `quorate member`. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type {
   ApiAddMember,
   ApiAddMemberAnswer,

@@ -4,7 +4,7 @@
  * - `POST /v1/replication` changes that state. `POST /v1/follow` is its older equivalent, from data format 5.
  * - `POST /v1/replay` applies revisions that were read from the source.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ApiFollow, ApiFollowed, ApiReplayAnswer, ApiReplicationChange } from '../../client/types.ts';
 import { RequestError } from '../server/request-error.ts';
 import { refusalOf } from '../server/store-errors.ts';

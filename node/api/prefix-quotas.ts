@@ -1,6 +1,6 @@
 /** `/v1/limits`: per-prefix quotas on key count, size and write rate. */
 import { isUtf8 } from 'node:buffer';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ApiLimitAnswer, ApiLimitedPrefix, ApiLimitedPrefixes, ApiPrefixLimits } from '../../client/types.ts';
 import { refusalOf } from '../server/store-errors.ts';
 import type { PrefixStatus } from '../server/writes/quota-guard.ts';

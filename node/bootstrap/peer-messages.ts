@@ -1,5 +1,5 @@
 /** The requests and responses with which members bootstrap and join through their peer ports (transport/inquiry.ts). */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { InitialMember } from '../storage/types.ts';
 
 export type Question = { readonly kind: 'Status' } | JoinQuestion;

@@ -1,5 +1,5 @@
 /** Parses `--auth-token` in etcd's syntax: the token type, followed by its options. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { durationMs, type TextType } from './values.ts';
 
 const signMethods = [

@@ -2,7 +2,7 @@
  * The single definition of every member setting. The flags, environment variables, file keys, help text and
  * docs/reference/configuration.md are all generated from this schema.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
 import { authToken } from './auth-token-setting.ts';
 import {

@@ -2,7 +2,7 @@
  * The frames that open and close a connection: hello, welcome, refusal and goodbye. They are JSON, so that later builds
  * can add fields.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { BodyReader } from './body-reader.ts';
 import { FrameType } from './frame-types.ts';
 import type { FrameWriter } from './frame-writer.ts';

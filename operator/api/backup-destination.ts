@@ -1,5 +1,5 @@
 /** The backup location in the operator's resources: a bucket, container or volume, and the encryption keys. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { rules } from './rules.ts';
 
 const secretName = z.string().min(1).max(253);

@@ -2,7 +2,7 @@
  * The backup API: `spec.backup` of a RaftCluster, and the RaftBackup resource. Each backup run is a RaftBackup, created
  * by the schedule or by a user.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { backupLocation } from './backup-destination.ts';
 import { listMap, rules } from './rules.ts';
 import { scheduleField, timeZoneField } from './schedule-fields.ts';

@@ -1,5 +1,5 @@
 /** `spec.networkPolicy`: the peers that may use the client port, in NetworkPolicy syntax. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { rules } from './rules.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Schemas for Kubernetes quantities, such as 256Mi. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { quantityCompare, rules } from './rules.ts';
 
 const quantity = z

@@ -1,5 +1,5 @@
 /** Schemas for a five-field cron schedule and its time zone. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { rules } from './rules.ts';
 
 /**

@@ -3,7 +3,7 @@
  * fills in the defaults, and parsing is idempotent. CEL rules validate what the schema cannot. There is no webhook, so
  * users can write objects while the operator is down.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { backupSpec } from './backup.ts';
 import { networkPolicySpec } from './network-policy.ts';
 import { listMap, quantityCompare, rules } from './rules.ts';

@@ -1,5 +1,5 @@
 /** The `status` of a RaftCluster: information for users, and the intents that the operator records before it acts. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { backupProof } from './backup.ts';
 import { listMap } from './rules.ts';
 

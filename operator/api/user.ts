@@ -1,5 +1,5 @@
 /** The RaftUser resource: an application's permissions in a RaftCluster, and the Secret that holds its credentials. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { quantityBetween } from './quantity-fields.ts';
 import { listMap, type Rule, rules } from './rules.ts';
 import { passwordSecretRef, secretTemplate } from './spec/secrets.ts';

@@ -3,7 +3,7 @@
  * message.
  */
 import { isIPv6 } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** The health response of `quorate backup follow`, in the same format as a member's readiness response. */
 const readiness = z.object({ checks: z.array(z.object({ ok: z.boolean(), message: z.string().optional() })) });

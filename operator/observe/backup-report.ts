@@ -1,5 +1,5 @@
 /** Parses the output of `quorate backup run --report-file`, which may come from another Quorate version. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const schema = z.object({
   backup: z.object({

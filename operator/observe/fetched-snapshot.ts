@@ -1,5 +1,5 @@
 /** Parses the report of `quorate snapshot fetch` in an initial member's pod, which may run another Quorate version. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fetchContainer } from '../api/restore.ts';
 import type { Pod } from '../kube/kinds.ts';
 

@@ -1,5 +1,5 @@
 /** `spec.auxiliaryResources`: CPU and memory of the pods that are not members. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { resources } from './pod.ts';
 
 export const auxiliaryResources = z.object({

@@ -1,5 +1,5 @@
 /** The policies that keep a cluster available: disruption budget, healing, rolling updates and quorum recovery. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { rules } from '../rules.ts';
 import { scheduleField, timeZoneField } from '../schedule-fields.ts';
 

@@ -1,5 +1,5 @@
 /** `spec.bootstrap`: the data that a new cluster starts with. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { backupLocation } from '../backup-destination.ts';
 import { rules } from '../rules.ts';
 

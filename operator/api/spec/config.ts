@@ -1,5 +1,5 @@
 /** `spec.config`: the settings that the operator passes to the members. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { quantityBetween } from '../quantity-fields.ts';
 import { rules } from '../rules.ts';
 

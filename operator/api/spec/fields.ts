@@ -1,5 +1,5 @@
 /** Field schemas that several parts of the spec share. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { rules } from '../rules.ts';
 
 /** A fragment of a core Kubernetes type that is passed through to the pod unchanged. */

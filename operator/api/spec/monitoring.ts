@@ -1,5 +1,5 @@
 /** `spec.monitoring`: the Prometheus and Grafana objects of a cluster. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { foreignKeys } from './fields.ts';
 
 const monitoringMode = z.enum(['Auto', 'Enabled', 'Disabled']);

@@ -1,5 +1,5 @@
 /** `spec.resources`, `spec.scheduling` and `spec.podTemplate`: the member pods and their placement. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { listMap, rules } from '../rules.ts';
 import { foreignKeys, opaque, text } from './fields.ts';
 

@@ -1,5 +1,5 @@
 /** Fields about Secrets that RaftCluster and RaftUser share. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { foreignKeys } from './fields.ts';
 
 export const passwordSecretRef = z.object({

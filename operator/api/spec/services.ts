@@ -1,5 +1,5 @@
 /** `spec.services`: the Services that clients connect to. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { foreignKeys } from './fields.ts';
 
 /** A DNS name, which may have a wildcard, or an IP address. */

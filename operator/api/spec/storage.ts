@@ -1,5 +1,5 @@
 /** `spec.storage`: the members' volumes. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { quantityBetween } from '../quantity-fields.ts';
 import { quantityCompare, rules } from '../rules.ts';
 

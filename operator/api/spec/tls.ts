@@ -1,5 +1,5 @@
 /** `spec.tls`: peer and client TLS. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { type Rule, rules } from '../rules.ts';
 
 const tls = z.object({

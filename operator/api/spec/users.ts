@@ -1,5 +1,5 @@
 /** `spec.users`: the namespaces that may create RaftUsers for the cluster, and the root password. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { listMap } from '../rules.ts';
 import { passwordSecretRef } from './secrets.ts';
 
