@@ -39,7 +39,8 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
   app.enable('case sensitive routing');
   app.enable('strict routing');
   for (const route of routes) {
-    app.all(route.path, (request, response) => {
+    // `app.all` would register the handler separately for each HTTP method, which slows down startup.
+    app.route(route.path).all((request, response) => {
       const exchange = new Exchange(api, request, response, route.path);
       return serve(exchange, route, request.params as Readonly<Record<string, string>>, authorize);
     });
