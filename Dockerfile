@@ -21,7 +21,7 @@ COPY kubectl kubectl
 COPY monitoring monitoring
 COPY charts/quorate/files/dashboards charts/quorate/files/dashboards
 COPY tools/package tools/package
-# Compiling instead of stripping types at run time saves 16 MiB of memory per member.
+# The bundled program starts faster and uses less memory than the sources.
 RUN node tools/package/compile.ts /out
 # Node comes from the base image. Keep only this platform's build of the native binding.
 COPY tools/image tools/image

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { enableCompileCache } from 'node:module';
 import { compileCacheDirectory } from './compile-cache.ts';
 import { resolveCommand } from './container-command.ts';
+import { endAfter } from './end-process.ts';
 import { applyMemoryFlags } from './memory-flags.ts';
 
 const args = resolveCommand(process.argv.slice(2), process.env, existsSync);
 applyMemoryFlags(args[0]);
 
-// The compile cache halves a member's startup time.
+// The compile cache applies only to files that are loaded after this call.
 enableCompileCache(compileCacheDirectory);
 
-const [{ endAfter }, { runQuorate }] = await Promise.all([import('./end-process.ts'), import('./program.ts')]);
-void endAfter('quorate', runQuorate(args));
+void import('./program.ts').then(({ runQuorate }) => endAfter('quorate', runQuorate(args)));

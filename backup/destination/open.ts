@@ -30,7 +30,8 @@ export async function openDestination(
     import('./azure/azure.ts'),
     import('./azure/container.ts'),
   ]).catch((error: unknown) => {
-    if ((error as { code?: string }).code !== 'ERR_MODULE_NOT_FOUND') throw error;
+    // The code has the prefix ERR_ in an ES module, but not in the CommonJS bundle.
+    if (!(error as { code?: string }).code?.endsWith('MODULE_NOT_FOUND')) throw error;
     const message =
       `${address}: the Azure SDK is not installed: reinstall Quorate with Node 22 or later, including its ` +
       'optional dependencies';

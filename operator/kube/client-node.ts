@@ -1,7 +1,7 @@
 /**
  * Re-exports the parts of `@kubernetes/client-node` and its OIDC client that Quorate uses at run time. The library
  * requires a newer Node than Quorate's npm package does, so it is only a development dependency. For the package,
- * `tools/package/bundle-client-node.ts` replaces this file with a bundle. The library's index is avoided because it
+ * `tools/package/bundle.ts` replaces this file with a bundle. The library's index is avoided because it
  * loads every generated API client.
  */
 export { KubeConfig } from '@kubernetes/client-node/dist/config.js';

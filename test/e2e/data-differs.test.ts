@@ -1,6 +1,7 @@
 /** Tests a member whose store has diverged from its log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buildSync } from 'esbuild';
 import { eventually } from './kubectl.ts';
 import {
   changeSpec,
@@ -106,10 +107,10 @@ async function valueIn({ kubectl }: RaftClusterUnderTest, pod: string): Promise<
 
 /** Modifies the row that serves reads, while no member is using the volume. */
 async function changeValue({ kubectl, environment }: RaftClusterUnderTest, pod: string): Promise<void> {
-  const program = `
+  const contents = `
     import { readdirSync } from 'node:fs';
-    import { openRocksDbEngine } from '/app/node/storage/rocksdb-engine.js';
-    import { currentKey } from '/app/node/store/rows/row-keys.js';
+    import { openRocksDbEngine } from '../../node/storage/rocksdb-engine.ts';
+    import { currentKey } from '../../node/store/rows/row-keys.ts';
     const folder = readdirSync('/data').find((name) => name.startsWith('state'));
     const engine = await openRocksDbEngine('/data/' + folder);
     const key = currentKey(Buffer.from('key'));
@@ -118,12 +119,22 @@ async function changeValue({ kubectl, environment }: RaftClusterUnderTest, pod: 
     await engine.write([{ kind: 'Put', key, value }]);
     await engine.flush();
     await engine.close();`;
+  // The image's bundles do not export these modules, so the script includes them.
+  const { outputFiles } = buildSync({
+    stdin: { contents, resolveDir: import.meta.dirname },
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+  });
   await kubectl.apply(
     restrictedPod(
       { name: 'stranger' },
       {
         image: environment.image,
-        command: ['node', '--input-type=module', '-e', program],
+        command: ['node', '--input-type=module', '-e', outputFiles[0]!.text],
+        workingDir: '/app',
         volumeMounts: [{ name: 'data', mountPath: '/data' }],
       },
       { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${pod}` } }] },

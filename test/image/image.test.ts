@@ -29,7 +29,7 @@ let parts: ImageParts;
 
 describe('the image', () => {
   before(async () => {
-    parts = fetchImageParts(path.join(directory, 'parts'), []);
+    parts = await fetchImageParts(path.join(directory, 'parts'), []);
     await make(parts, layout);
     for (const platform of platforms) unpack(platform);
   });

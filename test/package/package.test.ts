@@ -150,11 +150,12 @@ describe('the npm packages', {
   test('npm builds the same package from a git URL', async () => {
     const repository = project.path('repository');
     copyCheckout(repository);
-    // Install only what packing needs. The other dependencies take 30 s of CPU time.
+    // Omit the large dependencies that packing does not need. They take 30 s of CPU time.
     const manifest = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
     const needed = ['typescript', '@types/node', 'esbuild', '@kubernetes/client-node', 'openid-client'];
+    delete manifest.dependencies['@aws-sdk/client-s3'];
+    delete manifest.dependencies['rocksdb-native'];
     Object.assign(manifest, {
-      dependencies: {},
       devDependencies: Object.fromEntries(needed.map((name) => [name, manifest.devDependencies[name]])),
       optionalDependencies: {},
     });

@@ -3,14 +3,13 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { importsOf } from '../imports-of.ts';
+import { entryPoints } from '../package/bundle.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 const linesOf = (file: string): string[] => readFileSync(path.join(root, file), 'utf8').split('\n');
 
 test('the Dockerfile copies every directory that the program imports from', () => {
-  const project = path.join(root, 'tools/package/tsconfig.json');
-  const { files } = JSON.parse(readFileSync(project, 'utf8')) as { files: string[] };
-  const compiled = new Set(files.map((file) => path.join(path.dirname(project), file)));
+  const compiled = new Set(entryPoints.map((file) => path.join(root, file)));
   // The set grows during the iteration.
   for (const file of compiled) {
     for (const { specifier } of importsOf(readFileSync(file, 'utf8')))

@@ -10,9 +10,9 @@ import { type Platform, platforms } from './platforms.ts';
  * @param directory the output directory, which is created
  * @param mirrors the URLs of Debian mirrors; if empty, the mirrors of this machine's apt are used
  */
-export function fetchImageParts(directory: string, mirrors: readonly string[]): ImageParts {
+export async function fetchImageParts(directory: string, mirrors: readonly string[]): Promise<ImageParts> {
   const program = path.join(directory, 'program');
-  compileProduct(program);
+  await compileProduct(program);
   const modules = installModules(path.join(directory, 'modules'));
   const fetchOwn = (platform: Platform): ImageParts['platforms'][number] => {
     const own = path.join(directory, platform.npm);

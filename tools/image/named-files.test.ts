@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { entryPoints } from '../package/bundle.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
 /** Without this test, a moved file would go unnoticed until a cluster runs the image. */
-test('every program path in the image that is referenced as a string has a source file', () => {
+test('every program path in the image that is referenced as a string is a bundle', () => {
   const named = globSync(['README.md', '{docs,test,operator}/**/*.{md,ts}'], { cwd: root }).flatMap((file) =>
     [...readFileSync(path.join(root, file), 'utf8').matchAll(/(?<!\w)\/app\/([\w/-]+)\.js\b/g)].map(([, module]) => ({
       file,
@@ -15,7 +16,7 @@ test('every program path in the image that is referenced as a string has a sourc
   );
   assert.ok(named.some(({ source }) => source === 'cli/main.ts'));
   assert.deepEqual(
-    named.filter(({ source }) => !existsSync(path.join(root, source))),
+    named.filter(({ source }) => !entryPoints.includes(source)),
     [],
   );
 });

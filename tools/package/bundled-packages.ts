@@ -13,6 +13,17 @@ export function packagesIn(files: readonly string[]): readonly string[] {
   return [...new Set(directories)].sort();
 }
 
+/** The fields of package-lock.json that the SBOM needs, by package directory. */
+export function lockEntriesOf(directories: readonly string[]): Readonly<Record<string, object>> {
+  const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
+  return Object.fromEntries(
+    directories.map((directory) => {
+      const { version, license, integrity } = lock.packages[directory];
+      return [directory, { version, license, integrity }];
+    }),
+  );
+}
+
 export function licensesOf(directories: readonly string[]): string {
   return directories
     .map((directory) => {

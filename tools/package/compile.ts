@@ -1,11 +1,12 @@
 /**
  * Compiles the product to JavaScript for the image, the npm packages and other artifacts; a checkout runs the sources
- * directly. From a shell, run `node tools/package/compile.ts DIRECTORY`. This file imports only Node built-ins, so it
- * can run as soon as the dependencies are installed.
+ * directly. From a shell, run `node tools/package/compile.ts DIRECTORY`.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { bundleProgram } from './bundle.ts';
+import { BUNDLED_PACKAGES, licensesOf, lockEntriesOf } from './bundled-packages.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
@@ -16,16 +17,15 @@ const assets = [
 ];
 
 /**
- * Writes only the files that `quorate` and its client need to run: those listed in the tsconfig.json in this directory,
- * and their imports. The entry point is `cli/main.js`, and packages are resolved from a `node_modules` above it.
+ * Writes the bundles, their assets, and the list and licenses of the bundled packages. The entry point is `cli/main.js`,
+ * and the remaining packages are resolved from a `node_modules` above it.
  * @param directory created if missing; existing files with other names are kept
  * @throws {Error} with the compiler's output if it fails
  */
-export function compileProduct(directory: string): void {
-  // Skip type checking: `npm run check` covers it, and it would make this step four times slower.
-  runCompiler(['--project', import.meta.dirname, '--outDir', path.resolve(directory), '--noCheck']);
-  // Bundle in a child process: this function is synchronous, and esbuild's synchronous API does not support plugins.
-  runScript(path.join(import.meta.dirname, 'bundle-client-node.ts'), [directory]);
+export async function compileProduct(directory: string): Promise<void> {
+  const bundled = await bundleProgram(directory);
+  writeJson(path.join(directory, BUNDLED_PACKAGES), { packages: lockEntriesOf(bundled) });
+  writeFileSync(path.join(directory, 'THIRD-PARTY-LICENSES'), licensesOf(bundled));
   for (const asset of assets) {
     const target = path.join(directory, asset.directory);
     mkdirSync(target, { recursive: true });
@@ -34,8 +34,8 @@ export function compileProduct(directory: string): void {
     }
   }
   // This package.json declares the module type and the version.
-  const { name, version, license, type } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
-  writeFileSync(path.join(directory, 'package.json'), `${JSON.stringify({ name, version, license, type }, null, 2)}\n`);
+  const { name, version, license } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
+  writeJson(path.join(directory, 'package.json'), { name, version, license, type: 'commonjs' });
   cpSync(path.join(root, 'LICENSE'), path.join(directory, 'LICENSE'));
 }
 
@@ -50,18 +50,19 @@ export function compileClient(directory: string): void {
   runCompiler(['--project', project, '--outDir', path.resolve(directory), '--noCheck']);
   const asCommonJs = ['--module', 'commonjs', '--moduleResolution', 'bundler', '--verbatimModuleSyntax', 'false'];
   runCompiler(['--project', project, '--outDir', path.resolve(commonJs), '--noCheck', ...asCommonJs]);
-  writeFileSync(path.join(commonJs, 'package.json'), '{ "type": "commonjs" }\n');
+  writeJson(path.join(directory, 'package.json'), { type: 'module' });
+  writeJson(path.join(commonJs, 'package.json'), { type: 'commonjs' });
+}
+
+function writeJson(file: string, value: object): void {
+  writeFileSync(file, `${JSON.stringify(value, null, 2)}\n`);
 }
 
 function runCompiler(args: readonly string[]): void {
-  runScript(path.join(root, 'node_modules/typescript/bin/tsc'), args);
-}
-
-function runScript(script: string, args: readonly string[]): void {
+  const script = path.join(root, 'node_modules/typescript/bin/tsc');
   const { status, stdout, stderr, error } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
   if (error !== undefined) throw error;
-  if (status !== 0)
-    throw new Error(`${path.basename(script)} ${args.join(' ')} exited with ${status}:\n${stdout}${stderr}`);
+  if (status !== 0) throw new Error(`tsc ${args.join(' ')} exited with ${status}:\n${stdout}${stderr}`);
 }
 
 if (import.meta.main) {
@@ -70,6 +71,6 @@ if (import.meta.main) {
     console.error('usage: node tools/package/compile.ts DIRECTORY');
     process.exitCode = 2;
   } else {
-    compileProduct(directory);
+    await compileProduct(directory);
   }
 }

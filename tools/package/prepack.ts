@@ -3,5 +3,5 @@ import { rmSync } from 'node:fs';
 import { compileClient, compileProduct } from './compile.ts';
 
 rmSync('dist', { recursive: true, force: true });
-compileProduct('dist');
+await compileProduct('dist');
 compileClient('dist/client');

@@ -60,7 +60,7 @@ async function release({ out, repository, signingKey, mirrors }: ReleaseOptions)
     packPackages(directory);
     console.log('image dependencies');
     const metadata = { repository, version, revision, createdAt };
-    const parts = fetchImageParts(path.join(work, 'parts'), mirrors);
+    const parts = await fetchImageParts(path.join(work, 'parts'), mirrors);
     console.log('image');
     const archive = path.join(directory, `quorate-image-${version}.tar`);
     const digest = await writeImage(archive, path.join(work, 'image'), parts, metadata);

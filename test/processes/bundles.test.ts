@@ -1,0 +1,84 @@
+/** Tests the behavior that bundling can break. Most other tests run the sources. */
+import assert from 'node:assert/strict';
+import { isAscii } from 'node:buffer';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
+import { Program } from '../cli/testing/program.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { installProgram } from '../harness/shipped-program.ts';
+import { until } from '../harness/until.ts';
+
+const directory = mkdtempSync(path.join(tmpdir(), 'quorate-bundles-'));
+const inDirectory = (name: string): string => path.join(directory, name);
+let main: string;
+let member: Program;
+let url: string;
+
+const run = (...args: string[]) => new Program(main, args, { env: { QUORATE_ENDPOINTS: url } }).ended;
+
+async function quorate(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await run(...args);
+  assert.equal(code, 0, stderr);
+  return stdout.trim();
+}
+
+before(async () => {
+  main = installProgram(directory);
+  const port = await freePorts(2);
+  url = `http://127.0.0.1:${port}`;
+  const config = inDirectory('member.yaml');
+  writeFileSync(config, `name: m\nlisten-client: 127.0.0.1:${port}\nlisten-peer: 127.0.0.1:${port + 1}\n`);
+  const settings = [`--config=${config}`, `--data-dir=${inDirectory('data')}`, `--initial-cluster=m=${url}`];
+  member = new Program(main, ['node', ...settings]);
+  await until('the client port', () => fetch(`${url}/livez`).catch(() => null));
+  await quorate('put', 'greeting', 'hello', '--timeout=60s');
+});
+
+after(async () => {
+  await member?.[Symbol.asyncDispose]();
+  rmSync(directory, { recursive: true });
+});
+
+test('a member loads gRPC reflection on demand, even after an upgrade has removed its bundle', async (t) => {
+  renameSync(inDirectory('dist/cli'), inDirectory('removed'));
+  t.after(() => renameSync(inDirectory('removed'), inDirectory('dist/cli')));
+  const client = await GrpcClient.connect(t, url);
+  const stream = client.open('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo', [
+    'grpc.reflection.v1.ServerReflectionRequest',
+    'grpc.reflection.v1.ServerReflectionResponse',
+  ]);
+  stream.send({ file_containing_symbol: 'etcdserverpb.KV' });
+  assert.ok((await stream.next())['file_descriptor_response']);
+  stream.end();
+});
+
+test('a member finds its web UI and the worker thread that hashes passwords', async () => {
+  assert.match(await (await fetch(`${url}/ui`)).text(), /<title>Quorate/);
+  const body = JSON.stringify({ name: 'app', password: 'secret' });
+  const response = await fetch(`${url}/v3/auth/user/add`, { method: 'POST', body });
+  assert.equal(response.status, 200, await response.text());
+});
+
+test('a command in a separate bundle runs, and reports errors without a stack trace', async () => {
+  await quorate('snapshot', 'save', inDirectory('snapshot'));
+  for (const args of [
+    ['up', '--port=none'],
+    ['node', '--election-timeout=none'],
+    ['etcd', '--none'],
+  ]) {
+    const { code, stderr } = await run(...args);
+    assert.notEqual(code, 0);
+    assert.match(stderr, /none/);
+    assert.doesNotMatch(stderr, /^ +at /m);
+  }
+});
+
+test("a member's bundle has one byte per character, and omits the packages that a member rarely uses", () => {
+  const bundle = readFileSync(inDirectory('dist/cli/commands/node.js'));
+  assert.ok(isAscii(bundle));
+  assert.ok(bundle.includes('// node_modules/express/'));
+  for (const name of ['iconv-lite', 'undici', 'yaml']) assert.ok(!bundle.includes(`// node_modules/${name}/`), name);
+});
