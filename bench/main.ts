@@ -8,6 +8,7 @@ import { measureBackup, measureFollow } from './backup.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';
 import { measureFailovers } from './failover.ts';
 import { fill } from './fill.ts';
+import { measureIdle } from './idle.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
 import { measureLarge, parseLoads } from './large/measure.ts';
@@ -32,6 +33,17 @@ program
   .description('measure write downtime when the leader crashes or stops responding')
   .option('--rounds <n>', 'failovers per failure type', parsePositive, 10)
   .action(({ rounds }: { rounds: number }) => measureGaps(rounds));
+
+program
+  .command('idle')
+  .description('measure the resident memory of idle members, and the duration of quorate get')
+  .option('--seconds <n>', 'idle time before each memory measurement', parsePositive, 20)
+  .action(async ({ seconds }: { seconds: number }) => {
+    const { bootstrappedMiB, restartedMiB, getTimesMs } = await measureIdle(seconds * 1000);
+    console.log(`largest idle member after bootstrap: ${bootstrappedMiB.toFixed(0)} MiB`);
+    console.log(`largest idle member after a restart: ${restartedMiB.toFixed(0)} MiB`);
+    console.log(`quorate get: ${describe(getTimesMs)}`);
+  });
 
 program
   .command('fill')

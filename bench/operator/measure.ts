@@ -2,9 +2,9 @@
  * `npm run bench -- operator`: runs one operator with many RaftClusters, a real API server, and simulated members and
  * nodes. The operator runs compiled, as in the image. The benchmark records the operator's resident memory and metrics.
  */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync, readFileSync } from 'node:fs';
-import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parse } from 'yaml';
@@ -20,6 +20,7 @@ import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { type Usage, usageOf } from '../process-usage.ts';
+import { shippedProgram } from '../program.ts';
 import { ControlPlane, isServed } from './control-plane.ts';
 import { SimulatedMembers } from './simulated-members.ts';
 import { SimulatedNodes } from './simulated-nodes.ts';
@@ -89,15 +90,9 @@ class OperatorProcess {
   static async start(kubeconfig: string): Promise<OperatorProcess> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-operator-'));
     const port = await freePorts(1);
-    try {
-      await compile(directory);
-    } catch (error) {
-      await rm(directory, { recursive: true });
-      throw error;
-    }
     const log = openSync(path.join(directory, 'log'), 'a');
     const args = [
-      path.join(directory, 'cli', 'main.js'),
+      shippedProgram(),
       'operator',
       `--kubeconfig=${kubeconfig}`,
       `--namespace=${NAMESPACE}`,
@@ -153,32 +148,6 @@ class OperatorProcess {
     await endProcess(this.#process);
     await rm(this.#directory, { recursive: true, force: true });
   }
-}
-
-/** Compiles the product, as the Dockerfile does, so that types need not be stripped at run time. */
-async function compile(directory: string): Promise<void> {
-  const root = path.resolve(import.meta.dirname, '../..');
-  const project = path.join(directory, 'tsconfig.json');
-  const compilerOptions = {
-    outDir: directory,
-    rootDir: root,
-    types: [],
-    noEmit: false,
-    noCheck: true,
-    declaration: false,
-    rewriteRelativeImportExtensions: true,
-    removeComments: true,
-  };
-  const content = {
-    extends: path.join(root, 'tsconfig.json'),
-    compilerOptions,
-    files: [path.join(root, 'cli/main.ts')],
-    include: [],
-  };
-  await writeFile(project, JSON.stringify(content));
-  execFileSync(path.join(root, 'node_modules/.bin/tsc'), ['-p', project], { stdio: 'inherit' });
-  await symlink(path.join(root, 'node_modules'), path.join(directory, 'node_modules'));
-  await cp(path.join(root, 'package.json'), path.join(directory, 'package.json'));
 }
 
 function report(what: string, value: string): void {
