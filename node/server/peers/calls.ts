@@ -1,5 +1,5 @@
 /** Remote calls between members, with their responses and errors. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ApiErrorCode } from '../../../client/types.ts';
 import type { MemberId } from '../../raft/types.ts';
 import type { Call, CallReply } from '../../transport/types.ts';

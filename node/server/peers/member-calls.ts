@@ -5,7 +5,7 @@
  * Members of the previous release make these calls too, so none may be changed or removed. The caller of a new call
  * must handle `UnknownCall`, as lease-renewals.ts does.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { MemberId } from '../../raft/types.ts';
 import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { MembershipChange } from '../../store/types.ts';
