@@ -7,6 +7,8 @@ import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
 import { UnknownCall } from '../peers/calls.ts';
+import { NotConnected } from '../reads/state-hashes.ts';
+import { RequestError } from '../request-error.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 
 const DAY_MS = 86_400_000;
@@ -192,4 +194,25 @@ test('a scrub marks a damaged member, and the next compaction marks it again aft
   store.compactedRevision = 9;
   await tick();
   assert.deepEqual(proposed, [MARK_2, MARK_2]);
+});
+
+test('a scrub is not repeated for a member that is down', async () => {
+  const { world, tick, asked, clock } = subject(LARGE);
+  world.hashOf = async (member) => (member === 2 ? Promise.reject(new NotConnected(2)) : 'same');
+  for (const elapsedMs of [DAY_MS, DAY_MS / 2]) {
+    clock.advance(elapsedMs);
+    await tick();
+  }
+  assert.equal(asked.length, 3);
+});
+
+test('a member that lacks the compacted revision is marked', async () => {
+  const { world, tick, store, proposed, checksumOf } = subject(LARGE);
+  const lack = () => Promise.reject(new RequestError('future_revision', 'revision 9 is not reached yet'));
+  world.checksumOf = (member) => (member === 2 ? lack() : checksumOf(member));
+  world.hashOf = async (member) => (member === 2 ? lack() : 'same');
+  store.compactedRevision = 9;
+  await tick();
+  await tick();
+  assert.deepEqual(proposed, [MARK_2]);
 });

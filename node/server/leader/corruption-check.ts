@@ -12,7 +12,8 @@ import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import { UnknownCall } from '../peers/calls.ts';
 import type { HashRequest } from '../peers/member-calls.ts';
-import type { StateHashes } from '../reads/state-hashes.ts';
+import { NotConnected, type StateHashes } from '../reads/state-hashes.ts';
+import { RequestError } from '../request-error.ts';
 import { divergedMembers, doChecksumsDiffer } from './diverged-members.ts';
 
 export type CorruptionCheckDependencies = {
@@ -20,7 +21,7 @@ export type CorruptionCheckDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly scrubIntervalMs: number;
-  /** The scrub's clock. It continues across leader changes, so frequent elections cannot postpone a scrub forever. */
+  /** The scrub's clock. A new leader continues it from the last write, so an election does not restart the interval. */
   readonly leaderTimeMs: () => number;
   /** The newest membership that is durable and in use. */
   readonly membership: () => Membership;
@@ -32,7 +33,7 @@ export type CorruptionCheckDependencies = {
 const SMALL_STORE_KEYS = 1000;
 /** To limit the load of hashing all keys, the next hash waits for this multiple of the last one's duration. */
 const REST_PER_WORK = 10;
-/** If a member did not report its hash, the comparison is repeated after this time. */
+/** If a connected member did not report its hash, the comparison is repeated after this time. */
 const RETRY_AFTER_MS = 60_000;
 
 export class CorruptionCheck {
@@ -40,7 +41,7 @@ export class CorruptionCheck {
   /** The last checked compaction. Compactions from before this leadership are not checked. */
   #checkedRevision: number;
   #scrubbedPeriod: number;
-  /** Whether checksums cannot vouch for the members until their hashes have been compared. */
+  /** Whether the next check must compare hashes instead of checksums. */
   #needsHashes = false;
   #isComparingChecksums = false;
   /** When hashing may start again. The timers are separate, so that a slow scrub does not delay an urgent check. */
@@ -81,7 +82,7 @@ export class CorruptionCheck {
     this.#isComparingChecksums = true;
     const { responses, errors } = await this.#askAll(revision, (id) => hashes.checksumOf(id, revision));
     this.#isComparingChecksums = false;
-    const isDifferent = doChecksumsDiffer([...responses.values()]);
+    const isDifferent = doChecksumsDiffer([...responses.values()]) || errors.some(isMissingRevision);
     if (isDifferent) observer.log('warn', 'checksums_differ', { revision, checksums: Object.fromEntries(responses) });
     // Members of release 0.1.0 have no checksums.
     if (isDifferent || errors.some((error) => error instanceof UnknownCall)) this.#needsHashes = true;
@@ -104,17 +105,22 @@ export class CorruptionCheck {
     this.#compareHashes({ revision, isThrottled: cause === 'scrub' }).then(done, () => done(false));
   }
 
-  /** Returns false if a member's hash is missing. */
+  /** Returns false if a connected member's hash is missing. Retrying for one that is down would only burden the others. */
   async #compareHashes(request: HashRequest): Promise<boolean> {
     const { observer, membership, hashes, propose } = this.#with;
     const { revision } = request;
-    const { responses, errors } = await this.#askAll(revision, (id) => hashes.of(id, request));
+    const { responses, errors } = await this.#askAll(revision, (id) =>
+      hashes.of(id, request).catch((error: unknown) => {
+        if (isMissingRevision(error)) return 'missing revision';
+        throw error;
+      }),
+    );
     const members = divergedMembers(responses, membership().voters);
     if (members.length > 0) {
       observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(responses) });
       await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
     }
-    return errors.length === 0;
+    return errors.every((error) => error instanceof NotConnected);
   }
 
   async #askAll<T>(
@@ -136,4 +142,9 @@ export class CorruptionCheck {
     if (ids.length > 1) await Promise.all(ids.map(askOne));
     return { responses, errors };
   }
+}
+
+/** A member catches up with the leader before it responds. If it still lacks the revision, it has missed a write. */
+function isMissingRevision(error: unknown): boolean {
+  return error instanceof RequestError && error.code === 'future_revision';
 }

@@ -30,6 +30,12 @@ const PAUSE_PER_WORK = 3;
 /** A step that took longer was waiting, for example for a large delete. */
 const MAX_PAUSE_MS = 200;
 
+export class NotConnected extends RequestError {
+  constructor(member: MemberId) {
+    super('not_ready', `member ${member} is not connected`);
+  }
+}
+
 export class StateHashes {
   readonly #with: StateHashesDependencies;
 
@@ -55,7 +61,7 @@ export class StateHashes {
     const { self, calls, peers, clock } = this.#with;
     if (member === self) return calls.answer(self, name, body);
     // The network would drop the call, and the caller would wait for the whole timeout.
-    if (peers.connectedMs(member) === null) throw new RequestError('not_ready', `member ${member} is not connected`);
+    if (peers.connectedMs(member) === null) throw new NotConnected(member);
     return calls.ask(member, name, body, clock.nowMs() + timeoutMs);
   }
 
@@ -92,6 +98,8 @@ export class StateHashes {
   async ownChecksum(revision: number): Promise<CompactionChecksum | null> {
     const { state } = this.#with;
     await this.#catchUp();
+    if (state.servingStore().compactedRevision < revision)
+      throw new RequestError('future_revision', `the compaction at revision ${revision} failed on this member`);
     await state.erased();
     return state.servingStore().compactionChecksum(revision);
   }

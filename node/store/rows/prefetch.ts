@@ -17,7 +17,7 @@ type KeyRows = {
   readonly keys: Map<string, Buffer>;
   /** The keys whose value is needed too. */
   readonly values: Buffer[];
-  /** The values that are needed only if a comparison fails. Every Kubernetes update has one, and rarely needs it. */
+  /** The values that are needed only if a comparison fails. A Kubernetes update then reads its key, but rarely fails. */
   readonly onFailure: { readonly compares: readonly Compare[]; readonly values: readonly Buffer[] }[];
 };
 
