@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { fdatasyncSync, writevSync } from 'node:fs';
-import { mkdtemp, open, rm, stat } from 'node:fs/promises';
+import { mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -113,3 +113,15 @@ test('a stall counts even if the unsynced data then grows too large for the main
     assert.deepEqual(timed.held, { writes: 1, syncs: 0 });
     await file.close();
   }));
+
+test('a large read returns every byte between runs of zeros', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const content = Buffer.alloc((9 << 20) + 5);
+  for (const at of [1, 1 << 20, (3 << 20) + 1, content.length - 1]) content[at] = 7;
+  await writeFile(join(directory, 'file'), content);
+  const file = await systemDisk.open(join(directory, 'file'), 'read');
+  const read = await file.read(1, 16 << 20);
+  await file.close();
+  assert.ok(read.equals(content.subarray(1)));
+});

@@ -8,6 +8,9 @@ import type { Disk, DiskFile } from './disk.ts';
 import { syncFile, syncFileData } from './sync-file.ts';
 import { SyncPolicy } from './sync-policy.ts';
 
+const SPARSE_READ_BYTES = 8 << 20;
+const SPARSE_CHUNK_BYTES = 512 << 10;
+
 /** The calls that block the main thread, and the clock that times them. */
 export type BlockingCalls = {
   /** Returns the number of bytes written. */
@@ -99,11 +102,35 @@ class SystemFile implements DiskFile {
   }
 
   async read(position: number, length: number): Promise<Buffer> {
+    if (length > SPARSE_READ_BYTES) return this.#readSparsely(position, length);
     const buffer = Buffer.allocUnsafeSlow(length);
     let filled = 0;
     while (filled < length) {
       const { bytesRead } = await this.#handle.read(buffer, filled, length - filled, position + filled);
       if (bytesRead === 0) break;
+      filled += bytesRead;
+    }
+    return buffer.subarray(0, filled);
+  }
+
+  /**
+   * Copies only the chunks that are not all zeros, because untouched pages of a new buffer take no memory. Preallocated
+   * log segments would otherwise leave 48 MiB of garbage at startup, which an idle member never collects.
+   */
+  async #readSparsely(position: number, length: number): Promise<Buffer> {
+    const buffer = Buffer.alloc(length);
+    const chunk = Buffer.allocUnsafeSlow(SPARSE_CHUNK_BYTES);
+    let filled = 0;
+    while (filled < length) {
+      const { bytesRead } = await this.#handle.read(
+        chunk,
+        0,
+        Math.min(chunk.length, length - filled),
+        position + filled,
+      );
+      if (bytesRead === 0) break;
+      const [read, zeros] = [chunk.subarray(0, bytesRead), buffer.subarray(filled, filled + bytesRead)];
+      if (!read.equals(zeros)) zeros.set(read);
       filled += bytesRead;
     }
     return buffer.subarray(0, filled);
