@@ -11,10 +11,11 @@ import { parsePositive } from '../../cli/values.ts';
 import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { isInstalled } from '../../tools/run-command.ts';
 import { cleanUpOnExit } from '../clean-up-on-exit.ts';
+import { waitUntilIdle } from '../large/members.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { Acknowledged, sequentialKey } from './acknowledged.ts';
 import { type Rounds, table } from './comparison.ts';
-import { CONTROL_PLANE, runControlPlane } from './control-plane/run.ts';
+import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { etcd } from './etcd.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, type Setting, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
@@ -59,12 +60,12 @@ if (loads.length === 0 && !isSelected(CONTROL_PLANE)) {
 
 type Recorded = { readonly costs: Map<string, Cost[]>; readonly gapsMs: number[] };
 const recorded = new Map<System, Recorded>([quorate, etcd].map((system) => [system, { costs: new Map(), gapsMs: [] }]));
-for (let round = 0; round < rounds; round++) {
-  // Alternate the order, so that background activity on the machine favors neither system.
-  for (const system of round % 2 === 0 ? [etcd, quorate] : [quorate, etcd]) {
-    await runRound(system, recorded.get(system)!, `round ${round + 1} of ${rounds}, ${system.name}`);
+await alternate(async (system, title) => {
+  for (const setting of ['few keys', 'TLS', 'many keys'] as const) {
+    if (loads.some((load) => load.setting === setting)) await runSetting(system, setting, title);
   }
-}
+});
+if (isSelected(CONTROL_PLANE)) await compareControlPlanes();
 
 console.log(
   `\netcd ${etcdVersion()}, Node ${process.version}, Linux ${release()}, ${availableParallelism()} cores (${cpus()[0]?.model ?? 'unknown'}), ` +
@@ -74,22 +75,38 @@ console.log(table(recorded.get(quorate) as Rounds, recorded.get(etcd) as Rounds)
 const threads = threadTable(recorded.get(quorate)!.costs);
 if (threads !== null) console.log(`\nQuorate’s CPU µs/request, by thread type\n\n${threads}`);
 
-async function runRound(system: System, recorded: Recorded, title: string): Promise<void> {
-  for (const setting of ['few keys', 'TLS', 'many keys'] as const) {
-    if (loads.some((load) => load.setting === setting)) await runSetting(system, setting, recorded, title);
-  }
-  if (!isSelected(CONTROL_PLANE)) return;
-  const cluster = await system.start({ tls: await makeCertificates() });
-  try {
-    const cost = await runControlPlane(cluster, options.quick ? QUICK_SHARE : 1);
-    console.log(`${title}: ${describe(CONTROL_PLANE, cost)}`);
-    recorded.costs.set(CONTROL_PLANE, [...(recorded.costs.get(CONTROL_PLANE) ?? []), cost]);
-  } finally {
-    await cluster.stop();
+/** Runs all rounds in alternating order, so that background activity on the machine favors neither system. */
+async function alternate(run: (system: System, title: string) => Promise<void>): Promise<void> {
+  for (let round = 0; round < rounds; round++) {
+    for (const system of round % 2 === 0 ? [etcd, quorate] : [quorate, etcd]) {
+      await run(system, `round ${round + 1} of ${rounds}, ${system.name}`);
+    }
   }
 }
 
-async function runSetting(system: System, setting: Setting, { costs, gapsMs }: Recorded, title: string): Promise<void> {
+function record(system: System, title: string, load: string, cost: Cost): void {
+  const { costs } = recorded.get(system)!;
+  console.log(`${title}: ${describe(load, cost)}`);
+  costs.set(load, [...(costs.get(load) ?? []), cost]);
+}
+
+async function compareControlPlanes(): Promise<void> {
+  const clusters: RunningCluster[] = [];
+  const runners = new Map<System, () => Promise<Cost>>();
+  try {
+    for (const system of [quorate, etcd]) {
+      console.log(`${CONTROL_PLANE}: filling ${system.name}`);
+      const cluster = await system.start({ tls: await makeCertificates() });
+      clusters.push(cluster);
+      runners.set(system, await prepareControlPlane(cluster, options.quick ? QUICK_SHARE : 1));
+    }
+    await alternate(async (system, title) => record(system, title, CONTROL_PLANE, await runners.get(system)!()));
+  } finally {
+    for (const cluster of clusters) await cluster.stop();
+  }
+}
+
+async function runSetting(system: System, setting: Setting, title: string): Promise<void> {
   const cluster = await system.start(setting === 'TLS' ? { tls: await makeCertificates() } : {});
   try {
     const acknowledged = new Acknowledged();
@@ -101,12 +118,11 @@ async function runSetting(system: System, setting: Setting, { costs, gapsMs }: R
     for (const load of [warmUp(options.quick), ...loads.filter((each) => each.setting === setting)]) {
       const cost = await withWatchedKeys(cluster, load, () => runLoad(cluster, load));
       acknowledged.add(load, cost.failures);
-      console.log(`${title}: ${describe(titleOf(load), cost)}`);
-      if (load.name !== 'warm-up') costs.set(titleOf(load), [...(costs.get(titleOf(load)) ?? []), cost]);
+      if (load.name !== 'warm-up') record(system, title, titleOf(load), cost);
     }
     if (setting !== 'few keys') return;
     const gap = await measureWriteGap(cluster);
-    gapsMs.push(gap.gapMs);
+    recorded.get(system)!.gapsMs.push(gap.gapMs);
     acknowledged.addKeys(gap.acknowledged);
     const checked = await acknowledged.check(cluster);
     console.log(`${title}: write downtime ${Math.round(gap.gapMs)} ms; all ${checked} acknowledged keys are present`);
@@ -122,6 +138,8 @@ async function fillWithKeys(cluster: RunningCluster): Promise<void> {
     keyOf: (n) => Buffer.from(sequentialKey(n), 'latin1'),
     valueBytes: () => VALUE_BYTES,
   });
+  // RocksDB compacts for a while after a bulk load, which would slow the next load by a varying amount.
+  await waitUntilIdle(cluster);
 }
 
 async function makeCertificates(): Promise<NonNullable<StartOptions['tls']>> {

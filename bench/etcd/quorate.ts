@@ -1,6 +1,7 @@
 /** A three-member Quorate cluster with default settings: it syncs every write. */
 import { quorateCommand } from '../../test/harness/member-commands.ts';
 import type { Launch } from '../../test/harness/process-cluster.ts';
+import { shippedProgram } from '../program.ts';
 import type { System } from './member-process.ts';
 import { startMembers } from './start-members.ts';
 
@@ -9,7 +10,7 @@ export const quorate: System = {
   start: (options = {}) => {
     const nodeFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];
     const launch: Launch = (member, initialMembers) =>
-      quorateCommand(member, { initialMembers, nodeFlags, flags: ['--log-level=error'] });
+      quorateCommand(member, { program: shippedProgram(), initialMembers, nodeFlags, flags: ['--log-level=error'] });
     return startMembers({ launch }, options);
   },
 };

@@ -12,7 +12,7 @@ const PAGE_KEYS = 500;
 /** As in kube-apiserver, events share a lease. */
 const EVENTS_PER_LEASE = 1000;
 /** Kubernetes keeps events for an hour. This TTL makes them expire during the run. */
-const EVENT_TTL_SECONDS = 60;
+const EVENT_TTL_SECONDS = 30;
 
 export class ApiServers {
   writeLatencies: Latencies = new Latencies();
@@ -62,7 +62,7 @@ export class ApiServers {
   async createEvent(): Promise<void> {
     const n = this.#events++;
     if (n % EVENTS_PER_LEASE === 0) this.#eventLease = this.#nextClient().grantLease(EVENT_TTL_SECONDS);
-    await this.#write(eventKey(n), EVENT_BYTES, 0n, await this.#eventLease);
+    await this.#write(eventKey(n, this.revision), EVENT_BYTES, 0n, await this.#eventLease);
   }
 
   /** Reads all pages of a prefix at the revision of the first page. */

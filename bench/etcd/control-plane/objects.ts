@@ -22,6 +22,6 @@ export function nodeLeaseKey(n: number): string {
   return `${NODE_LEASES}kube-node-lease/node-${n}`;
 }
 
-export function eventKey(n: number): string {
-  return `${EVENTS}namespace-${n % 499}/workload-7d9f8b6c5.${n}`;
+export function eventKey(n: number, revision: bigint): string {
+  return `${EVENTS}namespace-${n % 499}/workload-7d9f8b6c5.${revision}.${n}`;
 }

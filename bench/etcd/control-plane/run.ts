@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pick, randomFrom } from '../../../node/raft/testing/random.ts';
-import { peakMiBDuring, secondsSince, waitUntilIdle, withClients } from '../../large/members.ts';
+import { peakMiBDuring, secondsSince, waitUntilIdle, withClients, withEtcdClient } from '../../large/members.ts';
 import { fillStore } from '../../large/store/fill-store.ts';
 import type { RunningCluster } from '../member-process.ts';
 import { type Cost, startCpuMeter } from '../run-load.ts';
@@ -17,48 +17,62 @@ const OBJECTS = 300_000;
 const WRITERS = 64;
 const HEARTBEAT_SHARE = 0.15;
 const EVENT_SHARE = 0.1;
-const WRITES_PER_LIST = 20_000;
+const WRITES_PER_LIST = 10_000;
 const WARM_UP_MS = 10_000;
-const MEASURED_MINUTES = 2;
 
-/** @param scale the fraction of the full number of objects and of the full duration */
-export async function runControlPlane(cluster: RunningCluster, scale: number): Promise<Cost> {
+/**
+ * Fills the store, and returns a function that measures one minute of load. All rounds use the same store, because
+ * filling it takes longer than a round.
+ *
+ * @param scale the fraction of the full number of objects and of the full duration
+ */
+export async function prepareControlPlane(cluster: RunningCluster, scale: number): Promise<() => Promise<Cost>> {
   const objects = OBJECTS * scale;
   await fillStore(cluster, { keys: objects, keyOf: objectKey, valueBytes: objectBytes });
   await fillStore(cluster, { keys: NODES, keyOf: nodeLeaseKey, valueBytes: () => NODE_LEASE_BYTES });
-  return withClients(cluster.members, async (clients) => {
-    const servers = new ApiServers(clients);
-    await servers.start();
-    await servers.compact(servers.revision);
-    await waitUntilIdle(cluster);
-    const done = new AbortController();
-    const [cost] = await Promise.all([
-      measure(cluster, servers, scale).finally(() => done.abort()),
-      write(servers, objects, done.signal),
-    ]);
-    await servers.verifyWatches();
-    return cost;
-  });
+  await withEtcdClient(cluster.members[0]!, async (client) =>
+    client.compact((await client.range('any')).header.revision),
+  );
+  await waitUntilIdle(cluster);
+  const random = randomFrom(1);
+  return () =>
+    withClients(cluster.members, async (clients) => {
+      const servers = new ApiServers(clients);
+      await servers.start();
+      const done = new AbortController();
+      const [cost] = await Promise.all([
+        measure(cluster, servers, scale, () => done.abort()),
+        write(servers, objects, random, done.signal),
+      ]);
+      return cost;
+    });
 }
 
-async function measure(cluster: RunningCluster, servers: ApiServers, scale: number): Promise<Cost> {
+async function measure(
+  cluster: RunningCluster,
+  servers: ApiServers,
+  scale: number,
+  stopLoad: () => void,
+): Promise<Cost> {
   await sleep(WARM_UP_MS * scale);
   const readCpu = await startCpuMeter(cluster);
   servers.resetLatencies();
   const startedMs = performance.now();
   const peakMiB = await peakMiBDuring(cluster.members, async () => {
-    for (let minute = 0; minute < MEASURED_MINUTES; minute++) {
-      await sleep(20_000 * scale);
-      // Keep the last ten seconds of history for the lists and watches in progress.
-      const { revision } = servers;
-      await sleep(10_000 * scale);
-      await Promise.all([servers.compact(revision), sleep(30_000 * scale)]);
-    }
-  });
+    // The compaction keeps the last 20 seconds of history for the lists and watches in progress. In the next round, it
+    // removes the rest of this one.
+    const { revision } = servers;
+    await sleep(20_000 * scale);
+    await Promise.all([servers.compact(revision), sleep(40_000 * scale)]);
+  }).finally(stopLoad);
   const { writeLatencies, watchDelays } = servers;
+  const perSecond = writeLatencies.count / secondsSince(startedMs);
+  await servers.verifyWatches();
+  // The CPU time includes the background work that the load has left behind.
+  await waitUntilIdle(cluster);
   return {
     ...readCpu(writeLatencies.count),
-    perSecond: writeLatencies.count / secondsSince(startedMs),
+    perSecond,
     p50Ms: writeLatencies.percentileMs(0.5),
     p99Ms: writeLatencies.percentileMs(0.99),
     watchP99Ms: watchDelays.percentileMs(0.99),
@@ -67,8 +81,7 @@ async function measure(cluster: RunningCluster, servers: ApiServers, scale: numb
   };
 }
 
-async function write(servers: ApiServers, objects: number, signal: AbortSignal): Promise<void> {
-  const random = randomFrom(1);
+async function write(servers: ApiServers, objects: number, random: () => number, signal: AbortSignal): Promise<void> {
   let writes = 0;
   const runWriter = async (writer: number): Promise<void> => {
     // Each writer has its own keys, so that no comparison fails.
