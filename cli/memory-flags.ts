@@ -9,6 +9,8 @@ import { compileCacheDirectory } from './compile-cache.ts';
 export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
   `--max-old-space-size=${oldSpaceMiB()}`,
+  // V8 counts buffers as heap growth, so by default a stream of values triggers a full collection every few megabytes.
+  ...(isMemoryScarce() ? [] : ['--heap-growing-percent=100']),
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
@@ -30,7 +32,11 @@ const operatorNodeFlags: readonly string[] = ['--max-semi-space-size=2', '--max-
  * of the CPU time per put with 1,000 clients.
  */
 function semiSpaceMiB(): number {
-  return limitMiB() < 512 ? 4 : 16;
+  return isMemoryScarce() ? 4 : 16;
+}
+
+function isMemoryScarce(): boolean {
+  return limitMiB() < 512;
 }
 
 /**

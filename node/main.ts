@@ -24,12 +24,9 @@ import { memberOptions } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
 import { openDirectory } from './open-data-directory.ts';
-import { BufferGc } from './process/buffer-gc.ts';
-import { containerMemoryBytes } from './process/container-memory.ts';
 import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
 import { assertCanListen } from './process/port-check.ts';
-import { collectAfterStart } from './process/startup-gc.ts';
 import { clientCredentials, loadTls, type MemberTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
@@ -286,11 +283,10 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
     createNetwork: () => createTcpNetwork(network),
     clock: systemClock,
     random: Math.random,
-    observer: createObserver(log, metrics),
+    observer: { ...metricsObserver(metrics), log },
     onFatal,
   });
   noteDamage(member, config.terminationLog);
-  collectAfterStart(member, member.phase.state === 'Member');
   return member;
 }
 
@@ -298,23 +294,6 @@ async function memberMetrics({ etcdMetrics: level }: Config): Promise<Metrics> {
   if (level === 'off') return createMetrics();
   const { createEtcdMetrics } = await import('./metrics/etcd/etcd-metrics.ts');
   return createMetrics(true, createEtcdMetrics({ level, version: VERSION }));
-}
-
-function createObserver(log: Log, metrics: Metrics): Observer {
-  const counting = metricsObserver(metrics);
-  const bufferGc = new BufferGc(systemClock, containerMemoryBytes());
-  return {
-    ...counting,
-    log,
-    logAppended: (seconds, entries, bytes) => {
-      counting.logAppended(seconds, entries, bytes);
-      bufferGc.appended(entries, bytes);
-    },
-    snapshotBytes: (direction, bytes) => {
-      counting.snapshotBytes(direction, bytes);
-      bufferGc.chunkPassed(bytes);
-    },
-  };
 }
 
 function networkOptions(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): TcpNetworkOptions {

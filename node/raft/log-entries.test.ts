@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { exposeCollector } from '../process/garbage-collector.ts';
+import { collectGarbage } from '../../test/harness/collect-garbage.ts';
 import { LogEntries } from './log-entries.ts';
 import { type Entry, EntryKind } from './types.ts';
 
@@ -105,7 +105,7 @@ for (const [what, dataOf] of Object.entries(wasteful)) {
 async function bufferBytes(): Promise<number> {
   // Buffers are freed by their finalizers, in a later event loop iteration.
   for (let n = 0; n < 3; n += 1) {
-    exposeCollector()();
+    collectGarbage();
     await new Promise(setImmediate);
   }
   return process.memoryUsage().arrayBuffers;

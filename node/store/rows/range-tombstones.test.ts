@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import { Mutex } from '../mutex.ts';
 import { bootstrappedEngine, span } from '../testing/store-under-test.ts';
 import { BlockCounts } from './block-counts.ts';
 import { readMeta } from './meta.ts';
 import { RangeTombstones, rangeTombstoneOf } from './range-tombstones.ts';
 import { WriteBuffer } from './write-buffer.ts';
-
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
 
 test('the counts of a finished range tombstone, which can take megabytes, are released', async () => {
   const engine = await bootstrappedEngine();
