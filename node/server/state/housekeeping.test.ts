@@ -8,7 +8,7 @@ import { silentObserver } from '../observer.ts';
 import { Housekeeping } from './housekeeping.ts';
 
 /** The number of reclamations after these commands and a compaction of all history. */
-async function reclaimsAfter(commands: readonly Command[]): Promise<number> {
+async function reclaimsAfter(commands: readonly Command[], elapsedMs = 3_600_000): Promise<number> {
   const subject = await StoreUnderTest.found();
   await subject.applyAll(commands);
   await subject.apply({ kind: 'Compact', revision: subject.store.revision });
@@ -17,8 +17,9 @@ async function reclaimsAfter(commands: readonly Command[]): Promise<number> {
     reclaims += 1;
     return 0;
   };
+  const clock = new ManualClock();
   const housekeeping = new Housekeeping({
-    clock: new ManualClock(),
+    clock,
     observer: silentObserver,
     store: () => subject.store,
     engine: () => subject.engine,
@@ -26,6 +27,7 @@ async function reclaimsAfter(commands: readonly Command[]): Promise<number> {
     fatal: (error) => assert.fail(String(error)),
   });
   await housekeeping.erase();
+  clock.advance(elapsedMs);
   housekeeping.tick(false);
   await turn();
   await housekeeping.hold();
@@ -37,4 +39,10 @@ test('disk space is reclaimed only after a compaction that erased rows', async (
   assert.equal(await reclaimsAfter(added), 0);
   assert.equal(await reclaimsAfter([...added, put('a', '2')]), 1);
   assert.equal(await reclaimsAfter([...added, del('a')]), 1);
+});
+
+test('disk space is reclaimed immediately only if the compaction erased much of the store', async () => {
+  const added = [put('a', '1'), put('b', '1'), put('c', '1')];
+  assert.equal(await reclaimsAfter([...added, put('a', '2')], 0), 0);
+  assert.equal(await reclaimsAfter([...added, put('a', '2'), put('b', '2')], 0), 1);
 });
