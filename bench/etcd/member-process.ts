@@ -11,6 +11,7 @@ const WAIT_TIMEOUT_MS = 5 * 60_000;
 export type MemberProcess = {
   /** The address of the member's client port, `host:port`. */
   readonly endpoint: string;
+  readonly dataDirectory: string;
   readonly tls: TlsPaths | null;
   readonly process: () => ChildProcess;
   /** Restarts the member with its existing data. */

@@ -21,6 +21,7 @@ export async function startMembers(
   const processes = new ProcessCluster(await makeClusterDirectory(), { peerDelayMs, logsToFiles, tls });
   const viewOf = (member: Member): MemberProcess => ({
     endpoint: `127.0.0.1:${member.port}`,
+    dataDirectory: member.directory,
     tls: tls ?? null,
     process: () => member.process,
     restart: () => processes.restart(member),

@@ -9,8 +9,8 @@ import { ALL_PREFIXES, EVENT_BYTES, eventKey } from './objects.ts';
 
 /** The page size of client-go's pager. */
 const PAGE_KEYS = 500;
-/** As in kube-apiserver, events share a lease. */
-const EVENTS_PER_LEASE = 1000;
+/** As in kube-apiserver, the events of a period share a lease. */
+const LEASE_REUSE_MS = 5000;
 /** Kubernetes keeps events for an hour. This TTL makes them expire during the run. */
 const EVENT_TTL_SECONDS = 30;
 
@@ -25,6 +25,7 @@ export class ApiServers {
   #requests = 0;
   #events = 0;
   #eventLease: Promise<bigint> = Promise.resolve(0n);
+  #leaseGrantedMs = Number.NEGATIVE_INFINITY;
   #undeliveredWrites = 0;
   #watchFailure: string | null = null;
 
@@ -61,7 +62,10 @@ export class ApiServers {
 
   async createEvent(): Promise<void> {
     const n = this.#events++;
-    if (n % EVENTS_PER_LEASE === 0) this.#eventLease = this.#nextClient().grantLease(EVENT_TTL_SECONDS);
+    if (performance.now() >= this.#leaseGrantedMs + LEASE_REUSE_MS) {
+      this.#leaseGrantedMs = performance.now();
+      this.#eventLease = this.#nextClient().grantLease(EVENT_TTL_SECONDS);
+    }
     await this.#write(eventKey(n, this.revision), EVENT_BYTES, 0n, await this.#eventLease);
   }
 

@@ -2,6 +2,7 @@
  * The load of a large Kubernetes control plane, sent as fast as the members accept it. Heartbeats, events and lists are
  * fixed shares of the writes, so that a write stands for the same work in a faster and in a slower system.
  */
+import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pick, randomFrom } from '../../../node/raft/testing/random.ts';
 import { peakMiBDuring, secondsSince, waitUntilIdle, withClients, withEtcdClient } from '../../large/members.ts';
@@ -37,6 +38,7 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
   const random = randomFrom(1);
   return () =>
     withClients(cluster.members, async (clients) => {
+      warmPageCache(cluster);
       const servers = new ApiServers(clients);
       await servers.start();
       const done = new AbortController();
@@ -46,6 +48,14 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
       ]);
       return cost;
     });
+}
+
+/** The kernel may have evicted this cluster's files during the other system's round. */
+function warmPageCache({ members }: RunningCluster): void {
+  const directories = members.map(({ dataDirectory }) => dataDirectory);
+  // Raft logs are never read. A file may be deleted meanwhile, so the exit code is ignored.
+  const dataFiles = ['(', '-name', 'db', '-o', '-name', '*.sst', ')'];
+  spawnSync('find', [...directories, ...dataFiles, '-exec', 'cat', '{}', '+'], { stdio: 'ignore' });
 }
 
 async function measure(

@@ -1,4 +1,7 @@
-/** Deletes a fraction of many keys and compacts the whole history, while other clients write and read. */
+/**
+ * Deletes a fraction of many keys and compacts the whole history, while other clients write and read. A second
+ * compaction of a few deletes shows the cost of a routine compaction, whose history does not include the bulk load.
+ */
 import { leaderOf } from '../../etcd/member-process.ts';
 import { withBackgroundClients } from '../background-clients.ts';
 import type { Load } from '../load.ts';
@@ -35,6 +38,15 @@ export const compaction: Load = {
       // Include the work that follows the response: the followers' compactions and the corruption check.
       await waitUntilIdle(cluster);
       report('CPU time of all members', cpuSecondsOf(cluster.members) - cpuBefore, 's');
+      deleted += await client.deleteFrom(keyOf(Math.max(0, keys - deleted - BATCH_KEYS)), KEYS_PREFIX);
+      const cpuBetween = cpuSecondsOf(cluster.members);
+      await client.compact(await client.put('compaction', Buffer.from('v')));
+      await waitUntilIdle(cluster);
+      report(
+        `CPU time of a second compaction, after ${BATCH_KEYS} more deletes`,
+        cpuSecondsOf(cluster.members) - cpuBetween,
+        's',
+      );
       const after = await client.count(KEYS_PREFIX);
       if (after !== before - deleted) throw new Error(`expected ${before - deleted} keys, found ${after}`);
     });
