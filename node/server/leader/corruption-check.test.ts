@@ -37,6 +37,7 @@ function subject({ keyCount = 20, leaderTimeAtStartMs = 0 } = {}) {
     store,
     membership: THREE,
     asked: [] as [member: number, revision: number][],
+    logged: [] as object[],
     proposed: [] as Command[],
     hashOf: async (_member: number): Promise<string> => 'same',
     checksumOf: async (_member: number): Promise<CompactionChecksum | null> => ({ afterRevision: 5, crc: 1 }),
@@ -44,7 +45,7 @@ function subject({ keyCount = 20, leaderTimeAtStartMs = 0 } = {}) {
   const check = new CorruptionCheck({
     store,
     clock,
-    observer: silentObserver,
+    observer: { ...silentObserver, log: (_level, event, fields) => void world.logged.push({ event, ...fields }) },
     membership: () => world.membership,
     scrubIntervalMs: DAY_MS,
     leaderTimeMs: () => leaderTimeAtStartMs + clock.nowMs(),
@@ -204,6 +205,7 @@ test('a scrub is not repeated for a member that is down', async () => {
     await tick();
   }
   assert.equal(asked.length, 3);
+  assert.deepEqual(world.logged.at(-1), { event: 'scrub_finished', revision: 50, compared: [1, 3] });
 });
 
 test('a member that lacks the compacted revision is marked', async () => {

@@ -116,6 +116,7 @@ export class CorruptionCheck {
       }),
     );
     const members = divergedMembers(responses, membership().voters);
+    if (request.isThrottled) observer.log('info', 'scrub_finished', { revision, compared: [...responses.keys()] });
     if (members.length > 0) {
       observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(responses) });
       await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
