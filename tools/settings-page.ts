@@ -32,7 +32,7 @@ join: [http://10.0.0.1:2379, http://10.0.0.2:2379]
 
 const memory = `## Memory
 
-An empty member uses about 130 MiB, and RocksDB's buffers and cache add about 65 MiB. This table gives the upper bound of each other buffer.
+RocksDB's buffers and cache add about 65 MiB to [an idle member's memory](performance.md#startup). This table gives the upper bound of each other buffer.
 [Typical usage](performance.md#sizing) is far below their sum.
 
 | Buffer | Limit |
@@ -48,7 +48,7 @@ An empty member uses about 130 MiB, and RocksDB's buffers and cache add about 65
 | Keys of leases, if the cluster has users | 16 MiB |
 | Filter for missing keys | 2 bytes per key, up to 32 MiB |
 | Leases | About 200 bytes each, or 500 on the leader |
-| Garbage that awaits collection during a series of large writes | About 64 MiB; less if the container has under 512 MiB |
+| Garbage that awaits collection | About as much as the live JavaScript heap and its buffers |
 `;
 
 function section(group: string, rows: readonly About[]): string {
