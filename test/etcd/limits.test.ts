@@ -50,7 +50,7 @@ test("the quota raises NOSPACE, which survives a restart and ends with etcd's pr
   cluster.restart(cluster.members[0]!);
   await ready(cluster);
   await until('the size', async () => (await statusOf(url)).dbSize === dbSize);
-  assert.match(await etcdctl(url, 'alarm', 'list'), /^memberID:\d+ alarm:NOSPACE/);
+  assert.match(await etcdctl(url, 'alarm', 'list'), /^memberID:\d+ +alarm:NOSPACE/);
   assert.equal((await fetch(`${url}/v1/kv/small`, { method: 'PUT', body: 'x' })).status, 507);
   assert.equal((await fetch(`${url}/health`)).status, 503);
 
