@@ -126,7 +126,9 @@ test('the error for a missing or failing exec plugin has its name and hint', asy
     const server = await kubeconfigApiServer({ files: [await fileWith({ user: execWith('failed', change) })] });
     return server.credentials(false);
   };
-  await assert.rejects(failure({ command: 'no-such-plugin', installHint: 'Install it.' }), {
+  // An unreadable directory on the user's PATH would turn the error into EACCES.
+  const env = [{ name: 'PATH', value: import.meta.dirname }];
+  await assert.rejects(failure({ command: 'no-such-plugin', env, installHint: 'Install it.' }), {
     message: 'kubeconfig: exec plugin no-such-plugin is not installed. Install it.',
   });
   await assert.rejects(failure({ args: ['-e', 'process.exit(3)'] }), /failed \(exit code 3\)/);
