@@ -41,7 +41,7 @@ test('restores any revision that was written while the log was archived', { time
   assert.equal(taken.code, 0, taken.stderr);
   const verified = await until('the log to lead to the new backup', async () => {
     const { code, stdout, stderr } = await cluster.run(['backup', 'verify', '--replay', '--from', backups]);
-    if (code !== 0) assert.match(stderr, /has a gap between them/);
+    if (code !== 0) assert.match(stderr, /the archive ends too early/);
     return code === 0 ? stdout : null;
   });
   assert.match(verified, /\nreplaying the archived log onto \S+ produces the same keys\n$/);
