@@ -137,7 +137,7 @@ export class CorruptionCheck {
         responses.set(id, await ask(id));
       } catch (error) {
         errors.push(error);
-        observer.log('info', 'hash_not_told', { member: id, revision, error: String(error) });
+        observer.log('info', 'hash_not_told', { peer: id, revision, error: String(error) });
       }
     };
     if (ids.length > 1) await Promise.all(ids.map(askOne));
