@@ -55,27 +55,27 @@ function fail(message: string): never {
 }
 
 /**
- * Runs the local test files alongside the end-to-end files. The local files get another worker as each of the two
- * end-to-end phases finishes.
+ * Runs the local test files alongside the end-to-end files. The files that share the cluster keep two cores busy, and a
+ * local test would get a sixth of a core, so two local workers wait until the last of those files has started.
  */
 async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Schedule): Promise<void> {
   const runWorkers = async (queue: string[], count: number): Promise<void> => {
     await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
   };
   await runWorkers(alone, 1);
-  const sharingEnded = Promise.withResolvers<void>();
+  const sharedQueueDrained = Promise.withResolvers<void>();
   const runEndToEnd = async (): Promise<void> => {
     if (sharedCluster.length + exclusiveCluster.length === 0) return;
     await withSetup(OPERATOR_SETUP, totals, async () => {
-      await runWorkers(sharedCluster, SHARED_CLUSTER_WORKERS);
-      sharingEnded.resolve();
+      const runShared = (): Promise<void> => runTests(sharedCluster, totals).then(sharedQueueDrained.resolve);
+      await Promise.all(Array.from({ length: SHARED_CLUSTER_WORKERS }, runShared));
       await runWorkers(exclusiveCluster, 1);
     });
   };
-  const endToEnd = runEndToEnd().finally(sharingEnded.resolve);
+  const endToEnd = runEndToEnd().finally(sharedQueueDrained.resolve);
   await Promise.all([
-    runWorkers(local, Math.max(1, LOCAL_WORKERS - 2)),
-    sharingEnded.promise.then(() => runWorkers(local, 1)),
+    runWorkers(local, Math.max(0, LOCAL_WORKERS - 3)),
+    sharedQueueDrained.promise.then(() => runWorkers(local, 2)),
     endToEnd.then(() => runWorkers(local, 1)),
   ]);
 }

@@ -33,7 +33,7 @@ jobs:
       matrix:
         suite: [integration, compat, packaging]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     # The packaging tests need Debian 12, and some tests mount file systems.
     container:
       image: node:24-bookworm

@@ -1,7 +1,4 @@
-/**
- * Builds the release images while other tests wait on the cluster. upgrade-from-release.test.ts needs them later, when
- * it runs alone.
- */
+/** Builds the release images, which upgrade-from-release.test.ts needs later. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { releaseName } from '../../tools/release/releases.ts';

@@ -102,6 +102,7 @@ export class BareRoot {
       ],
       { encoding: 'utf8', timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: 64 * 1024 * 1024 },
     );
+    if (result.error !== undefined) throw new Error(`${script}: ${result.error.message}\n${result.stdout}`);
     return { status: result.status, output: `${result.stdout}${result.stderr}` };
   }
 

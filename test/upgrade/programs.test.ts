@@ -25,7 +25,7 @@ for (const release of releasesUnderTest) {
     await symlink(join(tree, 'node_modules'), join(directory.path, 'node_modules'));
     await runPresentMembers(directory.path);
 
-    // Run the files sequentially, because their commands have short timeouts and other tests run concurrently.
+    // Run the files sequentially, because their commands have short timeouts.
     for (const file of TESTS) {
       await t.test(file, async () => {
         const { code, output } = await runTest(directory.path, file);

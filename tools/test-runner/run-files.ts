@@ -25,7 +25,7 @@ const MAX_ERROR_LINES = 40;
 const MAX_ERROR_CHARACTERS = 4_000;
 /** A file that takes longer than this is considered hung and is killed. */
 const FILE_TIMEOUT_MS = 15 * 60_000;
-const WHOLE_RUN_TIMEOUT_MS = 120 * 60_000;
+const WHOLE_RUN_TIMEOUT_MS = 180 * 60_000;
 const deadline = AbortSignal.timeout(WHOLE_RUN_TIMEOUT_MS);
 
 type Setup = { globalSetup(): Promise<void>; globalTeardown(): Promise<void> };

@@ -12,8 +12,10 @@ export type Schedule = {
 };
 
 const END_TO_END = 'test/e2e/';
-/** etcd's suite allows ten seconds for most steps. */
-const ALONE = 'test/etcd/suite/';
+/** etcd's suite allows ten seconds for most steps, and the releases' own tests allow one second for some commands. */
+const ALONE = /^test\/(?:etcd\/suite\/|upgrade\/programs\.test\.ts$)/;
+/** Image builds need CPU time, which is scarce until the other files that share the cluster have finished. */
+const LAST_SHARED = 'test/e2e/released-image.test.ts';
 const EXCLUSIVE =
   /^test\/e2e\/(?:drain|drain-under-way|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
 
@@ -22,7 +24,6 @@ const SLOWEST_FIRST: readonly string[] = [
   'test/toolchain/bare-debian.test.ts',
   'test/image/image.test.ts',
   'test/package/package.test.ts',
-  'test/upgrade/programs.test.ts',
   'test/etcd/robustness/robustness.test.ts',
   'test/simulation/bugs/bugs.test.ts',
   'test/simulation/event-coverage.test.ts',
@@ -36,7 +37,6 @@ const SLOWEST_FIRST: readonly string[] = [
   'test/processes/crash-recovery.test.ts',
   'test/docs/local-tutorial.test.ts',
   'test/e2e/drill.test.ts',
-  'test/e2e/released-image.test.ts',
   'test/e2e/measured.test.ts',
   'test/e2e/lifecycle.test.ts',
   'test/e2e/drain-under-way.test.ts',
@@ -51,9 +51,12 @@ export function schedule(files: readonly string[]): Schedule {
   const ordered = [...new Set([...slowest, ...files.filter((file) => file.startsWith('test/')), ...files])];
   const endToEnd = ordered.filter((file) => file.startsWith(END_TO_END));
   return {
-    local: ordered.filter((file) => !file.startsWith(END_TO_END) && !file.startsWith(ALONE)),
-    sharedCluster: endToEnd.filter((file) => !EXCLUSIVE.test(file)),
+    local: ordered.filter((file) => !file.startsWith(END_TO_END) && !ALONE.test(file)),
+    sharedCluster: [
+      ...endToEnd.filter((file) => !EXCLUSIVE.test(file) && file !== LAST_SHARED),
+      ...endToEnd.filter((file) => file === LAST_SHARED),
+    ],
     exclusiveCluster: endToEnd.filter((file) => EXCLUSIVE.test(file)),
-    alone: ordered.filter((file) => file.startsWith(ALONE)),
+    alone: ordered.filter((file) => ALONE.test(file)),
   };
 }
