@@ -56,7 +56,8 @@ function fail(message: string): never {
 
 /**
  * Runs the local test files alongside the end-to-end files. The files that share the cluster keep two cores busy, and a
- * local test would get a sixth of a core, so two local workers wait until the last of those files has started.
+ * local test would get a sixth of a core. Two local workers therefore start only when a shared-cluster worker runs out
+ * of files, and a third starts after the end-to-end tests.
  */
 async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Schedule): Promise<void> {
   const runWorkers = async (queue: string[], count: number): Promise<void> => {

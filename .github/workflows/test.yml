@@ -48,7 +48,7 @@ jobs:
 
   e2e:
     runs-on: ubuntu-24.04
-    timeout-minutes: 130
+    timeout-minutes: 190
     steps:
       - uses: actions/checkout@v5
         with:

@@ -23,8 +23,8 @@ export type Totals = {
 /** The limits on a failed test's printed error: enough for a seed and the expected and actual values. */
 const MAX_ERROR_LINES = 40;
 const MAX_ERROR_CHARACTERS = 4_000;
-/** A file that takes longer than this is considered hung and is killed. */
-const FILE_TIMEOUT_MS = 15 * 60_000;
+/** Node applies this limit to each test. A file that never exits is stopped only by the limit for the whole run. */
+const TEST_TIMEOUT_MS = 15 * 60_000;
 const WHOLE_RUN_TIMEOUT_MS = 180 * 60_000;
 const deadline = AbortSignal.timeout(WHOLE_RUN_TIMEOUT_MS);
 
@@ -57,7 +57,7 @@ async function runFile(file: string, totals: Totals): Promise<void> {
   const beganMs = performance.now();
   // Take a baseline, so that the CPU time of the static checks does not count toward the first file.
   countedCpuSeconds ??= cpuSecondsOfChildren();
-  const stream = run({ files: [file], timeout: FILE_TIMEOUT_MS, signal: deadline });
+  const stream = run({ files: [file], timeout: TEST_TIMEOUT_MS, signal: deadline });
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));

@@ -14,7 +14,7 @@ export type Schedule = {
 const END_TO_END = 'test/e2e/';
 /** etcd's suite allows ten seconds for most steps, and the releases' own tests allow one second for some commands. */
 const ALONE = /^test\/(?:etcd\/suite\/|upgrade\/programs\.test\.ts$)/;
-/** Image builds need CPU time, which is scarce until the other files that share the cluster have finished. */
+/** The image builds start last, so that they compete for CPU time with as few RaftClusters as possible. */
 const LAST_SHARED = 'test/e2e/released-image.test.ts';
 const EXCLUSIVE =
   /^test\/e2e\/(?:drain|drain-under-way|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
