@@ -14,6 +14,10 @@ import { CorruptionCheck } from './corruption-check.ts';
 const DAY_MS = 86_400_000;
 const LARGE = { keyCount: 1_000_000 };
 const MARK_2 = { kind: 'MarkCorrupt', members: [2], isCorrupt: true };
+const SECOND_DIFFERS = {
+  checksumOf: async (member: number) => ({ afterRevision: 5, crc: member === 2 ? 7 : 1 }),
+  hashOf: async (member: number) => (member === 2 ? 'other' : 'same'),
+};
 const THREE: Membership = {
   configIndex: 1,
   lastMemberId: 4,
@@ -23,14 +27,14 @@ const THREE: Membership = {
 };
 
 /** A check of three members whose hashes are equal until a test changes `hashOf`. */
-function subject({ keyCount = 20, leaderTimeAtStartMs = 0 } = {}) {
+function subject({ keyCount = 20, leaderTimeAtStartMs = 0, compactedRevision = 0, corrupt = [] as number[] } = {}) {
   const clock = new ManualClock();
   const store = {
     keyCount,
     revision: 50,
-    compactedRevision: 5,
+    compactedRevision,
     format: COMMANDS.MarkCorrupt.since,
-    corrupt: [] as readonly number[],
+    corrupt,
   };
   const world = {
     clock,
@@ -65,7 +69,7 @@ function subject({ keyCount = 20, leaderTimeAtStartMs = 0 } = {}) {
   return { ...world, world, tick };
 }
 
-test('members are compared once per compaction, except for compactions by earlier leaders', async () => {
+test('members are compared once per compaction', async () => {
   const { tick, store, asked, proposed } = subject();
   await tick();
   assert.deepEqual(asked, []);
@@ -106,7 +110,7 @@ test('a member that did not respond is asked again at the latest revision', asyn
   await tick();
   assert.equal(asked.length, 3);
   store.compactedRevision = 10;
-  clock.advance(60_000);
+  clock.advance(5000);
   await tick();
   assert.deepEqual(asked.slice(3), [
     [1, 10],
@@ -153,7 +157,7 @@ for (const [situation, checksumOfSecond, isHashed] of [
   ['has the same checksum', async () => ({ afterRevision: 5, crc: 1 }), false],
   ['has restarted during the compaction', async () => null, false],
   ['has combined two compactions', async () => ({ afterRevision: 2, crc: 7 }), false],
-  ['is down', () => Promise.reject(new Error('timeout')), false],
+  ['is down', () => Promise.reject(new NotConnected(2)), false],
   ['has another checksum', async () => ({ afterRevision: 5, crc: 7 }), true],
   ['runs a release without checksums', () => Promise.reject(new UnknownCall(2, 'compactionChecksum')), true],
 ] as const) {
@@ -170,6 +174,46 @@ for (const [situation, checksumOfSecond, isHashed] of [
     assert.equal(asked.length, isHashed ? 3 : 0, 'the next compaction needs only checksums');
   });
 }
+
+test('a member that lags during the checksum comparison is asked again', async () => {
+  const { world, tick, store, proposed, clock, checksumOf } = subject(LARGE);
+  world.checksumOf = (member) => (member === 2 ? Promise.reject(new RequestError('timeout', '')) : checksumOf(member));
+  store.compactedRevision = 9;
+  await tick();
+  Object.assign(world, SECOND_DIFFERS);
+  for (const expected of [[], [MARK_2]]) {
+    await tick();
+    await tick();
+    assert.deepEqual(proposed, expected);
+    clock.advance(5000);
+  }
+});
+
+for (const keyCount of [20, LARGE.keyCount]) {
+  test(`a new leader checks the previous leader's last compaction of ${keyCount} keys`, async () => {
+    const { world, tick, proposed } = subject({ keyCount, compactedRevision: 9 });
+    Object.assign(world, SECOND_DIFFERS);
+    await tick();
+    await tick();
+    assert.deepEqual(proposed, [MARK_2]);
+  });
+}
+
+test('an election during an upgrade from a release without checksums does not hash a large store', async () => {
+  const { world, tick, asked } = subject({ ...LARGE, compactedRevision: 9 });
+  world.checksumOf = (member) => Promise.reject(new UnknownCall(member, 'compactionChecksum'));
+  await tick();
+  await tick();
+  assert.deepEqual(asked, []);
+});
+
+test("disarming the previous leader's alarm does not start a check", async () => {
+  const { tick, store, asked } = subject({ compactedRevision: 9, corrupt: [2] });
+  await tick();
+  store.corrupt = [];
+  await tick();
+  assert.deepEqual(asked, []);
+});
 
 test('a scrub runs once per interval without a compaction, and a new leader keeps the schedule', async () => {
   const { tick, asked, clock } = subject({ ...LARGE, leaderTimeAtStartMs: 3.75 * DAY_MS });

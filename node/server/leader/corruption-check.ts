@@ -33,28 +33,35 @@ export type CorruptionCheckDependencies = {
 const SMALL_STORE_KEYS = 1000;
 /** To limit the load of hashing all keys, the next hash waits for this multiple of the last one's duration. */
 const REST_PER_WORK = 10;
-/** If a connected member did not report its hash, the comparison is repeated after this time. */
-const RETRY_AFTER_MS = 60_000;
+/** If a connected member did not respond, usually because it lags, the comparison is repeated after this time. */
+const RETRY_AFTER_MS = 5000;
 
 export class CorruptionCheck {
   readonly #with: CorruptionCheckDependencies;
-  /** The last checked compaction. Compactions from before this leadership are not checked. */
+  /** The last compaction before this leadership. The election may have interrupted its check. */
+  readonly #inheritedRevision: number;
   #checkedRevision: number;
   #scrubbedPeriod: number;
   /** Whether the next check must compare hashes instead of checksums. */
   #needsHashes = false;
-  #isComparingChecksums = false;
-  /** When hashing may start again. The timers are separate, so that a slow scrub does not delay an urgent check. */
-  readonly #notBeforeMs = { scrub: Number.NEGATIVE_INFINITY, compaction: Number.NEGATIVE_INFINITY };
+  /** When each check may start again. The timers are separate, so that a slow scrub delays no urgent check. */
+  readonly #notBeforeMs = {
+    scrub: Number.NEGATIVE_INFINITY,
+    compaction: Number.NEGATIVE_INFINITY,
+    checksums: Number.NEGATIVE_INFINITY,
+  };
 
   constructor(dependencies: CorruptionCheckDependencies) {
     this.#with = dependencies;
-    this.#checkedRevision = dependencies.store.compactedRevision;
+    const { compactedRevision, corrupt } = dependencies.store;
+    this.#inheritedRevision = compactedRevision;
+    // Repeating the check that raised an alarm would undo the user's disarm at once.
+    this.#checkedRevision = corrupt.length > 0 ? compactedRevision : 0;
     this.#scrubbedPeriod = this.#scrubPeriod();
   }
 
   tick(): void {
-    const { store, membership } = this.#with;
+    const { store, clock, membership } = this.#with;
     // If the user disarms the alarm without replacing the member, the next compaction must raise it again.
     if (store.corrupt.length > 0) this.#needsHashes = true;
     if (store.format < COMMANDS.MarkCorrupt.since || store.corrupt.length > 0 || membership().leaving !== null) return;
@@ -65,7 +72,7 @@ export class CorruptionCheck {
       });
     }
     const revision = store.compactedRevision;
-    if (revision <= this.#checkedRevision || this.#isComparingChecksums) return;
+    if (revision <= this.#checkedRevision || clock.nowMs() < this.#notBeforeMs.checksums) return;
     if (!this.#needsHashes && store.keyCount > SMALL_STORE_KEYS) return void this.#compareChecksums(revision);
     this.#startHashing('compaction', revision, () => {
       this.#checkedRevision = Math.max(this.#checkedRevision, revision);
@@ -78,15 +85,17 @@ export class CorruptionCheck {
   }
 
   async #compareChecksums(revision: number): Promise<void> {
-    const { hashes, observer } = this.#with;
-    this.#isComparingChecksums = true;
+    const { hashes, observer, clock } = this.#with;
+    this.#notBeforeMs.checksums = Number.POSITIVE_INFINITY;
     const { responses, errors } = await this.#askAll(revision, (id) => hashes.checksumOf(id, revision));
-    this.#isComparingChecksums = false;
+    this.#notBeforeMs.checksums = clock.nowMs();
     const isDifferent = doChecksumsDiffer([...responses.values()]) || errors.some(isMissingRevision);
     if (isDifferent) observer.log('warn', 'checksums_differ', { revision, checksums: Object.fromEntries(responses) });
-    // Members of release 0.1.0 have no checksums.
-    if (isDifferent || errors.some((error) => error instanceof UnknownCall)) this.#needsHashes = true;
-    else this.#checkedRevision = revision;
+    // Members of release 0.1.0 have no checksums. Hashing after every election would slow down their upgrade.
+    const lacksChecksums = errors.some((error) => error instanceof UnknownCall);
+    if (isDifferent || (lacksChecksums && revision > this.#inheritedRevision)) this.#needsHashes = true;
+    else if (lacksChecksums || errors.every(isNotConnected)) this.#checkedRevision = revision;
+    else this.#notBeforeMs.checksums += RETRY_AFTER_MS;
   }
 
   /** Does nothing while hashing for this cause is in progress or has just ended. */
@@ -121,7 +130,7 @@ export class CorruptionCheck {
       observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(responses) });
       await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
     }
-    return errors.every((error) => error instanceof NotConnected);
+    return errors.every(isNotConnected);
   }
 
   async #askAll<T>(
@@ -143,6 +152,10 @@ export class CorruptionCheck {
     if (ids.length > 1) await Promise.all(ids.map(askOne));
     return { responses, errors };
   }
+}
+
+function isNotConnected(error: unknown): boolean {
+  return error instanceof NotConnected;
 }
 
 /** A member catches up with the leader before it responds. If it still lacks the revision, it has missed a write. */
