@@ -207,6 +207,38 @@ test('an election during an upgrade from a release without checksums does not ha
   assert.deepEqual(asked, []);
 });
 
+test('an election does not hash a small store whose checksums agree', async () => {
+  const { tick, asked } = subject({ compactedRevision: 9 });
+  await tick();
+  await tick();
+  assert.deepEqual(asked, []);
+});
+
+test('a member without checksums does not prevent the retry for a member that lags', async () => {
+  const { world, tick, proposed, clock } = subject({ ...LARGE, compactedRevision: 9 });
+  world.checksumOf = (member) =>
+    Promise.reject(member === 3 ? new UnknownCall(3, 'compactionChecksum') : new RequestError('timeout', ''));
+  await tick();
+  Object.assign(world, SECOND_DIFFERS);
+  clock.advance(5000);
+  await tick();
+  await tick();
+  assert.deepEqual(proposed, [MARK_2]);
+});
+
+test('retries back off to one per minute', async () => {
+  const { world, tick, store, asked, clock } = subject();
+  world.hashOf = () => Promise.reject(new RequestError('timeout', ''));
+  store.compactedRevision = 9;
+  const attemptSeconds = [];
+  for (let second = 0; second < 200; second++) {
+    await tick();
+    if (asked.splice(0).length > 0) attemptSeconds.push(second);
+    clock.advance(1000);
+  }
+  assert.deepEqual(attemptSeconds, [0, 5, 15, 35, 75, 135, 195]);
+});
+
 test("disarming the previous leader's alarm does not start a check", async () => {
   const { tick, store, asked } = subject({ compactedRevision: 9, corrupt: [2] });
   await tick();

@@ -33,8 +33,11 @@ export type CorruptionCheckDependencies = {
 const SMALL_STORE_KEYS = 1000;
 /** To limit the load of hashing all keys, the next hash waits for this multiple of the last one's duration. */
 const REST_PER_WORK = 10;
-/** If a connected member did not respond, usually because it lags, the comparison is repeated after this time. */
-const RETRY_AFTER_MS = 5000;
+/** If a connected member did not respond, usually because it lags, the check is retried with exponential backoff. */
+const MIN_RETRY_MS = 5000;
+const MAX_RETRY_MS = 60_000;
+
+type Check = 'scrub' | 'compaction' | 'checksums';
 
 export class CorruptionCheck {
   readonly #with: CorruptionCheckDependencies;
@@ -50,6 +53,7 @@ export class CorruptionCheck {
     compaction: Number.NEGATIVE_INFINITY,
     checksums: Number.NEGATIVE_INFINITY,
   };
+  readonly #consecutiveFailures = { scrub: 0, compaction: 0, checksums: 0 };
 
   constructor(dependencies: CorruptionCheckDependencies) {
     this.#with = dependencies;
@@ -73,7 +77,9 @@ export class CorruptionCheck {
     }
     const revision = store.compactedRevision;
     if (revision <= this.#checkedRevision || clock.nowMs() < this.#notBeforeMs.checksums) return;
-    if (!this.#needsHashes && store.keyCount > SMALL_STORE_KEYS) return void this.#compareChecksums(revision);
+    // A hash at an old revision also reads all later events, however few keys there are.
+    const isHashCheap = store.keyCount <= SMALL_STORE_KEYS && revision > this.#inheritedRevision;
+    if (!this.#needsHashes && !isHashCheap) return void this.#compareChecksums(revision);
     this.#startHashing('compaction', revision, () => {
       this.#checkedRevision = Math.max(this.#checkedRevision, revision);
       this.#needsHashes = false;
@@ -88,26 +94,32 @@ export class CorruptionCheck {
     const { hashes, observer, clock } = this.#with;
     this.#notBeforeMs.checksums = Number.POSITIVE_INFINITY;
     const { responses, errors } = await this.#askAll(revision, (id) => hashes.checksumOf(id, revision));
-    this.#notBeforeMs.checksums = clock.nowMs();
     const isDifferent = doChecksumsDiffer([...responses.values()]) || errors.some(isMissingRevision);
     if (isDifferent) observer.log('warn', 'checksums_differ', { revision, checksums: Object.fromEntries(responses) });
+    const isComplete = errors.every((error) => isNotConnected(error) || error instanceof UnknownCall);
     // Members of release 0.1.0 have no checksums. Hashing after every election would slow down their upgrade.
     const lacksChecksums = errors.some((error) => error instanceof UnknownCall);
     if (isDifferent || (lacksChecksums && revision > this.#inheritedRevision)) this.#needsHashes = true;
-    else if (lacksChecksums || errors.every(isNotConnected)) this.#checkedRevision = revision;
-    else this.#notBeforeMs.checksums += RETRY_AFTER_MS;
+    else if (isComplete) this.#checkedRevision = revision;
+    this.#notBeforeMs.checksums = clock.nowMs() + this.#updateBackoffMs('checksums', isComplete || this.#needsHashes);
+  }
+
+  #updateBackoffMs(check: Check, isComplete: boolean): number {
+    const failures = isComplete ? 0 : this.#consecutiveFailures[check] + 1;
+    this.#consecutiveFailures[check] = failures;
+    return isComplete ? 0 : Math.min(MIN_RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS, this.#with.scrubIntervalMs);
   }
 
   /** Does nothing while hashing for this cause is in progress or has just ended. */
   #startHashing(cause: 'scrub' | 'compaction', revision: number, onComplete: () => void): void {
-    const { clock, scrubIntervalMs } = this.#with;
+    const { clock } = this.#with;
     const startedMs = clock.nowMs();
     if (startedMs < this.#notBeforeMs[cause]) return;
     this.#notBeforeMs[cause] = Number.POSITIVE_INFINITY;
     const done = (isComplete: boolean): void => {
       if (isComplete) onComplete();
       const nowMs = clock.nowMs();
-      const retryAfterMs = isComplete ? 0 : Math.min(RETRY_AFTER_MS, scrubIntervalMs);
+      const retryAfterMs = this.#updateBackoffMs(cause, isComplete);
       this.#notBeforeMs[cause] = nowMs + Math.max(REST_PER_WORK * (nowMs - startedMs), retryAfterMs);
     };
     // A rejection means that marking the members failed or has an unknown outcome. The retry proposes the mark again.
