@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { missingFlags } from './memory-flags.ts';
+import { bufferFlags, missingFlags } from './memory-flags.ts';
 
 const flags = ['--max-semi-space-size=4', '--max-old-space-size=300'];
 
@@ -8,6 +8,12 @@ test('keeps flags that are already set', () => {
   assert.deepEqual(missingFlags(flags, [], 600), flags);
   assert.deepEqual(missingFlags(flags, ['--max-semi-space-size=16', '--max-old-space-size=400'], 600), []);
   assert.deepEqual(missingFlags(flags, ['--max-old-space-size=4000'], Number.POSITIVE_INFINITY), flags.slice(0, 1));
+});
+
+test('passes the external memory flag only to a Node.js version that is known to have it', () => {
+  const flag = '--external-memory-accounted-in-global-limit';
+  assert.ok(bufferFlags('26.15.0').includes(flag));
+  assert.ok(!bufferFlags('27.0.0').includes(flag));
 });
 
 test('replaces a heap limit that is too large for the container, once', () => {

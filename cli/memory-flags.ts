@@ -9,8 +9,7 @@ import { compileCacheDirectory } from './compile-cache.ts';
 export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
   `--max-old-space-size=${oldSpaceMiB()}`,
-  // V8 counts buffers as heap growth, so by default a stream of values triggers a full collection every few megabytes.
-  ...(isMemoryScarce() ? [] : ['--heap-growing-percent=100']),
+  ...(isMemoryScarce() ? [] : bufferFlags(process.versions.node)),
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
@@ -33,6 +32,16 @@ const operatorNodeFlags: readonly string[] = ['--max-semi-space-size=2', '--max-
  */
 function semiSpaceMiB(): number {
   return isMemoryScarce() ? 4 : 16;
+}
+
+/**
+ * V8 counts buffers as heap growth, so by default a stream of values or snapshot chunks triggers a full collection every
+ * few megabytes.
+ */
+export function bufferFlags(nodeVersion: string): readonly string[] {
+  // Later versions of V8 make this the default and drop the flag, and Node exits on an unknown flag.
+  const accounting = nodeVersion.startsWith('26.') ? ['--external-memory-accounted-in-global-limit'] : [];
+  return ['--heap-growing-percent=100', ...accounting];
 }
 
 function isMemoryScarce(): boolean {
