@@ -7,7 +7,8 @@ import type { Applied } from '../rows/meta.ts';
 import { toKeyValue } from '../rows/row-values.ts';
 import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import type { CountCache } from './count-cache.ts';
-import { isStreamable, PageBudget, pointResult } from './range-read.ts';
+import { PageBudget } from './page-budget.ts';
+import { isStreamable, pointResult } from './range-read.ts';
 import { MAX_WRITE_RESULT_BYTES } from './result-budget.ts';
 import { textSpan } from './text-span.ts';
 

@@ -4,9 +4,11 @@ import { coversAllKeys, isOpenEnded, keyAfter, rangeAfter, rangeBefore } from '.
 import type { Applied } from '../rows/meta.ts';
 import { loadValues, type RowSource, withSmallValues } from '../rows/row-source.ts';
 import { toKeyValue, type Version } from '../rows/row-values.ts';
-import type { Range, RangeResult, SortTarget } from '../types.ts';
+import type { Range, RangeResult } from '../types.ts';
 import type { CountCache } from './count-cache.ts';
+import { PageBudget } from './page-budget.ts';
 import type { Filling, RangeCache } from './range-cache.ts';
+import { isWithinBounds, type Selection, selectAll } from './sorted-selection.ts';
 
 const PAGE_ROWS = 1000;
 
@@ -79,8 +81,6 @@ export function unreadable(
   return null;
 }
 
-type Selection = { readonly versions: readonly Version[]; readonly count: number; readonly more: boolean };
-
 function select(source: RowSource, range: Range, revision: number, memory: ReadMemory | null): Promise<Selection> {
   if (!isStreamable(range)) return selectAll(source, range);
   return selectPage(source, range, revision, memory);
@@ -147,56 +147,6 @@ async function remember(
   return kept;
 }
 
-async function selectAll(source: RowSource, range: Range): Promise<Selection> {
-  let versions: Version[] = [];
-  let count = 0;
-  for await (const page of source.pages(range, { descending: false, pageRows: PAGE_ROWS })) {
-    count += page.length;
-    for (const version of page) {
-      if (isWithinBounds(range, version)) versions.push(version);
-    }
-  }
-  if (range.sort?.target === 'Value') {
-    const values = await loadValues(source.reader, versions);
-    versions = versions.map((version, n) => ({ ...version, value: values[n]! }));
-  }
-  if (range.sort !== null) {
-    const order = ORDERS[range.sort.target];
-    const sign = range.sort.descending ? -1 : 1;
-    versions.sort((a, b) => sign * order(a, b));
-  }
-  const budget = new PageBudget(range);
-  const fitting: Version[] = [];
-  for (const version of versions) {
-    if (budget.isFull) break;
-    budget.take(version);
-    fitting.push(version);
-  }
-  return { versions: fitting, count, more: fitting.length < versions.length };
-}
-
-/** The number of items and bytes that still fit in a page. */
-export class PageBudget {
-  #items: number;
-  #sizeBytes: number;
-  readonly #keysOnly: boolean;
-
-  constructor({ limit, maxBytes, keysOnly }: Range) {
-    this.#items = limit ?? Number.POSITIVE_INFINITY;
-    this.#sizeBytes = maxBytes ?? Number.POSITIVE_INFINITY;
-    this.#keysOnly = keysOnly;
-  }
-
-  get isFull(): boolean {
-    return this.#items <= 0 || this.#sizeBytes <= 0;
-  }
-
-  take(version: Version): void {
-    this.#items -= 1;
-    this.#sizeBytes -= version.key.length + (this.#keysOnly ? 0 : version.valueBytes);
-  }
-}
-
 /**
  * Whether a read can process versions one at a time in key order. Revision filters and other sort orders need all
  * versions of the range first.
@@ -212,21 +162,3 @@ export function isStreamable(range: Range): boolean {
   const isReversible = range.revision === 0 && range.sort?.target === 'Key';
   return !hasBounds && (!isSorted || isReversible);
 }
-
-function isWithinBounds(range: Range, { modRevision, createRevision }: Version): boolean {
-  return (
-    modRevision >= range.minModRevision &&
-    (range.maxModRevision === null || modRevision <= range.maxModRevision) &&
-    createRevision >= range.minCreateRevision &&
-    (range.maxCreateRevision === null || createRevision <= range.maxCreateRevision)
-  );
-}
-
-/** Ties stay in key order, so that every member returns the same result. */
-const ORDERS: Record<SortTarget, (a: Version, b: Version) => number> = {
-  Key: (a, b) => a.key.compare(b.key),
-  Version: (a, b) => a.version - b.version,
-  Create: (a, b) => a.createRevision - b.createRevision,
-  Mod: (a, b) => a.modRevision - b.modRevision,
-  Value: (a, b) => a.value!.compare(b.value!),
-};
