@@ -3,12 +3,14 @@
  * keeps an arena for each of RocksDB's threads. On a large machine, these defaults double a member's memory without
  * benefit. V8's parallel GC threads stay enabled, because otherwise their work moves to the main thread.
  */
+import { heapMiB } from '../node/config/heap-size.ts';
+import { readSize } from '../node/config/size.ts';
 import { containerMemoryBytes } from '../node/process/container-memory.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
 
 export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
-  `--max-old-space-size=${oldSpaceMiB()}`,
+  `--max-old-space-size=${heapMiB(limitMiB() * 2 ** 20)}`,
   ...(isMemoryScarce() ? [] : bufferFlags(process.versions.node)),
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
@@ -48,16 +50,15 @@ function isMemoryScarce(): boolean {
   return limitMiB() < 512;
 }
 
-/**
- * The size of V8's old generation: half of the container's limit. The rest is for RocksDB and the log, and V8 must
- * collect before the kernel kills the process.
- */
-function oldSpaceMiB(): number {
-  return Math.max(64, Math.min(1024, Math.floor(limitMiB() / 2)));
+function limitMiB(): number {
+  return (givenLimitBytes(process.argv, process.env) ?? containerMemoryBytes()) / 2 ** 20;
 }
 
-function limitMiB(): number {
-  return containerMemoryBytes() / 2 ** 20;
+/** Finds `--memory-limit` before the settings are parsed, because V8 cannot resize its heap later. */
+export function givenLimitBytes(args: readonly string[], env: NodeJS.ProcessEnv): number | null {
+  const words = args.flatMap((argument) => argument.split('='));
+  const flag = words.findLast((_, at) => words[at - 1] === '--memory-limit');
+  return readSize((flag ?? env['QUORATE_MEMORY_LIMIT'] ?? '').trim());
 }
 
 /**

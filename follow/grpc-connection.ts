@@ -10,7 +10,6 @@ import {
 } from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { BufferBudget } from '../node/etcd/grpc/buffer-budget.ts';
 import { MessageReader } from '../node/etcd/grpc/message-reader.ts';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import { type ReflectedCodec, reflected } from '../node/etcd/proto/reflected.ts';
@@ -211,7 +210,6 @@ export class GrpcConnection {
 /** Shared by all frames, because each writer allocates a 16 KiB buffer. */
 const writer = new ProtoWriter();
 const codecs = new Map<string, ReflectedCodec<object>>();
-const overBudget = new GrpcError(Code.ResourceExhausted, 'unreachable: the budget is unlimited');
 
 function codecOf<Message extends object>(type: string): ReflectedCodec<Message> {
   if (!codecs.has(type)) codecs.set(type, reflected(type));
@@ -224,7 +222,7 @@ function frameOf(type: string, message: object): Buffer {
 }
 
 function messageReader(): MessageReader {
-  return new MessageReader(MAX_MESSAGE_BYTES, 'identity', new BufferBudget(Number.POSITIVE_INFINITY, overBudget));
+  return new MessageReader(MAX_MESSAGE_BYTES, 'identity');
 }
 
 /** Returns a function that yields the error that the server has reported so far, or null. */

@@ -132,10 +132,11 @@ export async function startClientPort({
       gateway.endStreams();
     },
     grpc,
+    onConnection: (socket) => void member.admission.clients.of(socket),
     http2: (service: Http2Service) =>
       new Http2Server({
         service,
-        responseBudget: member.responseBudget,
+        admission: member.admission,
         isDraining: () => drain.isOn,
         limits: { ...http2Limits, maxStreams: config.maxConcurrentStreams },
       }),

@@ -1,5 +1,7 @@
 /** Opens a member's client and metrics listeners. */
+
 import type { RequestListener } from 'node:http';
+import type { Socket } from 'node:net';
 import { type HttpServer, type ServerTls, startHttpServer } from './api/http-server.ts';
 import type { Listener, Listeners } from './config/listeners.ts';
 import type { Http2Acceptor } from './http2/port-sharing.ts';
@@ -11,6 +13,7 @@ export type Handlers = {
   /** Null only if there are no metrics listeners. */
   readonly metrics: RequestListener | null;
   readonly grpc: Http2Service;
+  readonly onConnection: (socket: Socket) => void;
   readonly endStreams: () => void;
   readonly http2: (service: Http2Service) => Http2Acceptor;
   readonly tls: ServerTls | null;
@@ -41,7 +44,15 @@ export async function startListeners(
     const tls =
       security === 'Plain' ? null : { ...handlers.tls!, allowsPlaintext: security === 'Both', verifyCallerAddress };
     const api = { listener, endStreams: handlers.endStreams };
-    servers.push(await startHttpServer({ api, listen: at, tls, http2: handlers.http2(service) }));
+    servers.push(
+      await startHttpServer({
+        api,
+        listen: at,
+        tls,
+        onConnection: handlers.onConnection,
+        http2: handlers.http2(service),
+      }),
+    );
   };
   try {
     for (const one of client) {

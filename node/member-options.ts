@@ -1,7 +1,9 @@
 /** Builds a member's options from the user's configuration. */
+
 import type { Addresses } from './addresses.ts';
+import { admissionLimits } from './admission/admission-limits.ts';
 import type { Config } from './config/config.ts';
-import { containerMemoryBytes } from './process/container-memory.ts';
+import { processResources } from './process/resources.ts';
 import type { MemberOptions } from './server/options.ts';
 
 /**
@@ -10,12 +12,6 @@ import type { MemberOptions } from './server/options.ts';
  */
 const TICKS_PER_HEARTBEAT = 4;
 const MIN_TICK_MS = 2;
-const MAX_BUFFERED_RESPONSE_BYTES = 256 << 20;
-/**
- * The share of a container's memory for buffered responses. Each buffered byte uses about 1.5 bytes of memory, and V8's
- * heap may already use half of the container's memory.
- */
-const BUFFERED_RESPONSES_SHARE = 1 / 8;
 /**
  * How much log to retain during a snapshot transfer. A 10 GB store takes 160 s to transfer, and at 4,000 small writes
  * per second the log grows by this much in that time.
@@ -25,6 +21,7 @@ const AWAITED_LOG_SHARE = 1 / 8;
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
   const initialCluster = configuredInitialCluster(addresses);
+  const resources = processResources(config.memoryLimitBytes);
   return {
     ...(initialCluster === null ? {} : { initialCluster }),
     name: addresses.name,
@@ -40,12 +37,9 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
     limits: {
       // Each limit has the same name in `Config` and `MemberOptions`, so a new limit needs no change here.
       ...config,
-      maxBufferedResponseBytes: Math.min(
-        MAX_BUFFERED_RESPONSE_BYTES,
-        containerMemoryBytes() * BUFFERED_RESPONSES_SHARE,
-      ),
-      maxAwaitedLogBytes: Math.min(MAX_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
+      maxAwaitedLogBytes: Math.min(MAX_AWAITED_LOG_BYTES, resources.memoryBytes * AWAITED_LOG_SHARE),
     },
+    admission: admissionLimits(resources, config.clientTls !== null),
     autoCompaction: config.autoCompaction,
     scrubIntervalMs: config.scrubIntervalMs,
     stopTimeoutMs: config.stopTimeoutMs,

@@ -24,16 +24,21 @@ const bundled = { file: 'operator/kube/client-node.ts', packages: /^(?:@kubernet
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
   'node/raft/': { allowed: [], packages: [] },
-  'node/store/': { allowed: [], packages: pureNode },
+  'node/admission/': {
+    allowed: ['node/server/clock.ts', 'node/server/request-error.ts', 'node/store/types.ts'],
+    packages: [],
+  },
+  'node/store/': { allowed: ['node/admission/'], packages: pureNode },
   'node/storage/': { allowed: ['node/store/', 'node/raft/types.ts'] },
   'node/transport/': { allowed: ['node/raft/types.ts', 'node/storage/types.ts', 'node/file-error-reason.ts'] },
   'node/server/': {
-    allowed: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
+    allowed: ['node/admission/', 'node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
   // This module implements only the protocol. The APIs import it, and it imports none of them.
-  'node/http2/': { allowed: ['node/server/response-budget.ts'] },
+  'node/http2/': { allowed: ['node/admission/'] },
   'node/api/': {
     allowed: [
+      'node/admission/',
       'node/http2/',
       'node/server/',
       'node/store/',
@@ -45,9 +50,11 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/etcd/': {
     allowed: [
+      'node/admission/',
       'node/http2/',
       'node/etcd/proto/',
       'node/etcd/snapshot-file/to-etcd.ts',
+      'node/server/clock.ts',
       'node/server/types.ts',
       'node/server/request-error.ts',
       'node/server/member-status.ts',
@@ -103,6 +110,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/api/',
       'operator/kube/types.ts',
       'operator/kube/kinds.ts',
+      'node/config/heap-size.ts',
       'operator/decide/types.ts',
       'monitoring/alerts/',
       'monitoring/labels.ts',

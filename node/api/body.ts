@@ -2,7 +2,9 @@
  * Reads request bodies without middleware, so that limits apply before any bytes are read and needless copies are
  * avoided.
  */
+
 import type { z } from 'zod';
+import { Transfer } from '../admission/transfer.ts';
 import { RequestError } from '../server/request-error.ts';
 import { documentText, NotUtf8 } from '../utf8.ts';
 import { ClientGone, invalid } from './errors.ts';
@@ -17,17 +19,16 @@ export function readBody(exchange: Exchange, maxBytes: number): Promise<Buffer> 
   const declared = request.headers['content-length'];
   const isChunked = request.headers['transfer-encoding'] !== undefined;
   if (!isChunked && (declared === undefined || declared === '0')) return Promise.resolve(empty);
-  if (declared !== undefined) {
-    const sizeBytes = Number(declared);
-    if (sizeBytes > maxBytes) throw tooLarge(maxBytes);
-    exchange.holdBytes(sizeBytes);
-  }
-  sendContinue(request, exchange.response);
-  return collect(exchange, maxBytes, declared === undefined);
+  const declaredBytes = Number(declared ?? 0);
+  if (declaredBytes > maxBytes) throw tooLarge(maxBytes);
+  return collect(exchange, maxBytes, declaredBytes);
 }
 
-function collect(exchange: Exchange, maxBytes: number, mustHold: boolean): Promise<Buffer> {
-  const { request } = exchange;
+function collect(
+  { api, request, response, clientRequest }: Exchange,
+  maxBytes: number,
+  declaredBytes: number,
+): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let chunks: Buffer[] = [];
     let sizeBytes = 0;
@@ -35,8 +36,13 @@ function collect(exchange: Exchange, maxBytes: number, mustHold: boolean): Promi
     const refuse = (error: unknown): void => {
       isRefused = true;
       chunks = [];
+      transfer.resize(0);
       reject(error);
     };
+    if (request.destroyed) throw new ClientGone();
+    const transfer = new Transfer(api.member.admission.memory, clientRequest.client, 'request', refuse);
+    transfer.resize(declaredBytes);
+    sendContinue(request, response);
     request.on('data', (chunk: Buffer) => {
       sizeBytes += chunk.length;
       if (isRefused) {
@@ -45,17 +51,27 @@ function collect(exchange: Exchange, maxBytes: number, mustHold: boolean): Promi
       }
       if (sizeBytes > maxBytes) return refuse(tooLarge(maxBytes));
       try {
-        if (mustHold) exchange.holdBytes(chunk.length);
+        transfer.advance(chunk.length);
+        transfer.resize(Math.max(declaredBytes, sizeBytes));
         chunks.push(chunk);
       } catch (error) {
         refuse(error);
       }
     });
-    request.on('end', () =>
-      resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, isRefused ? 0 : sizeBytes)),
-    );
+    request.on('end', () => {
+      if (isRefused) return;
+      transfer.resize(0);
+      try {
+        clientRequest.requestBytes = sizeBytes;
+        clientRequest.hold(sizeBytes);
+        resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, sizeBytes));
+        chunks = [];
+      } catch (error) {
+        refuse(error);
+      }
+    });
     request.on('close', () => {
-      if (!request.complete) reject(new ClientGone());
+      if (!request.readableEnded) refuse(new ClientGone());
     });
     // An error means that the client disconnected. A 'close' event follows and is handled above.
     request.on('error', () => undefined);

@@ -91,8 +91,9 @@ test('membership changes carry the expected configuration index', async (t) => {
   await send('POST', '/v1/cluster/members/3/promote');
   await send('DELETE', '/v1/cluster/members/3', { expected_config_index: 6 });
   await send('PUT', '/v1/cluster/members', { voters: [1, 3] });
-  const options = { timeoutMs: 5000 };
-  assert.deepEqual(
+  const options = { timeoutMs: 5000, mayForward: true };
+  assert.equal(member.calls.length, 5);
+  assert.partialDeepStrictEqual(
     member.calls.map(([, call]) => call),
     [
       {

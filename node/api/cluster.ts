@@ -88,7 +88,7 @@ export async function status(exchange: Exchange): Promise<void> {
 }
 
 export async function cluster(exchange: Exchange): Promise<void> {
-  const options = requestOptions(exchange.query(commonParameters), exchange.api);
+  const options = requestOptions(exchange.query(commonParameters), exchange);
   const { clusterId: cluster_id, membership } = await exchange.member.cluster(options);
   const answer: ApiCluster = { cluster_id, ...membershipToJson(membership) };
   exchange.json(200, answer);
@@ -178,7 +178,7 @@ export async function replaceVoters(exchange: Exchange): Promise<void> {
 }
 
 export async function transferLeader(exchange: Exchange): Promise<void> {
-  const options = requestOptions(exchange.query(commonParameters), exchange.api);
+  const options = requestOptions(exchange.query(commonParameters), exchange);
   const body = await readBodyAs(exchange, bodies.transfer, {});
   const answer: ApiTransferAnswer = { leader: await exchange.member.transferLeader(body.to ?? null, options) };
   exchange.json(200, answer);
@@ -191,7 +191,7 @@ function changeMembership(
   change: MembershipChange,
   expected: number | undefined,
 ): Promise<{ readonly id: number; readonly configIndex: number }> {
-  const options = requestOptions(exchange.query(commonParameters), exchange.api);
+  const options = requestOptions(exchange.query(commonParameters), exchange);
   return exchange.member.changeMembership(change, expected ?? null, options);
 }
 

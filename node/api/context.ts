@@ -4,14 +4,13 @@ import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
 import type { AdminAuth } from './admin-auth.ts';
-import type { Admission } from './admission-control.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { Drain } from './drain.ts';
 import type { ApiLimits } from './limits.ts';
 import type { ApiLogger } from './logger.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
-import type { OptionDefaults } from './request-options.ts';
+import type { RequestCounts } from './request-counts.ts';
 
 /** The part of node/metrics that the API records and exposes. */
 export type HttpMetrics = {
@@ -39,8 +38,7 @@ export type HttpApiOptions = {
 };
 
 export type ApiContext = HttpApiOptions & {
-  readonly defaults: OptionDefaults;
-  readonly admission: Admission;
+  readonly counts: RequestCounts;
   readonly streams: OpenStreams;
   readonly clusterView: ClusterView;
   readonly memberEvents: MemberEvents;

@@ -1,5 +1,8 @@
 /** One open stream of Server-Sent Events. */
+
 import type { ServerResponse } from 'node:http';
+import type { ClientRequest } from '../admission/client-request.ts';
+import { Http1Output } from '../http2/http1-output.ts';
 import type { RequestError } from '../server/request-error.ts';
 import { ClientGone, errorBody } from './errors.ts';
 import type { Exchange } from './exchange.ts';
@@ -35,7 +38,8 @@ export type StreamListener = {
 export class EventStream implements OpenStream {
   readonly #response: ServerResponse;
   readonly #listener: StreamListener;
-  #wake: (() => void) | null = null;
+  readonly #request: ClientRequest;
+  readonly #output: Http1Output;
   /** Whether nothing was sent since the last heartbeat. */
   #isSilent = false;
   /** Whether the last write left an event unfinished. */
@@ -47,14 +51,16 @@ export class EventStream implements OpenStream {
     if (response.destroyed) throw new ClientGone();
     this.#response = response;
     this.#listener = listener;
-    api.admission.enterStream();
+    const { client } = exchange.clientRequest;
+    this.#request = exchange.clientRequest;
+    api.counts.enterStream(client);
+    this.#output = new Http1Output(response, api.member.admission.memory, client);
     const remove = api.streams.add(this);
     response.once('close', () => {
       this.#finish();
       remove();
-      api.admission.leaveStream();
+      api.counts.leaveStream(client);
     });
-    response.on('drain', () => this.#resume());
     exchange.beginStream(200, [...headers]);
     if (exchange.request.method === 'HEAD') this.end();
     // Sets the browser's reconnection delay.
@@ -68,10 +74,8 @@ export class EventStream implements OpenStream {
   send(frame: string): Promise<void> | undefined {
     this.isWithinEvent = !frame.endsWith('\n\n');
     this.#isSilent = false;
-    if (!this.isOpen || this.#response.write(frame)) return undefined;
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+    this.#request.responseBytes += frame.length;
+    return this.isOpen ? this.#output.write(frame) : undefined;
   }
 
   /** Whether the client is behind, so that further writes would only be buffered. */
@@ -109,12 +113,6 @@ export class EventStream implements OpenStream {
   #finish(): void {
     if (!this.isOpen) return;
     this.isOpen = false;
-    this.#resume();
     this.#listener.ended();
-  }
-
-  #resume(): void {
-    this.#wake?.();
-    this.#wake = null;
   }
 }

@@ -5,11 +5,13 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiErrorCode } from '../../client/types.ts';
-import { clientConnectionOf } from '../http2/port-sharing.ts';
+import type { ClientRequest } from '../admission/client-request.ts';
+import { LARGE_RESPONSE_BYTES } from '../admission/transfer.ts';
+import { Http1Output } from '../http2/http1-output.ts';
+import { clientConnectionOf, requestOverheadBytes } from '../http2/port-sharing.ts';
 import { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import { certificateNameOf } from '../server/auth/certificate-name.ts';
 import { RequestError } from '../server/request-error.ts';
-import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
 import type { Member } from '../server/types.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
@@ -31,11 +33,11 @@ export class Exchange {
   /** The route template, used as the metrics label. */
   readonly route: string;
   readonly path: string;
+  readonly clientRequest: ClientRequest;
   readonly #queryText: string | null;
   readonly #startedMs: number = performance.now();
   #member: Member | null = null;
   #isAdmitted = false;
-  #heldBytes = 0;
 
   constructor(api: ApiContext, request: IncomingMessage, response: ServerResponse, route: string) {
     this.api = api;
@@ -46,6 +48,12 @@ export class Exchange {
     const mark = url.indexOf('?');
     this.path = mark < 0 ? url : url.slice(0, mark);
     this.#queryText = mark < 0 ? null : url.slice(mark + 1);
+    const { admission } = api.member;
+    this.clientRequest = admission.begin(
+      admission.clients.of(clientConnectionOf(request)),
+      `${request.method} ${route}`,
+    );
+    response.on('close', () => this.clientRequest.end(response.writableFinished ? response.statusCode : 'Canceled'));
   }
 
   /** The member, restricted to the caller's permissions. */
@@ -98,13 +106,9 @@ export class Exchange {
   /** Admits the request before its body is read. Throws `overloaded` or `permission_denied`. */
   admit(): void {
     if (!this.isRead) assertSameOrigin(this.request.headers);
-    this.api.admission.enterRequest();
+    this.clientRequest.hold(requestOverheadBytes(this.request));
+    this.api.counts.enterRequest(this.clientRequest.client);
     this.#isAdmitted = true;
-  }
-
-  holdBytes(bytes: number): void {
-    this.api.admission.reserveBytes(bytes);
-    this.#heldBytes += bytes;
   }
 
   json(status: number, body: unknown): void {
@@ -115,22 +119,21 @@ export class Exchange {
   send(status: number, headers: string[], body: string | Buffer): void {
     const { response } = this;
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length;
+    this.clientRequest.responseBytes = sizeBytes;
+    // The response takes over the request's memory.
+    this.clientRequest.end(status);
     if (!response.destroyed) {
       headers.push('X-Content-Type-Options', 'nosniff', 'Content-Length', String(sizeBytes));
       this.writeHead(status, headers);
-      endWith(response, body, sizeBytes);
+      // Probes are never admitted, and must work even if the budget is spent.
+      if (sizeBytes > LARGE_RESPONSE_BYTES && this.#isAdmitted) {
+        const output = new Http1Output(response, this.api.member.admission.memory, this.clientRequest.client);
+        void output.end([typeof body === 'string' ? Buffer.from(body) : body]);
+      } else {
+        endWith(response, body, sizeBytes);
+      }
     }
-    if (sizeBytes > LARGE_RESPONSE_BYTES && this.#isAdmitted && !response.closed) {
-      const held = this.api.member.responseBudget.hold(sizeBytes, () => this.request.socket.destroy(), {
-        isWhole: true,
-      });
-      response.once('close', () => {
-        held.end();
-        this.#leave();
-      });
-    } else {
-      this.#leave();
-    }
+    this.#leave();
     this.#observe(status);
   }
 
@@ -144,10 +147,11 @@ export class Exchange {
     this.#observe(status);
   }
 
-  /** Starts a streaming response. For admission control and metrics, the request ends here. */
+  /** Starts a streaming response. For the request limit and metrics, the request ends here. */
   beginStream(status: number, headers: string[]): void {
     this.writeHead(status, headers);
     this.response.flushHeaders();
+    this.clientRequest.isStream = true;
     this.#leave();
     this.#observe(status);
   }
@@ -206,8 +210,7 @@ export class Exchange {
   #leave(): void {
     if (!this.#isAdmitted) return;
     this.#isAdmitted = false;
-    this.api.admission.leaveRequest(this.#heldBytes);
-    this.#heldBytes = 0;
+    this.api.counts.leaveRequest(this.clientRequest.client);
   }
 
   #observe(status: number): void {

@@ -20,11 +20,8 @@ import { followedToJson, replicateCommand } from './replication-json.ts';
 import { requestOptions, requestParameters } from './request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
-/**
- * A request body may be as large as `maxBufferedBytes` divided by this number. The limit is high because earlier
- * releases of `quorate follow` send a whole revision in one request.
- */
-const SHARE_OF_BUFFER = 4;
+/** The limit is high because earlier releases of `quorate follow` send a whole revision in one request. */
+const MAX_BODY_BYTES = 32 << 20;
 
 const permission = z.strictObject({
   right: z.enum(['Read', 'Write', 'ReadWrite']),
@@ -74,13 +71,13 @@ const followSchema: z.ZodType<ApiFollow> = z.strictObject({
 });
 
 export async function followed(exchange: Exchange): Promise<void> {
-  const options = requestOptions(exchange.query(parameters), exchange.api);
+  const options = requestOptions(exchange.query(parameters), exchange);
   await exchange.member.readBarrier(options);
   exchange.json(200, followedBy(exchange));
 }
 
 export async function follow(exchange: Exchange): Promise<void> {
-  const options = requestOptions(exchange.query(parameters), exchange.api);
+  const options = requestOptions(exchange.query(parameters), exchange);
   const body = await readBodyAs(exchange, followSchema);
   const { source, revision, may_lack: mayLack = false } = body;
   const command: Follow = { kind: 'Follow', source, revision, mayLack, auth: body.auth ?? null };
@@ -94,9 +91,9 @@ export async function follow(exchange: Exchange): Promise<void> {
 }
 
 export async function changeReplication(exchange: Exchange): Promise<void> {
-  const { api, member } = exchange;
-  const options = requestOptions(exchange.query(parameters), api);
-  const body = await readBodyAs(exchange, changeSchema, undefined, api.limits.maxBufferedBytes / SHARE_OF_BUFFER);
+  const { member } = exchange;
+  const options = requestOptions(exchange.query(parameters), exchange);
+  const body = await readBodyAs(exchange, changeSchema, undefined, MAX_BODY_BYTES);
   const other = body.kind === 'Attach' ? body.source : body.kind === 'Fence' ? body.successor : null;
   if (other === member.position().clusterId) throw invalid('a cluster cannot follow itself');
   // A fence makes a cluster reject writes. Check the cluster ID before `raiseFormat`, so that a fence sent to the wrong
@@ -112,9 +109,9 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
 }
 
 export async function replay(exchange: Exchange): Promise<void> {
-  const { api, member } = exchange;
-  const asked = requestOptions(exchange.query(parameters), api);
-  const replays = replaysIn(await readBody(exchange, api.limits.maxBufferedBytes / SHARE_OF_BUFFER));
+  const { member } = exchange;
+  const asked = requestOptions(exchange.query(parameters), exchange);
+  const replays = replaysIn(await readBody(exchange, MAX_BODY_BYTES));
   const options = { ...asked, ...adminPrivilege(exchange) };
   const results = await Promise.all(replays.map((command) => member.propose(command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);

@@ -15,14 +15,14 @@ const defaultChanges = 100;
 const pageBytes = 1 << 20;
 
 export async function history(exchange: Exchange): Promise<void> {
-  const { api, member, response } = exchange;
+  const { member, response } = exchange;
   const query = exchange.query(parameters);
   const { key } = oneKey(query.bytes('key') ?? Buffer.alloc(0));
   const limit = query.integer('limit', 1) ?? defaultChanges;
   if (limit > mostChanges) throw invalid(`'limit' is ${limit}; a page has at most ${mostChanges} changes`);
   const page = { from: positionIn(query.text('cursor')), limit, maxBytes: pageBytes };
   const isWanted = () => !response.destroyed;
-  const { revision, changes, next } = await member.history(key, page, { ...readOptions(query, api), isWanted });
+  const { revision, changes, next } = await member.history(key, page, { ...readOptions(query, exchange), isWanted });
   if (response.destroyed) throw new ClientGone();
   const answer: ApiHistory = { revision, changes: changes.map(changeToJson) };
   if (next !== null) answer.cursor = `${next.revision}.${next.sub}`;

@@ -2,7 +2,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
 import { assertAdmin, bearerToken, hasAdminToken } from './admin-auth.ts';
-import { Admission } from './admission-control.ts';
 import { ClusterView } from './cluster-view.ts';
 import type { ApiContext, HttpApiOptions } from './context.ts';
 import { invalid } from './errors.ts';
@@ -10,7 +9,7 @@ import { Exchange } from './exchange.ts';
 import { keyPathPrefix, serveKeyInPath } from './kv-key.ts';
 import { MemberEvents } from './member-events.ts';
 import { OpenStreams } from './open-streams.ts';
-import { optionDefaults } from './request-options.ts';
+import { RequestCounts } from './request-counts.ts';
 import { type Method, type Route, routes } from './routes.ts';
 
 export type HttpApi = {
@@ -27,8 +26,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
   const { limits, member, statusOf } = options;
   const api: ApiContext = {
     ...options,
-    defaults: optionDefaults(limits),
-    admission: new Admission(limits),
+    counts: new RequestCounts(limits),
     streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
     clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
     memberEvents: new MemberEvents(member),

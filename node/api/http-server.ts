@@ -58,6 +58,8 @@ export type HttpServerOptions = {
   readonly tls: ServerTls | null;
   /** Accepts HTTP/2 connections. Absent if HTTP/2 is not served. */
   readonly http2?: Http2Acceptor;
+  /** Called for each accepted connection, before its TLS handshake. */
+  readonly onConnection?: (socket: Socket) => void;
 };
 
 export type HttpServer = {
@@ -73,6 +75,9 @@ const settings = {
   // Keep idle connections longer than proxies and clients do. If the server closed first, it could race with an
   // incoming request.
   keepAliveTimeout: 75_000,
+  // TCP keepalive releases the watches of a client that vanishes without closing its connection.
+  keepAlive: true,
+  keepAliveInitialDelay: 30_000,
   requestTimeout: 60_000,
   headersTimeout: 20_000,
   // The key is part of the path, so it counts toward the header size limit.
@@ -85,7 +90,13 @@ const settings = {
 const idleCheckIntervalMs = 50;
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
-export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOptions): Promise<HttpServer> {
+export async function startHttpServer({
+  api,
+  listen,
+  tls,
+  http2,
+  onConnection,
+}: HttpServerOptions): Promise<HttpServer> {
   const servers = createServers(api, tls, http2);
   const [{ server }] = servers;
   // Node's own connection list omits unfinished TLS handshakes and HTTP/2 connections.
@@ -93,6 +104,7 @@ export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOpt
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
+    onConnection?.(socket);
   });
   for (const { server: each } of servers) {
     each.on('checkContinue', (request, response) => {

@@ -147,7 +147,7 @@ test('read options are passed to the member', async (t) => {
   member.calls.length = 0;
   await request('/v1/kv/a?consistency=serializable&timeout=1.5&forward=false');
   const [call] = member.calls as [string, { options: unknown }][];
-  assert.deepEqual(call![1].options, { timeoutMs: 1500, mayForward: false, consistency: 'serializable' });
+  assert.partialDeepStrictEqual(call![1].options, { timeoutMs: 1500, mayForward: false, consistency: 'serializable' });
 });
 
 test('put and delete return the previous value on request', async (t) => {

@@ -69,12 +69,11 @@ export async function serveKeyInPath(exchange: Exchange): Promise<void> {
 
 /** @param query the request's query, which may contain the parameters in `inQuery` */
 export async function getKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
-  const { api } = exchange;
   const revision = query.integer('revision', 1) ?? 0;
   const conditions = preconditions(exchange.request.headers);
   const { items, revision: storeRevision } = await exchange.member.range(
     rangeOf(keys, revision),
-    readOptions(query, api),
+    readOptions(query, exchange),
   );
   const item = items[0];
   // Check for a missing key first: preconditions are ignored if the request would fail without them (RFC 9110, section

@@ -48,7 +48,7 @@ export async function getRange(exchange: Exchange): Promise<void> {
     countOnly,
   };
   const isWanted = () => !exchange.response.destroyed;
-  const result = await exchange.member.range(page, { ...readOptions(query, api), isWanted });
+  const result = await exchange.member.range(page, { ...readOptions(query, exchange), isWanted });
   if (exchange.response.destroyed) throw new ClientGone();
   const answer: ApiRangeAnswer = rangeToJson(result, keysOnly);
   answer.count += delivered;

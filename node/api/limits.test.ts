@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import test, { type TestContext } from 'node:test';
+import { testClient } from '../admission/testing/test-admission.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 const maxRequestBytes = 1000;
@@ -112,23 +113,25 @@ test('requests over the in-flight limit are rejected immediately, but health che
   assert.equal((await put('/v1/kv/c', '3')).status, 200, 'there is room again');
 });
 
-test('bodies over the buffer limit are rejected before they are buffered', async (t) => {
-  const { put, member } = await startTestApi(t, { limits: { maxBufferedBytes: 1500 } });
+test('bodies over the memory budget are rejected before they are buffered', async (t) => {
+  const { put, member } = await startTestApi(t);
+  const { admission } = member;
+  admission.memory.reserve(testClient(admission), 'request').add(admission.memory.limitBytes - 1_600_000);
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
-  const first = put('/v1/kv/a', 'x'.repeat(1000));
+  const first = put('/v1/kv/a', 'x'.repeat(1_000_000));
   while (member.calls.length < 1) await new Promise(setImmediate);
-  assert.equal((await errorOf(await put('/v1/kv/b', 'x'.repeat(501)))).code, 'overloaded');
+  assert.equal((await errorOf(await put('/v1/kv/b', 'x'.repeat(600_000)))).code, 'overloaded');
   assert.equal(member.calls.length, 1);
-  const second = put('/v1/kv/b', 'x'.repeat(500));
+  const second = put('/v1/kv/b', 'x'.repeat(500_000));
   while (member.calls.length < 2) await new Promise(setImmediate);
   resolve();
   assert.deepEqual([(await first).status, (await second).status], [200, 200]);
-  assert.equal((await put('/v1/kv/c', 'x'.repeat(1500))).status, 200, 'what was held was given back');
+  assert.equal((await put('/v1/kv/c', 'x'.repeat(1_500_000))).status, 200, 'what was held was given back');
 });
 
 test('a client that disconnects during its body releases its reservation', async (t) => {
-  const { put, port, member } = await startTestApi(t, { limits: { maxRequestsInFlight: 1, maxBufferedBytes: 1000 } });
+  const { put, port, member } = await startTestApi(t, { limits: { maxRequestsInFlight: 1 } });
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.write('PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf');
@@ -138,32 +141,30 @@ test('a client that disconnects during its body releases its reservation', async
   while (status !== 200) status = (await put('/v1/kv/b', 'x'.repeat(1000))).status;
   const values = member.calls.map(([, what]) => String((what as { command: { value: Buffer } }).command.value));
   assert.ok(values.every((value) => !value.startsWith('half')));
+  assert.equal(member.admission.memory.usedBytes, 0);
 });
 
-test('large unread responses cause reads, but not writes, to be rejected until they are sent', async (t) => {
+test('unread responses count toward the memory budget until their client disconnects', async (t) => {
   const { put, request, member, socket } = await startWithLargePage(t);
-  // The client does not read. The kernel buffers the first pages, and the member holds the rest.
-  let status = 200;
-  while (status !== 429) {
-    socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n');
-    status = (await request('/v1/kv/small')).status;
-  }
-  assert.equal((await put('/v1/kv/small', 'x'.repeat(1_000_000))).status, 200);
+  const { memory } = member.admission;
+  // The client does not read. The kernel buffers part of the first page, and the member holds the rest.
+  socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(2));
+  while (memory.bytesByUse.response < 4_600_000) await new Promise(setImmediate);
+  assert.equal((await put('/v1/kv/small', 'x'.repeat(100_000))).status, 200);
+  assert.equal((await (await request('/v1/kv/small')).text()).length, 100_000);
   socket.destroy();
-  while (status !== 200) status = (await request('/v1/kv/small')).status;
-  assert.equal(member.responseBudget.bytes, 0);
+  while (memory.usedBytes > 0) await new Promise(setImmediate);
 });
 
-test('a stalled response is aborted when the response budget is exhausted', async (t) => {
-  const { request, member, socket } = await startWithLargePage(t);
-  while (member.responseBudget.bytes < 8_000_000) {
-    socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n');
-    await new Promise(setImmediate);
-  }
-  assert.equal((await request('/v1/kv/0')).status, 429);
+test('a stalled response is aborted when its memory is needed', async (t) => {
+  const { member, socket } = await startWithLargePage(t);
+  const { memory } = member.admission;
+  socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(2));
+  while (memory.bytesByUse.response < 4_600_000) await new Promise(setImmediate);
+  const other = memory.reserve(testClient(member.admission), 'request');
+  assert.equal(other.tryAdd(memory.limitBytes), false);
   member.nowMs = 60_000;
-  let status = 0;
-  while (status !== 200) status = (await request('/v1/kv/0')).status;
+  assert.equal(other.tryAdd(memory.limitBytes), true);
   socket.on('error', () => {});
   socket.resume();
   await once(socket, 'close');

@@ -10,8 +10,6 @@ export type ApiLimits = {
   /** Maximum size of a JSON body. Larger than `maxRequestBytes` to allow for base64 and escapes. */
   readonly maxJsonBytes: number;
   readonly maxRequestsInFlight: number;
-  /** Maximum total size of in-flight request bodies. */
-  readonly maxBufferedBytes: number;
   /** Maximum number of watches and event streams combined. */
   readonly maxStreams: number;
   readonly maxSnapshotStreams: number;
@@ -36,7 +34,6 @@ export const defaultApiLimits: ApiLimits = {
   maxTxnOperations: 128,
   maxJsonBytes: 2.5 * mebibyte,
   maxRequestsInFlight: 5000,
-  maxBufferedBytes: 128 * mebibyte,
   maxStreams: 10_000,
   maxSnapshotStreams: 2,
   maxLogStreams: 8,

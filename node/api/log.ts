@@ -11,7 +11,7 @@ export async function log(exchange: Exchange): Promise<void> {
   const from = exchange.query(logParameters).integer('from', 1);
   if (from === null) throw invalid("'from' is missing: specify the first log index to read");
   exchange.member.assertHasLeader();
-  api.admission.enterLog();
+  api.counts.enterLog();
   const ended = new AbortController();
   const end = (): void => ended.abort();
   response.once('close', end);
@@ -41,6 +41,6 @@ export async function log(exchange: Exchange): Promise<void> {
     else await sendBytes(response, pieces, ended.signal, api.limits.maxStallMs);
   } finally {
     remove();
-    api.admission.leaveLog();
+    api.counts.leaveLog();
   }
 }

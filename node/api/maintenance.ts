@@ -39,12 +39,12 @@ export async function hash(exchange: Exchange): Promise<void> {
 
 export async function snapshot(exchange: Exchange): Promise<void> {
   const query = exchange.query(snapshotParameters);
-  const options = readOptions(query, exchange.api);
+  const options = readOptions(query, exchange);
   const format = query.text('format');
   if (format !== null && format !== 'etcd')
     throw invalid("'format' must be etcd, or omitted for Quorate's own snapshot format");
-  const { admission } = exchange.api;
-  admission.enterSnapshot();
+  const { counts } = exchange.api;
+  counts.enterSnapshot();
   try {
     // Require a quorum. Otherwise the backup would miss all writes since the member lost contact with the leader, with
     // no sign that it is stale.
@@ -59,7 +59,7 @@ export async function snapshot(exchange: Exchange): Promise<void> {
       await source.close();
     }
   } finally {
-    admission.leaveSnapshot();
+    counts.leaveSnapshot();
   }
 }
 

@@ -23,7 +23,7 @@ const body: z.ZodType<ApiPrefixLimits> = z
   .refine((limits) => Object.keys(limits).length > 0, 'must set at least one of keys, bytes and writes_per_second');
 
 export async function limits(exchange: Exchange): Promise<void> {
-  const options = requestOptions(exchange.query(listParameters), exchange.api);
+  const options = requestOptions(exchange.query(listParameters), exchange);
   await exchange.member.readBarrier(options);
   const answer: ApiLimitedPrefixes = { limits: exchange.member.limits().map(limitToJson) };
   exchange.json(200, answer);
@@ -40,7 +40,7 @@ export async function setLimit(exchange: Exchange): Promise<void> {
 export async function removeLimit(exchange: Exchange): Promise<void> {
   const query = exchange.query(changeParameters);
   const prefix = prefixOf(query);
-  await exchange.member.readBarrier(requestOptions(query, exchange.api));
+  await exchange.member.readBarrier(requestOptions(query, exchange));
   // Any quota change upgrades the cluster's data format, which is irreversible. So skip it if no quotas exist.
   if (exchange.member.limits().length > 0)
     return change(exchange, query, { prefix, keys: null, bytes: null, writesPerSecond: null });
@@ -53,7 +53,7 @@ async function change(exchange: Exchange, query: Query, limits: PrefixLimit): Pr
   // Validate first, so that a rejected request does not upgrade the data format.
   const refusal = validate(command);
   if (refusal !== null) throw refusalOf(refusal);
-  await exchange.member.raiseFormat(firstFormatOf(command), requestOptions(query, exchange.api));
+  await exchange.member.raiseFormat(firstFormatOf(command), requestOptions(query, exchange));
   const result = await propose(exchange, command, query, Buffer.from(JSON.stringify(limits)));
   if (result.kind !== 'Limit') throw new Error(`unexpected result ${result.kind} for a quota change`);
   const answer: ApiLimitAnswer = { had_limit: result.hadLimit };

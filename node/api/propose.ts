@@ -12,12 +12,12 @@ export async function propose(
   query: Query,
   body: Buffer | null,
 ): Promise<Exclude<Result, Failed>> {
-  const { api, request, response, path } = exchange;
+  const { request, response, path } = exchange;
   const { headers } = request;
   const key = headers['idempotency-key'];
   const options =
     key === undefined
-      ? requestOptions(query, api)
+      ? requestOptions(query, exchange)
       : writeOptions(
           String(key),
           {
@@ -28,7 +28,7 @@ export async function propose(
             ifNoneMatch: headers['if-none-match'],
             body,
           },
-          api,
+          exchange,
         );
   const isWanted = (): boolean => !response.destroyed;
   const result = await exchange.member.propose(command, { ...options, ...adminPrivilege(exchange), isWanted });

@@ -1,18 +1,22 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import { defaultApiLimits as limits } from './limits.ts';
 import { parseQuery } from './query.ts';
-import { optionDefaults, type RequestIdentity, readOptions, readParameters, writeOptions } from './request-options.ts';
+import { type RequestIdentity, readOptions, readParameters, writeOptions } from './request-options.ts';
 
-const bounds = { limits, defaults: optionDefaults(limits) };
+const admission = testAdmission();
+const request = admission.begin(testClient(admission), 'GET /');
+const bounds = { api: { limits }, clientRequest: request };
 const known = new Set([...readParameters, 'lease', 'prev']);
 const read = (query: string) => readOptions(parseQuery(query, known), bounds);
 
 test('requests default to linearizable, forwarded, and a timeout of 5 seconds', () => {
-  assert.deepEqual(read(''), { timeoutMs: 5000, consistency: 'linearizable' });
+  assert.deepEqual(read(''), { timeoutMs: 5000, mayForward: true, request, consistency: 'linearizable' });
   assert.deepEqual(read('consistency=serializable'), {
     timeoutMs: 5000,
     mayForward: true,
+    request,
     consistency: 'serializable',
   });
   assert.equal(read('forward=false').mayForward, false);

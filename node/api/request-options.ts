@@ -1,36 +1,33 @@
 /** The options of a request: timeout, consistency, forwarding, idempotency. */
+
 import { createHash } from 'node:crypto';
+import type { ClientRequest } from '../admission/client-request.ts';
 import type { ReadOptions, RequestOptions, WriteOptions } from '../server/types.ts';
 import { invalid } from './errors.ts';
 import type { ApiLimits } from './limits.ts';
-import { emptyQuery, type Query } from './query.ts';
+import type { Query } from './query.ts';
 
 export const requestParameters: readonly string[] = ['timeout', 'forward'];
 export const readParameters: readonly string[] = [...requestParameters, 'consistency'];
 
-/** Preallocated defaults for the common case of a request without options. */
-export type OptionDefaults = { readonly request: RequestOptions; readonly read: ReadOptions };
+/** The part of an exchange that these functions need. */
+type Bounds = { readonly api: { readonly limits: ApiLimits }; readonly clientRequest: ClientRequest };
 
-/** The part of the API's context that these functions need. */
-type Bounds = { readonly limits: ApiLimits; readonly defaults: OptionDefaults };
-
-export function optionDefaults(limits: ApiLimits): OptionDefaults {
-  const timeoutMs = limits.requestTimeoutMs;
-  return { request: { timeoutMs }, read: { timeoutMs, consistency: 'linearizable' } };
+export function requestOptions(
+  query: Query,
+  { api, clientRequest: request }: Bounds,
+): Required<Pick<RequestOptions, 'timeoutMs' | 'mayForward' | 'request'>> {
+  request.maxQueuedMs = parseTimeoutMs(query, api.limits);
+  return { timeoutMs: request.maxQueuedMs, mayForward: query.flag('forward', true), request };
 }
 
-export function requestOptions(query: Query, { limits, defaults }: Bounds): RequestOptions {
-  if (query === emptyQuery) return defaults.request;
-  return { timeoutMs: timeoutMs(query, limits), mayForward: query.flag('forward', true) };
-}
-
-export function readOptions(query: Query, { limits, defaults }: Bounds): ReadOptions {
-  if (query === emptyQuery) return defaults.read;
+export function readOptions(query: Query, bounds: Bounds): ReadOptions {
   const consistency = query.text('consistency') ?? 'linearizable';
   if (consistency !== 'linearizable' && consistency !== 'serializable') {
     throw invalid(`'consistency' is '${consistency}'; it must be linearizable or serializable`);
   }
-  return { timeoutMs: timeoutMs(query, limits), mayForward: query.flag('forward', true), consistency };
+  const { timeoutMs, mayForward, request } = requestOptions(query, bounds);
+  return { timeoutMs, mayForward, request, consistency };
 }
 
 /** The parts of a request that its idempotency key covers. Timeout and forwarding are excluded. */
@@ -67,7 +64,7 @@ function fingerprintOf({ method, path, query, ifMatch, ifNoneMatch, body }: Requ
 }
 
 /** Parses a timeout in seconds, with an optional fraction. Also accepts units, as in `500ms` and `5s`. */
-function timeoutMs(query: Query, limits: ApiLimits): number {
+function parseTimeoutMs(query: Query, limits: ApiLimits): number {
   const text = query.text('timeout');
   if (text === null) return limits.requestTimeoutMs;
   const match = /^(\d{1,9}(?:\.\d{1,9})?)(ms|s)?$/.exec(text);

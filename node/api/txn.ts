@@ -48,7 +48,7 @@ async function proposeOrRead(
     return propose(exchange, command, query, body);
   }
   const result = await exchange.member.read(command, {
-    ...requestOptions(query, api),
+    ...requestOptions(query, exchange),
     consistency: 'linearizable',
     isWanted: () => !response.destroyed,
   });

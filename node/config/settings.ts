@@ -158,6 +158,12 @@ const shape = {
       'out of its Services.',
   }),
 
+  memoryLimitBytes: maybe(sizeBytes('128MiB', '16TiB'), 'Limits', 'memory-limit', {
+    placeholder: 'SIZE',
+    help:
+      "Memory that the member may use. Defaults to the container's limit. It determines the memory budget for " +
+      'clients and, unless it is set in a configuration file, the heap size.',
+  }),
   maxRequestBytes: always(sizeBytes('1KiB', '64MiB'), 'Limits', 'max-request-size', '1.5MiB', {
     placeholder: 'SIZE',
     help: 'Maximum size of a value or transaction. Larger requests fail with HTTP 413.',

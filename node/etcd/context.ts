@@ -18,7 +18,6 @@ export type EtcdLimits = {
   readonly requestTimeoutMs: number;
   readonly electionTimeoutMs: number;
   readonly maxCalls: number;
-  readonly maxBufferedBytes: number;
   /** Interval between progress notifications on an idle watch that requested them. */
   readonly watchProgressIntervalMs: number;
   /** How long a client may stall while reading a snapshot. */
@@ -35,12 +34,9 @@ export type EtcdPolicies = {
 /** The name of the health check that fails while the backend quota's NOSPACE alarm is active. */
 export const QUOTA_CHECK = 'backend_quota';
 
-const mebibyte = 1024 * 1024;
-
 /** Limits that are not configurable. */
 export const fixedLimits = {
   maxCalls: 20_000,
-  maxBufferedBytes: 128 * mebibyte,
   maxStallMs: 5 * 60_000,
 } as const satisfies Partial<EtcdLimits>;
 

@@ -1,5 +1,7 @@
 /** Maps errors to etcd's status codes and messages. Clients match on both. */
+
 import type { ApiErrorCode } from '../../client/types.ts';
+import { LimitError } from '../admission/limit-error.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
@@ -138,7 +140,13 @@ function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   return new GrpcError(words.userEmpty[0], text);
 }
 
-export function requestErrorOf({ code, message }: RequestError, call: Call): GrpcError {
+export function requestErrorOf(error: RequestError, call: Call): GrpcError {
+  const { code, message } = error;
+  if (error instanceof LimitError) {
+    return code === 'overloaded'
+      ? new GrpcError(Code.Unavailable, `${etcdText('overloaded')}: ${message}`)
+      : new GrpcError(Code.ResourceExhausted, `etcdserver: ${message}`);
+  }
   if (code === 'unauthenticated' && call.token === undefined) return userEmpty(call);
   const gaveUp = code === 'timeout' || code === 'outcome_unknown' || code === 'no_leader';
   return gaveUp && call.isPastDeadline ? deadlineExceeded() : errorOfCode(code, message);

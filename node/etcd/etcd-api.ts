@@ -41,10 +41,10 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
   };
   const grpc = new GrpcServer({
     methods,
+    admission: member.admission,
     limits: {
       maxMessageBytes: limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
       maxCalls: limits.maxCalls,
-      maxBufferedBytes: limits.maxBufferedBytes,
       maxTimeoutMs: limits.requestTimeoutMs,
     },
     before,

@@ -148,7 +148,7 @@ test('a draining member sends its clients elsewhere and finishes their requests'
 });
 
 test('one connection supports thousands of concurrent requests', async (t) => {
-  const { client, member } = await startTestEtcd(t);
+  const { client, member } = await startTestEtcd(t, {}, { budgetBytes: 64 << 20 });
   const count = 2500;
   const { promise, resolve } = Promise.withResolvers<void>();
   const range = member.range.bind(member);

@@ -5,7 +5,9 @@
  *     const connection = new Connection(socket, { onStream: (stream) => receiver, onClose, … });
  */
 import type { Socket } from 'node:net';
-import type { BufferedResponse, ResponseBudget } from '../server/response-budget.ts';
+import type { Admission } from '../admission/admission.ts';
+import type { Client } from '../admission/client.ts';
+import { Transfer } from '../admission/transfer.ts';
 import { AbuseLimits } from './abuse-limits.ts';
 import { ConnectionError, StreamError } from './errors.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
@@ -29,8 +31,7 @@ export type ConnectionOptions = {
   readonly onStream: (stream: Stream) => Receiver | null;
   readonly onClose: (connection: Connection) => void;
   readonly flushScheduler: FlushScheduler;
-  /** The memory limit for buffered responses, shared by all connections. */
-  readonly responseBudget: ResponseBudget;
+  readonly admission: Admission;
   readonly maxStreams?: number | null;
   readonly settingsTimeoutMs?: number;
 };
@@ -39,8 +40,8 @@ const MAX_STREAMS = 20_000;
 const CONNECTION_WINDOW_BYTES = 4 << 20;
 /** Maximum size of a request's headers, both decoded and encoded. */
 const MAX_HEADER_LIST_BYTES = 64 * 1024;
-/** Maximum response bytes queued for one client. Above it, new streams are refused. */
-const MAX_WAITING_BYTES = 256 << 20;
+/** After this many frames, other connections get their turn. Node would otherwise read up to 2 MiB of requests at once. */
+const FRAMES_PER_TURN = 512;
 /** Maximum output, such as ping acknowledgements, buffered for a client that does not read. */
 const MAX_BLOCKED_BYTES = 64 * 1024;
 const SETTINGS_TIMEOUT_MS = 10_000;
@@ -56,6 +57,7 @@ const TOO_LARGE = encodeHeaders([[':status', '431']]);
 
 export class Connection implements StreamOwner {
   readonly socket: Socket;
+  readonly client: Client;
   mustAnswerPings = true;
   readonly #options: ConnectionOptions;
   readonly #maxStreams: number;
@@ -78,8 +80,10 @@ export class Connection implements StreamOwner {
     this.socket = socket;
     this.#options = options;
     this.#maxStreams = Math.min(options.maxStreams ?? MAX_STREAMS, MAX_STREAMS);
-    const hold = (stream: Stream, bytes: number): BufferedResponse =>
-      options.responseBudget.hold(bytes, () => this.#abortStream(stream), { isWhole: false });
+    const { clients, memory } = options.admission;
+    this.client = clients.of(socket);
+    const hold = (stream: Stream): Transfer =>
+      new Transfer(memory, this.client, 'response', () => this.#abortStream(stream));
     this.#sender = new Sender(socket, options.flushScheduler, (stream) => this.#finished(stream), hold);
     this.#abuse = new AbuseLimits(this.#sender);
     this.#timer = setTimeout(() => this.#settingsTimeout(), options.settingsTimeoutMs ?? SETTINGS_TIMEOUT_MS).unref();
@@ -149,16 +153,23 @@ export class Connection implements StreamOwner {
 
   #received(chunk: Buffer): void {
     if (this.#isOver) return;
+    let frames = 0;
     try {
       this.#reader.push(this.#preface.isWhole ? chunk : this.#preface.strip(chunk));
       for (let frame = this.#reader.next(); frame !== null && !this.#isOver; frame = this.#reader.next()) {
         this.#take(frame);
+        frames += 1;
       }
     } catch (error) {
       this.#fail(error);
     }
     // Do not buffer responses without limit for a client that sends but does not read (CVE-2019-9512, -9515).
-    if (this.#sender.isBlocked && this.#sender.output.bytes > MAX_BLOCKED_BYTES) this.socket.pause();
+    if (this.#sender.isBlocked && this.#sender.output.bytes > MAX_BLOCKED_BYTES) {
+      this.socket.pause();
+    } else if (frames > FRAMES_PER_TURN) {
+      this.socket.pause();
+      setImmediate(() => this.socket.resume());
+    }
   }
 
   #take(frame: Frame): void {
@@ -295,7 +306,7 @@ export class Connection implements StreamOwner {
     if (head === 'Malformed' || dependency === streamId) {
       throw new StreamError(ErrorCode.ProtocolError, 'malformed request');
     }
-    if (this.#streams.size >= this.#maxStreams || this.#sender.waitingBytes > MAX_WAITING_BYTES) {
+    if (this.#streams.size >= this.#maxStreams) {
       throw new StreamError(ErrorCode.RefusedStream, 'too many streams');
     }
     const opened = new Stream(streamId, head, this, this.#sender.streamWindow);
@@ -425,7 +436,7 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Aborts a stream to free memory, when the response budget is exhausted and the client is not reading. Sends the
+   * Aborts a stream to free memory, when the memory budget is spent and the client is not reading. Sends the
    * stream's error trailers if it has any, and otherwise resets it. Trailers can still be sent, because they bypass
    * flow control. Unlike a reset, trailers can say that the client was not at fault and that the request may have been
    * executed (section 8.7).

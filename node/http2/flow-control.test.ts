@@ -1,7 +1,8 @@
 /** Flow control in both directions (RFC 9113, section 5.2). */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { ResponseBudget } from '../server/response-budget.ts';
+import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
+import { systemClock } from '../server/clock.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import { ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
 import { encodeSettings } from './settings.ts';
@@ -179,11 +180,11 @@ test('a paused stream gets no window updates while the connection does, and exce
 
 test('unread responses share one budget across connections, and are aborted when it is exhausted', async (t) => {
   let nowMs = 0;
-  const responseBudget = new ResponseBudget(() => nowMs, 300 * KIB);
+  const admission = testAdmission({ budgetBytes: 300 * KIB }, { ...systemClock, nowMs: () => nowMs });
   const onStream = answering(200 * KIB, (stream) => {
     stream.aborted = encodeHeaders([['why', 'no room']]);
   });
-  const server = await serve(t, { onStream, responseBudget });
+  const server = await serve(t, { onStream, admission });
   const [left, read] = [
     await RawClient.connect(t, server, windowOf(0)),
     await RawClient.connect(t, server, windowOf(0)),
@@ -192,38 +193,34 @@ test('unread responses share one budget across connections, and are aborted when
   read.request(1);
   await left.settled();
   await read.settled();
-  assert.equal(responseBudget.bytes, 400 * KIB);
+  assert.equal(admission.memory.usedBytes, 400 * KIB);
   nowMs = 5010;
   // A client that reads gets more time.
   read.send(WindowUpdate, 0, 1, uint32(50 * KIB));
   await read.settled();
-  assert.equal(responseBudget.bytes, 400 * KIB, 'a single buffer counts in full until it is completely sent');
-  responseBudget.assertCapacity();
-  assert.equal(responseBudget.bytes, 200 * KIB);
+  assert.equal(admission.memory.usedBytes, 400 * KIB, 'a single buffer counts in full until it is completely sent');
+  admission.memory.reserve(testClient(admission), 'request').tryAdd(1000 * KIB);
+  assert.equal(admission.memory.usedBytes, 200 * KIB);
   const trailers = await left.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
   assert.ok(trailers.payload.includes('no room'));
   left.request(3);
   await left.settled();
-  assert.equal(responseBudget.bytes, 400 * KIB);
+  assert.equal(admission.memory.usedBytes, 400 * KIB);
   left.socket.destroy();
   read.send(WindowUpdate, 0, 1, uint32(150 * KIB));
   read.send(WindowUpdate, 0, 0, uint32(150 * KIB));
   await read.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
-  while (responseBudget.bytes > 0) await read.settled();
+  while (admission.memory.usedBytes > 0) await read.settled();
 });
 
 test('an aborted response without status trailers is reset, so that it does not look complete', async (t) => {
   let nowMs = 0;
-  const responseBudget = new ResponseBudget(() => nowMs, 100 * KIB);
-  const client = await RawClient.connect(
-    t,
-    await serve(t, { onStream: answering(200 * KIB), responseBudget }),
-    windowOf(0),
-  );
+  const admission = testAdmission({ budgetBytes: 100 * KIB }, { ...systemClock, nowMs: () => nowMs });
+  const client = await RawClient.connect(t, await serve(t, { onStream: answering(200 * KIB), admission }), windowOf(0));
   client.request(1);
   await client.settled();
   nowMs = 5010;
-  responseBudget.assertCapacity();
+  admission.memory.reserve(testClient(admission), 'request').tryAdd(1000 * KIB);
   const reset = await client.next(({ type }) => type === RstStream);
   assert.equal(reset.streamId, 1);
 });

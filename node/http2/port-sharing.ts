@@ -2,7 +2,7 @@
  * Serves HTTP/1.1 and HTTP/2 on one port, as etcd does. The protocol is detected from the first bytes in plaintext, and
  * from the client's first ALPN choice with TLS.
  */
-import type { Server } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -30,8 +30,13 @@ export const alpnOptions = {
 const carriers = new WeakMap<Duplex, Socket>();
 
 /** The client's network connection for a request, regardless of protocol. */
-export function clientConnectionOf({ socket }: { readonly socket: unknown }): unknown {
+export function clientConnectionOf<S>({ socket }: { readonly socket: S }): S | Socket {
   return carriers.get(socket as Duplex) ?? socket;
+}
+
+/** The memory of a request without its body. Over HTTP/2, that includes both ends of its in-memory connection. */
+export function requestOverheadBytes({ socket, url }: IncomingMessage): number {
+  return (carriers.has(socket) ? 24 << 10 : 4 << 10) + url!.length;
 }
 
 /** Connections whose protocol has not been detected yet. */

@@ -3,8 +3,7 @@
  * flow control (RFC 9113, section 5.2) and socket backpressure. Waiting streams are served round-robin, one frame each.
  */
 import type { Socket } from 'node:net';
-import type { BufferedResponse } from '../server/response-budget.ts';
-import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
+import { LARGE_RESPONSE_BYTES, type Transfer } from '../admission/transfer.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
 import { TABLE_SIZE_ZERO } from './hpack/encode.ts';
 import { Output } from './output.ts';
@@ -34,10 +33,8 @@ export class Sender {
   readonly #flushScheduler: FlushScheduler;
   /** Called when a stream has been completely sent. */
   readonly #onFinished: (stream: Stream) => void;
-  /**
-   * Counts a slow client's buffered response toward the response budget, the memory limit that all connections share.
-   */
-  readonly #hold: (stream: Stream, bytes: number) => BufferedResponse;
+  /** Counts a slow client's buffered response toward the memory budget. */
+  readonly #hold: (stream: Stream) => Transfer;
   #window = DEFAULT_WINDOW_BYTES;
   #streamWindow = DEFAULT_WINDOW_BYTES;
   /** Streams with queued data and an open stream window. */
@@ -51,7 +48,7 @@ export class Sender {
     socket: Socket,
     flushScheduler: FlushScheduler,
     onFinished: (stream: Stream) => void,
-    hold: (stream: Stream, bytes: number) => BufferedResponse,
+    hold: (stream: Stream) => Transfer,
   ) {
     this.#socket = socket;
     this.#flushScheduler = flushScheduler;
@@ -62,11 +59,6 @@ export class Sender {
   /** The initial send window of a new stream. */
   get streamWindow(): number {
     return this.#streamWindow;
-  }
-
-  /** Bytes queued across all streams, waiting for flow control or the socket. */
-  get waitingBytes(): number {
-    return this.#waitingBytes;
   }
 
   /** The total number of `CHUNK_BYTES` blocks of data sent. Each DATA frame counts as at least one. */
@@ -149,10 +141,11 @@ export class Sender {
     } else {
       stream.hold(chunk);
       this.#waitingBytes += length;
-      if (stream.held !== null) stream.held.add(length);
-      // Small responses also count toward the budget when many are queued on one connection.
-      else if (this.#waitingBytes > LARGE_RESPONSE_BYTES) stream.held = this.#hold(stream, stream.waiting.heldBytes);
       if (stream.sendWindow > 0) this.#ready.add(stream);
+      // Small responses also count toward the budget when many are queued on one connection.
+      if (this.#waitingBytes > LARGE_RESPONSE_BYTES) stream.held ??= this.#hold(stream);
+      // This comes last, because it may abort the stream.
+      stream.held?.resize(stream.waiting.heldBytes);
     }
     this.schedule();
   }
@@ -209,10 +202,11 @@ export class Sender {
       if (this.#window <= 0 || this.output.bytes >= MAX_WRITE_BYTES) return;
       this.#ready.delete(stream);
       const room = Math.min(DEFAULT_MAX_FRAME_BYTES, stream.sendWindow, this.#window);
-      const heldBytes = stream.waiting.heldBytes;
       const chunk = stream.waiting.take(room);
       this.#waitingBytes -= chunk.length;
-      stream.held?.took(chunk.length, heldBytes - stream.waiting.heldBytes);
+      // Streams that share a connection share its pace.
+      stream.held?.advance(chunk.length * (this.#ready.size + 1));
+      stream.held?.resize(stream.waiting.heldBytes);
       this.#frame(stream, chunk);
       if (stream.waiting.bytes > 0) {
         if (stream.sendWindow > 0) this.#ready.add(stream);
@@ -226,7 +220,7 @@ export class Sender {
   }
 
   #release(stream: Stream): void {
-    stream.held?.end();
+    stream.held?.resize(0);
     stream.held = null;
   }
 

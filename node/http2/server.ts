@@ -2,11 +2,11 @@
  * Serves HTTP/2 on connections accepted by port-sharing.ts. A service such as gRPC handles its own requests, and all
  * others go to the HTTP/1.1 server (http1-bridge.ts).
  *
- *     const server = new Http2Server({ service, responseBudget, isDraining, limits: http2Limits });
+ *     const server = new Http2Server({ service, admission, isDraining, limits: http2Limits });
  *     server.accept(socket, http1);
  */
 import type { Socket } from 'node:net';
-import type { ResponseBudget } from '../server/response-budget.ts';
+import type { Admission } from '../admission/admission.ts';
 import { Connection } from './connection.ts';
 import { StreamError } from './errors.ts';
 import { FlushScheduler } from './flush-scheduler.ts';
@@ -43,8 +43,7 @@ export type Http2Service = {
 
 export type Http2ServerOptions = {
   readonly service: Http2Service;
-  /** The memory limit for responses that clients have not read yet. */
-  readonly responseBudget: ResponseBudget;
+  readonly admission: Admission;
   /**
    * Whether the member is shutting down. Responses from the HTTP/1.1 server then close their connection, so that
    * clients move to another member.
@@ -69,12 +68,12 @@ export class Http2Server implements Http2Acceptor {
   }
 
   accept(socket: Socket, http1: Http1Server): void {
-    const { service, responseBudget, limits } = this.#options;
+    const { service, admission, limits } = this.#options;
     const connection = new Connection(socket, {
       onStream: (stream) => (service.takes(stream.head) ? service.serve(stream) : this.#serveAsHttp1(stream, http1)),
       onClose: () => this.#connections.delete(connection),
       flushScheduler: this.#flushScheduler,
-      responseBudget,
+      admission,
       maxStreams: limits.maxStreams,
     });
     this.#connections.add(connection);

@@ -1,6 +1,7 @@
 /** One request and its response (RFC 9113, section 5), as seen by the handler. */
 import type { Socket } from 'node:net';
-import type { BufferedResponse } from '../server/response-budget.ts';
+import type { Client } from '../admission/client.ts';
+import type { Transfer } from '../admission/transfer.ts';
 import { ReceiveWindow } from './receive-window.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
@@ -17,6 +18,7 @@ export type Receiver = {
 /** The part of the connection that a stream uses. */
 export type StreamOwner = {
   readonly socket: Socket;
+  readonly client: Client;
   /** Whether a client that does not acknowledge a ping is considered dead. Otherwise only TCP detects that. */
   mustAnswerPings: boolean;
   sendHeaders(stream: Stream, block: Buffer): void;
@@ -60,8 +62,8 @@ export class Stream {
   sendWindow: number;
   /** Data waiting to be sent. Most streams never wait, and share one empty queue until `hold` is called. */
   waiting: SendQueue = EMPTY_QUEUE;
-  /** Once the queued data is large, this counts it toward the member's memory limit for unsent responses. */
-  held: BufferedResponse | null = null;
+  /** Once the queued data is large, this counts it toward the member's memory budget. */
+  held: Transfer | null = null;
   /** Trailers to send after the queued data. */
   trailers: Buffer | null = null;
 

@@ -15,12 +15,19 @@ export interface Clock {
   soon(callback: () => void): void;
 }
 
+/** Node fires a timer with a longer delay immediately. */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
   after: (delayMs, callback) => {
-    const timer = setTimeout(callback, delayMs);
-    timer.unref();
+    let timer: NodeJS.Timeout;
+    const wait = (leftMs: number): void => {
+      const next = leftMs > LONGEST_TIMER_MS ? () => wait(leftMs - LONGEST_TIMER_MS) : callback;
+      timer = setTimeout(next, Math.min(leftMs, LONGEST_TIMER_MS)).unref();
+    };
+    wait(delayMs);
     return { cancel: () => clearTimeout(timer) };
   },
   soon: (callback) => void setImmediate(callback),

@@ -3,7 +3,9 @@
  * call: to the store, directly or after a ReadIndex round, through the log, or to the leader. See lifecycle.ts for
  * state transitions.
  */
+
 import type { ApiReadiness } from '../../client/types.ts';
+import { Admission } from '../admission/admission.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf, mayHaveLargeResult } from '../store/commands.ts';
@@ -74,6 +76,7 @@ export type MemberCounts = StoreStats & {
 const NO_STORE: StoreStats = { keyCount: 0, leaseCount: 0, answerCount: 0, watcherCount: 0, unsyncedWatcherCount: 0 };
 
 export class LocalMember implements Member {
+  readonly admission: Admission;
   readonly responseBudget: ResponseBudget;
   readonly #with: LifecycleDependencies;
   readonly #startedMs: number;
@@ -95,9 +98,10 @@ export class LocalMember implements Member {
   private constructor(dependencies: LifecycleDependencies) {
     this.#with = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
+    this.admission = new Admission(dependencies.options.admission, dependencies.clock);
     this.responseBudget = new ResponseBudget(
       () => dependencies.clock.nowMs(),
-      dependencies.options.limits.maxBufferedResponseBytes,
+      dependencies.options.admission.budgetBytes,
     );
     this.#rangeReads = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.ensureCapacity());
     const { backendQuotaBytes } = dependencies.options.limits;

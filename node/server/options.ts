@@ -1,5 +1,6 @@
 /** The options of a member, which `node/config` derives from the user's settings. */
 
+import type { AdmissionLimits } from '../admission/admission-limits.ts';
 import type { BlockSizes } from '../store/rows/key-blocks.ts';
 import type { CacheLimits } from '../store/rows/version-cache.ts';
 import type { BatchLimits } from '../store/watch/queued-batch.ts';
@@ -49,13 +50,12 @@ export type MemberOptions = {
     readonly blockSizes?: BlockSizes | undefined;
     /** The number of keys above which a delete runs in steps. Defaults to the store's value. */
     readonly maxHeldEvents?: number | undefined;
-    /** The maximum size of the responses that wait for clients to read them, across all connections. */
-    readonly maxBufferedResponseBytes: number;
     readonly minFreeBytes: number;
     readonly resumeFreeBytes: number;
     /** The size at which this member raises the NOSPACE alarm (writes/backend-quota.ts), or null for no quota. */
     readonly backendQuotaBytes: number | null;
   };
+  readonly admission: AdmissionLimits;
   readonly autoCompaction: CompactionPolicy;
   /** The interval between comparisons of all keys on all members. */
   readonly scrubIntervalMs: number;

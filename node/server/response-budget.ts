@@ -5,8 +5,6 @@
  */
 import { RequestError } from './request-error.ts';
 
-/** Smaller responses are not tracked individually. Larger ones count until their last byte has been sent. */
-export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 /**
  * A response is never aborted if its client starts reading within this time and then reads at least 1 MiB per second.
  */

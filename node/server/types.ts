@@ -2,7 +2,10 @@
  * The member interface that `api/` uses for both HTTP and gRPC: every call that a client can cause, in the store's
  * types.
  */
+
 import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/types.ts';
+import type { Admission } from '../admission/admission.ts';
+import type { ClientRequest } from '../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import type { AuthState } from '../store/auth/state.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
@@ -29,6 +32,8 @@ import type { ResponseBudget } from './response-budget.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 
 export type RequestOptions = {
+  /** The client request that the work is charged to. Absent for the member's own work. */
+  readonly request?: ClientRequest | undefined;
   /** The time limit for the whole request from now, including the wait for a leader, the quorum and the apply. */
   readonly timeoutMs: number;
   /**
@@ -88,6 +93,7 @@ export type InitialSnapshot = {
 };
 
 export interface Member {
+  readonly admission: Admission;
   /** The budget for buffered responses. Code that sends a large response must register it here. */
   readonly responseBudget: ResponseBudget;
   status(): Promise<MemberStatus>;

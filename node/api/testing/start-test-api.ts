@@ -29,6 +29,7 @@ export type TestApi = {
 export type TestApiOptions = Partial<Omit<HttpApiOptions, 'limits'>> & {
   readonly limits?: Partial<ApiLimits>;
   readonly store?: Partial<StoreOptions>;
+  readonly budgetBytes?: number;
   readonly tls?: ServerTls;
   readonly http2?: (member: StoreMember) => Http2Acceptor;
   /** Wraps the API to intercept requests. Called after `http2`. */
@@ -36,8 +37,8 @@ export type TestApiOptions = Partial<Omit<HttpApiOptions, 'limits'>> & {
 };
 
 export async function startTestApi(t: TestContext, options: TestApiOptions = {}): Promise<TestApi> {
-  const { limits, store, tls = null, http2, before = (one) => one, ...rest } = options;
-  const member = await StoreMember.open(store);
+  const { limits, store, budgetBytes, tls = null, http2, before = (one) => one, ...rest } = options;
+  const member = await StoreMember.open(store, budgetBytes);
   const observed: string[] = [];
   const logged: { fields: Record<string, unknown>; event: string }[] = [];
   const api = createHttpApi({

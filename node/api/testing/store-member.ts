@@ -1,7 +1,11 @@
 /** A member without Raft for API tests: the real store on an in-memory engine, with fault injection. */
+
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { ApiReadiness } from '../../../client/types.ts';
+import type { Admission } from '../../admission/admission.ts';
+import { testAdmission } from '../../admission/testing/test-admission.ts';
+import { systemClock } from '../../server/clock.ts';
 import {
   type MemberStatus,
   type ParkedStatus,
@@ -37,8 +41,9 @@ const clusterId = '00000000000000c1';
 
 export class StoreMember implements Member {
   readonly store: Store;
-  /** The clock used by `responseBudget`. */
+  /** How far the clock of `admission` is ahead. */
   nowMs = 0;
+  readonly admission: Admission;
   readonly responseBudget: ResponseBudget = new ResponseBudget(() => this.nowMs, 8_000_000);
   /** The calls received, with their arguments. */
   readonly calls: [string, unknown][] = [];
@@ -68,15 +73,21 @@ export class StoreMember implements Member {
   readonly #engine: MemoryEngine;
   readonly #guard = new QuotaGuard();
 
-  private constructor(store: Store, engine: MemoryEngine) {
+  private constructor(store: Store, engine: MemoryEngine, budgetBytes: number) {
+    const clock = { ...systemClock, nowMs: () => performance.now() + this.nowMs };
+    this.admission = testAdmission({ budgetBytes, maxOversizedBytes: 128 << 20 }, clock);
     this.store = store;
     this.#engine = engine;
   }
 
-  static async open(options: Partial<StoreOptions> = {}): Promise<StoreMember> {
+  static async open(options: Partial<StoreOptions> = {}, budgetBytes = 8_000_000): Promise<StoreMember> {
     const engine = new MemoryEngine();
     await engine.write(bootstrapRows({ clusterId, format: 3, membership: initialMembership }));
-    return new StoreMember(await Store.open(engine, { maxQueuedBytesPerWatch: 1 << 20, ...options }), engine);
+    return new StoreMember(
+      await Store.open(engine, { maxQueuedBytesPerWatch: 1 << 20, ...options }),
+      engine,
+      budgetBytes,
+    );
   }
 
   emit(event: MemberEvent): void {

@@ -5,14 +5,16 @@
  *     if (!gateway.serve(request, response)) api.listener(request, response);
  */
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
-import type { ResponseBudget } from '../../server/response-budget.ts';
-import { LARGE_RESPONSE_BYTES } from '../../server/response-budget.ts';
+import { SharedLimit } from '../../admission/shared-limit.ts';
+import { Transfer } from '../../admission/transfer.ts';
+import { Http1Output } from '../../http2/http1-output.ts';
+import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 import { documentText } from '../../utf8.ts';
 import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
 import { Call, type Metadata } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
-import { Code, GrpcError } from '../grpc/status.ts';
+import { Code, codeName, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
 import { httpStatusOf } from './http-status.ts';
 import { parseDocuments } from './json-documents.ts';
@@ -45,14 +47,16 @@ const MAX_JOINED_BYTES = 4 << 20;
  */
 const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
 
+const JSON_HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
+
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #open = new Set<ServerResponse>();
-  #calls = 0;
-  #bufferedBytes = 0;
+  readonly #calls: SharedLimit;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
+    this.#calls = new SharedLimit('calls', options.etcd.limits.maxCalls);
   }
 
   /** Serves a request. Returns false if it is not for the gateway, which includes OPTIONS on any path. */
@@ -106,18 +110,30 @@ export class Gateway {
     if (request.method !== 'POST') return fail(response, 405, Code.Unimplemented, 'Method Not Allowed');
     const timeoutMs = parseTimeout(request.headers['grpc-timeout'] as string | undefined);
     if (Number.isNaN(timeoutMs)) return fail(response, 400, Code.InvalidArgument, 'malformed grpc-timeout');
-    const call = new Call(route.method, metadataOf(request.headers), response, timeoutMs, etcd.limits.requestTimeoutMs);
+    const { admission } = etcd.member;
+    const client = admission.clients.of(clientConnectionOf(request));
+    const call = new Call(
+      admission.begin(client, route.method),
+      metadataOf(request.headers),
+      response,
+      timeoutMs,
+      etcd.limits.requestTimeoutMs,
+    );
     this.#options.onStart?.(route.method);
-    this.#calls += 1;
+    call.request.isStream = method.kind !== 'Unary';
+    this.#calls.add(client, 1);
     response.once('close', () => {
-      this.#calls -= 1;
+      this.#calls.add(client, -1);
+      call.request.end('Canceled');
     });
     let code: Code = Code.Ok;
     try {
       assertSameOrigin(request.headers);
-      if (this.#calls > etcd.limits.maxCalls) throw etcdError('tooManyRequests');
-      const documents = await this.#read(request, response);
-      const messages = documents.map((document) => encodeJson(route.request, document));
+      if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests');
+      call.request.hold(requestOverheadBytes(request));
+      const messages = (await this.#read(request, response, call)).map((document) =>
+        encodeJson(route.request, document),
+      );
       before(call, method.kind);
       await this.#run(method, route, messages, call, response);
     } catch (error) {
@@ -131,6 +147,7 @@ export class Gateway {
       else send(response, httpStatusOf(refusal.code), errorBody(refusal));
     } finally {
       this.#open.delete(response);
+      call.request.end(codeName(code));
       observe(route.method, code, (performance.now() - call.startedMs) / 1000);
     }
   }
@@ -146,11 +163,16 @@ export class Gateway {
     // Converting a message to JSON blocks the event loop, so limit its size.
     call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, this.#options.etcd.limits.maxRequestBytes * 2);
     const toJson = (frame: Buffer): object => decodeToJson(route.response, frame.subarray(FRAME_HEAD_BYTES));
+    const output = new Http1Output(response, this.#options.etcd.member.admission.memory, call.request.client);
     if (method.kind === 'Unary') {
       const frame = await method.run(first, call);
-      return response.destroyed
-        ? undefined
-        : send(response, 200, toJson(frame), this.#options.etcd.member.responseBudget);
+      if (response.destroyed) return;
+      const body = Buffer.from(JSON.stringify(toJson(frame)));
+      call.request.responseBytes = body.length;
+      // The response takes over the request's memory.
+      call.request.end(codeName(Code.Ok));
+      response.writeHead(200, JSON_HEADERS);
+      return void output.end([body]);
     }
     this.#open.add(response);
     const { signal } = call;
@@ -160,17 +182,9 @@ export class Gateway {
       // compress.
       const headers = { 'content-type': 'application/json', 'cache-control': 'no-transform' };
       if (!response.headersSent) response.writeHead(200, headers);
-      if (response.write(line({ result: toJson(more.length === 0 ? frame : Buffer.concat([frame, ...more])) })))
-        return undefined;
-      return new Promise((resolve) => {
-        const done = (): void => {
-          response.off('drain', done);
-          response.off('close', done);
-          resolve();
-        };
-        response.on('drain', done);
-        response.on('close', done);
-      });
+      const text = line({ result: toJson(more.length === 0 ? frame : Buffer.concat([frame, ...more])) });
+      call.request.responseBytes += text.length;
+      return output.write(text);
     };
     if (method.kind === 'ServerStream') await method.run(first, call, sendOne);
     else if (method.kind === 'AnswerEach') {
@@ -183,22 +197,25 @@ export class Gateway {
   }
 
   /** Reads the JSON documents of a request body, up to the size limit. */
-  async #read(request: IncomingMessage, response: ServerResponse): Promise<unknown[]> {
+  async #read(request: IncomingMessage, response: ServerResponse, call: Call): Promise<unknown[]> {
     if (request.headers.expect !== undefined) response.writeContinue();
-    const { maxRequestBytes, maxBufferedBytes } = this.#options.etcd.limits;
+    const { limits, member } = this.#options.etcd;
+    const transfer = new Transfer(member.admission.memory, call.request.client, 'request', () => request.destroy());
     const chunks: Buffer[] = [];
     let bytes = 0;
     try {
       for await (const chunk of request as AsyncIterable<Buffer>) {
         chunks.push(chunk);
         bytes += chunk.length;
-        this.#bufferedBytes += chunk.length;
-        if (bytes > maxRequestBytes * JSON_OVERHEAD) throw etcdError('requestTooLarge');
-        if (this.#bufferedBytes > maxBufferedBytes) throw etcdError('tooManyRequests');
+        if (bytes > limits.maxRequestBytes * JSON_OVERHEAD) throw etcdError('requestTooLarge');
+        transfer.advance(chunk.length);
+        transfer.resize(bytes);
       }
     } finally {
-      this.#bufferedBytes -= bytes;
+      transfer.resize(0);
     }
+    call.request.requestBytes = bytes;
+    call.request.hold(bytes);
     try {
       return parseDocuments(documentText(Buffer.concat(chunks), 'the request body'));
     } catch (error) {
@@ -221,16 +238,10 @@ function fail(response: ServerResponse, status: number, code: Code, message: str
   send(response, status, errorBody(new GrpcError(code, message)));
 }
 
-function send(response: ServerResponse, status: number, body: object, responseBudget?: ResponseBudget): void {
+function send(response: ServerResponse, status: number, body: object): void {
   if (response.destroyed) return;
-  response.writeHead(status, { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' });
-  const text = JSON.stringify(body);
-  response.end(text);
-  if (responseBudget === undefined || text.length <= LARGE_RESPONSE_BYTES || response.closed) return;
-  // Destroy the connection, not just the response. A queued response to a pipelined request has no socket yet, so its
-  // buffered data would not be freed.
-  const held = responseBudget.hold(text.length, () => response.req.socket.destroy(), { isWhole: true });
-  response.once('close', () => held.end());
+  response.writeHead(status, JSON_HEADERS);
+  response.end(JSON.stringify(body));
 }
 
 function line(body: object): string {

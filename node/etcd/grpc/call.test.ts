@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { OutgoingHttpHeaders } from 'node:http2';
 import test, { type TestContext } from 'node:test';
+import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { startTestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
-import type { StoreMember } from '../../api/testing/store-member.ts';
 import { Http2Server, http2Limits } from '../../http2/server.ts';
 import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../transport/tls.ts';
@@ -19,12 +19,13 @@ const types = ['etcdserverpb.StatusRequest', 'etcdserverpb.StatusResponse'] as c
 async function startLooking(t: TestContext, look: (call: Call) => Promise<void>, options: TestApiOptions = {}) {
   const nothing = (): null => null;
   const observed: [path: string, code: number, seconds: number][] = [];
+  const admission = testAdmission();
   const service = new GrpcServer({
+    admission,
     methods: { '/Look': unary(nothing, nothing, (_request, call) => look(call).then(nothing)) },
     limits: {
       maxMessageBytes: 1000,
       maxCalls: 10,
-      maxBufferedBytes: 1000,
       maxTimeoutMs: 5000,
     },
     before: () => {},
@@ -34,8 +35,8 @@ async function startLooking(t: TestContext, look: (call: Call) => Promise<void>,
     tooMany: new GrpcError(Code.ResourceExhausted, 'too many'),
     overloaded: new GrpcError(Code.Unavailable, 'too many'),
   });
-  const http2 = ({ responseBudget }: StoreMember): Http2Server =>
-    new Http2Server({ service, responseBudget, isDraining: () => false, limits: http2Limits });
+  const http2 = (): Http2Server =>
+    new Http2Server({ service, admission, isDraining: () => false, limits: http2Limits });
   const { url } = await startTestApi(t, { ...options, http2 });
   return {
     url,

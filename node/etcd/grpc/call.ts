@@ -1,7 +1,10 @@
 /** A handler's view of a gRPC call. */
+
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { ClientRequest } from '../../admission/client-request.ts';
 import { certificateNameOf } from '../../server/auth/certificate-name.ts';
+import { systemClock, type Timer } from '../../server/clock.ts';
 import type { Encoding } from './message-reader.ts';
 import { Code, deadlineExceeded, GrpcError } from './status.ts';
 
@@ -18,6 +21,7 @@ export type CallStream = {
 export type Metadata = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 export class Call {
+  readonly request: ClientRequest;
   readonly path: string;
   /** The client's timeout, capped at the server's request timeout. */
   readonly timeoutMs: number;
@@ -34,11 +38,19 @@ export class Call {
   #controller: AbortController | null = null;
   #onAbort: ((reason: GrpcError) => void)[] | null = null;
   #reason: GrpcError | null = null;
-  #timer: NodeJS.Timeout | null = null;
+  #timer: Timer | null = null;
 
   /** @param callerTimeoutMs the client's timeout, or null if it set none */
-  constructor(path: string, headers: Metadata, stream: CallStream, callerTimeoutMs: number | null, limitMs: number) {
-    this.path = path;
+  constructor(
+    request: ClientRequest,
+    headers: Metadata,
+    stream: CallStream,
+    callerTimeoutMs: number | null,
+    limitMs: number,
+  ) {
+    this.request = request;
+    this.path = request.method;
+    if (callerTimeoutMs !== null) request.maxQueuedMs = callerTimeoutMs;
     this.timeoutMs = callerTimeoutMs === null ? limitMs : Math.min(callerTimeoutMs, limitMs);
     this.deadlineMs = callerTimeoutMs === null ? null : this.startedMs + callerTimeoutMs;
     this.#headers = headers;
@@ -118,7 +130,7 @@ export class Call {
     this.#stream.once('close', () => this.#abort(GONE));
     if (this.deadlineMs === null) return;
     const leftMs = Math.max(0, this.deadlineMs - performance.now());
-    this.#timer = setTimeout(() => this.#abort(deadlineExceeded()), leftMs);
+    this.#timer = systemClock.after(leftMs, () => this.#abort(deadlineExceeded()));
   }
 
   /** The equivalent of `onAbort` as an `AbortSignal`. `onAbort` is cheaper. */
@@ -139,7 +151,7 @@ export class Call {
   #abort(reason: GrpcError): void {
     if (this.#reason !== null) return;
     this.#reason = reason;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer?.cancel();
     const listeners = this.#onAbort;
     this.#onAbort = null;
     if (listeners !== null) for (const listener of listeners) listener(reason);

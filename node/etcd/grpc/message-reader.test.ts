@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { BufferBudget } from './buffer-budget.ts';
 import { MessageReader } from './message-reader.ts';
-import { Code, GrpcError } from './status.ts';
+import { Code } from './status.ts';
 
-const tooMany = new GrpcError(Code.ResourceExhausted, 'too much');
-const budget = new BufferBudget(1000, tooMany);
+function meterOf(held: number[]) {
+  return { advance() {}, resize: (bytes: number) => void (held.at(-1) === bytes || held.push(bytes)) };
+}
 
 function framed(message: Uint8Array): Buffer {
   const head = Buffer.alloc(5);
@@ -19,7 +19,8 @@ test('messages are reassembled in order from any chunking', () => {
   fc.assert(
     fc.property(messages, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, cuts) => {
       const bytes = Buffer.concat(sent.map(framed));
-      const reader = new MessageReader(40, 'identity', new BufferBudget(0, tooMany));
+      const held: number[] = [];
+      const reader = new MessageReader(40, 'identity', meterOf(held));
       const received: Buffer[] = [];
       for (let at = 0, n = 0; at < bytes.length; n += 1) {
         const end = at + cuts[n % cuts.length]!;
@@ -31,13 +32,14 @@ test('messages are reassembled in order from any chunking', () => {
         received.map((message) => [...message]),
         sent.map((message) => [...message]),
       );
-      reader.charge(); // nothing is left to be counted
+      reader.charge();
+      assert.deepEqual(held, [0]);
     }),
   );
 });
 
 test('an oversized message is rejected by its prefix alone', () => {
-  const reader = new MessageReader(100, 'identity', budget);
+  const reader = new MessageReader(100, 'identity');
   reader.push(Buffer.from([0, 0, 0, 0, 101]));
   assert.throws(() => reader.next(), {
     code: Code.ResourceExhausted,
@@ -49,12 +51,7 @@ test('a large message gets a buffer of its exact size once an eighth of it has a
   const bytes = framed(Buffer.alloc(1_500_000, 7));
   const CHUNK_BYTES = 16_384;
   const held: number[] = [];
-  const watched = new (class extends BufferBudget {
-    override change(_before: number, bytes: number): void {
-      held.push(bytes);
-    }
-  })(0, tooMany);
-  const reader = new MessageReader(bytes.length, 'identity', watched);
+  const reader = new MessageReader(bytes.length, 'identity', meterOf(held));
   let message: Buffer | null = null;
   for (let at = 0; message === null; at += CHUNK_BYTES) {
     reader.push(bytes.subarray(at, at + CHUNK_BYTES));
@@ -66,32 +63,24 @@ test('a large message gets a buffer of its exact size once an eighth of it has a
 });
 
 test('a compressed message is rejected if the call has no encoding', () => {
-  const reader = new MessageReader(100, 'identity', budget);
+  const reader = new MessageReader(100, 'identity');
   reader.push(Buffer.from([1, 0, 0, 0, 1, 7]));
   assert.throws(() => reader.next(), { code: Code.Internal });
 });
 
 test('partial messages count toward the shared budget until they are released', () => {
-  const shared = new BufferBudget(10, tooMany);
-  const first = new MessageReader(100, 'identity', shared);
-  const second = new MessageReader(100, 'identity', shared);
+  const held: number[] = [];
+  const first = new MessageReader(100, 'identity', meterOf(held));
   first.push(Buffer.concat([framed(Buffer.from('whole')), framed(Buffer.alloc(50)).subarray(0, 6)]));
   assert.equal(first.next()?.toString(), 'whole');
   assert.equal(first.next(), null);
   first.charge();
-  second.push(Buffer.alloc(4));
-  second.charge();
-  second.push(Buffer.alloc(1));
-  assert.throws(() => second.charge(), tooMany);
-  second.release();
   first.release();
-  first.push(Buffer.alloc(4));
-  first.charge();
+  assert.deepEqual(held, [6, 0]);
 });
 
 test('a partial message does not retain the chunks that it arrived in', () => {
-  const shared = new BufferBudget(1000, tooMany);
-  const reader = new MessageReader(100, 'identity', shared);
+  const reader = new MessageReader(100, 'identity');
   const message = framed(Buffer.alloc(50, 'x'));
   const held = new Set<ArrayBufferLike>();
   for (let n = 0; n < message.length; n += 1) {

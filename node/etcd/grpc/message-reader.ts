@@ -2,11 +2,13 @@
  * Parses gRPC messages from a stream of chunks. Each message has a compression flag, a four-byte length and a payload.
  */
 import { gunzipSync } from 'node:zlib';
-import type { BufferBudget } from './buffer-budget.ts';
+import type { Transfer } from '../../admission/transfer.ts';
 import { Code, GrpcError } from './status.ts';
 
 /** A call's `grpc-encoding`. A flag on each message says whether that message is compressed. */
 export type Encoding = 'identity' | 'gzip';
+
+type Meter = Pick<Transfer, 'resize' | 'advance'>;
 
 const HEAD_BYTES = 5;
 const COMPRESSED = 1;
@@ -27,23 +29,22 @@ export function soleMessage(chunk: Buffer, maxBytes: number): Buffer | null {
 export class MessageReader {
   readonly #maxBytes: number;
   readonly #encoding: Encoding;
-  readonly #budget: BufferBudget;
+  readonly #meter: Meter | null;
   /** The unconsumed bytes are between `#start` and `#end`. */
   #bytes: Buffer = EMPTY;
   #start = 0;
   #end = 0;
   /** Whether the reader owns the buffer and can append after `#end`. Otherwise the buffer is the latest chunk. */
   #isOwn = false;
-  /** The bytes counted toward `#budget`, the memory limit that all calls share. */
-  #charged = 0;
 
-  constructor(maxBytes: number, encoding: Encoding, budget: BufferBudget) {
+  constructor(maxBytes: number, encoding: Encoding, meter: Meter | null = null) {
     this.#maxBytes = maxBytes;
     this.#encoding = encoding;
-    this.#budget = budget;
+    this.#meter = meter;
   }
 
   push(chunk: Buffer): void {
+    this.#meter?.advance(chunk.length);
     if (this.#start === this.#end) {
       this.#bytes = chunk;
       this.#start = 0;
@@ -84,12 +85,12 @@ export class MessageReader {
    * Copies the remaining bytes to a private buffer and charges them to the budget. Call this after consuming all
    * complete messages. Without the copy, a few leftover bytes would keep the whole network buffer in memory, including
    * frames of other streams.
-   * @throws GrpcError if the budget is exceeded
+   * @throws LimitError if the budget is spent
    */
   charge(): void {
     if (this.#start === this.#end) this.#bytes = EMPTY;
     else if (!this.#isOwn) this.#moveTo(this.#end - this.#start);
-    this.#change(this.#bytes.length);
+    this.#meter?.resize(this.#bytes.length);
   }
 
   /** Drops the remaining bytes when no more messages will be read. */
@@ -97,7 +98,7 @@ export class MessageReader {
     this.#bytes = EMPTY;
     this.#start = 0;
     this.#end = 0;
-    this.#change(0);
+    this.#meter?.resize(0);
   }
 
   /**
@@ -115,13 +116,6 @@ export class MessageReader {
     this.#start = 0;
     this.#bytes = own;
     this.#isOwn = true;
-  }
-
-  #change(bytes: number): void {
-    const before = this.#charged;
-    if (before === bytes) return;
-    this.#charged = bytes;
-    this.#budget.change(before, bytes);
   }
 
   #assertFlag(flag: number): void {

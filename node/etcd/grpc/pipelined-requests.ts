@@ -1,22 +1,24 @@
 /** Receives the messages of a call that responds to each message separately, with backpressure. */
 import type { Receiver, Stream } from '../../http2/stream.ts';
-import type { BufferBudget } from './buffer-budget.ts';
 import type { Call } from './call.ts';
-import { MessageReader, soleMessage } from './message-reader.ts';
+import { type MessageReader, soleMessage } from './message-reader.ts';
 import type { Method } from './method.ts';
 import type { StreamReply } from './reply.ts';
 
 /** The limits and callbacks that the gRPC server provides. */
 export type PipelinedRequestHandler = {
   readonly maxMessageBytes: number;
-  readonly budget: BufferBudget;
+  /** @param fail is called if the client stalls within a message while its memory is needed */
+  readerOf(call: Call, fail: (error: Error) => void): MessageReader;
   /** @param error the failure; null if every message got a response or the client disconnected */
   ended(call: Call, reply: StreamReply, error: unknown): void;
-  closed(): void;
+  closed(call: Call): void;
 };
 
 /** Maximum number of concurrent messages per call, beyond which backpressure applies. */
 const MAX_RUNNING = 128;
+/** A connection with many calls gets fewer concurrent messages for each. */
+const MAX_RUNNING_PER_CLIENT = 4096;
 
 export class PipelinedRequests implements Receiver {
   readonly #stream: Stream;
@@ -46,13 +48,13 @@ export class PipelinedRequests implements Receiver {
 
   data(chunk: Buffer): void {
     if (this.#isOver) return;
-    const { maxMessageBytes, budget } = this.#handler;
-    const sole = this.#reader === null && this.#running < MAX_RUNNING ? soleMessage(chunk, maxMessageBytes) : null;
+    const { maxMessageBytes } = this.#handler;
+    const sole = this.#reader === null && this.#hasCapacity ? soleMessage(chunk, maxMessageBytes) : null;
     if (sole !== null) {
       this.#answer(sole);
       return;
     }
-    this.#reader ??= new MessageReader(maxMessageBytes, this.#call.encoding, budget);
+    this.#reader ??= this.#handler.readerOf(this.#call, this.#failed);
     this.#reader.push(chunk);
     this.#takeWaiting(this.#reader);
   }
@@ -64,13 +66,16 @@ export class PipelinedRequests implements Receiver {
 
   closed(): void {
     this.#over(null);
-    this.#reader?.release();
-    this.#handler.closed();
+    this.#handler.closed(this.#call);
+  }
+
+  get #hasCapacity(): boolean {
+    return this.#running < Math.min(MAX_RUNNING, MAX_RUNNING_PER_CLIENT / this.#call.request.client.requestCount);
   }
 
   #takeWaiting(reader: MessageReader): void {
     try {
-      while (this.#running < MAX_RUNNING && !this.#isOver) {
+      while (this.#hasCapacity && !this.#isOver) {
         const message = reader.next();
         if (message === null) break;
         this.#answer(message);
@@ -79,12 +84,13 @@ export class PipelinedRequests implements Receiver {
     } catch (error) {
       this.#over(error);
     }
-    if (this.#running < MAX_RUNNING) this.#stream.resume();
+    if (this.#hasCapacity) this.#stream.resume();
     else this.#stream.pause();
   }
 
   #answer(message: Buffer): void {
     this.#running += 1;
+    this.#call.request.requestBytes += message.length;
     this.#run(message, this.#call).then(this.#answered, this.#failed);
   }
 
@@ -111,6 +117,7 @@ export class PipelinedRequests implements Receiver {
   #over(error: unknown): void {
     if (this.#isOver) return;
     this.#isOver = true;
+    this.#reader?.release();
     this.#handler.ended(this.#call, this.#reply, error);
   }
 }

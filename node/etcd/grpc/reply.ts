@@ -1,4 +1,5 @@
 /** Sends the response of a call: headers, messages, and trailers with the status. */
+import type { ClientRequest } from '../../admission/client-request.ts';
 import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { Stream } from '../../http2/stream.ts';
 import { Code, encodeMessage, type GrpcError } from './status.ts';
@@ -30,9 +31,11 @@ export function replyFailure(stream: Stream, { code, message }: GrpcError, more:
 /** A streaming response: any number of messages, then the status. */
 export class StreamReply {
   readonly #stream: Stream;
+  readonly #request: ClientRequest;
   #isEnded = false;
 
-  constructor(stream: Stream) {
+  constructor(stream: Stream, request: ClientRequest) {
+    this.#request = request;
     this.#stream = stream;
   }
 
@@ -40,6 +43,7 @@ export class StreamReply {
   readonly send = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
     if (this.#isEnded) return undefined;
     this.#open();
+    this.#request.responseBytes += more.reduce((bytes, { length }) => bytes + length, frame.length);
     let hasCapacity = this.#stream.send(frame);
     for (const chunk of more) hasCapacity = this.#stream.send(chunk);
     return hasCapacity;

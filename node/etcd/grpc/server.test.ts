@@ -166,22 +166,22 @@ test('calls over the limit are rejected immediately, and streams get a retryable
   assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
 });
 
-test('partial messages cannot exceed the buffer limit', async (t) => {
-  const { client } = await startTestEtcd(t, { maxBufferedBytes: 10_000 });
-  const half = (): ReturnType<typeof client.open> => {
-    const stream = client.open('/etcdserverpb.KV/Put', put);
-    stream.http2.write(frame(put[0], { ...someKey, value: Buffer.alloc(9000) }).subarray(0, 6000));
-    return stream;
-  };
-  const first = half();
-  const second = half();
-  const { code } = await Promise.race([first.ended, second.ended]);
-  assert.equal(code, Code.ResourceExhausted);
-  const watching = client.open(watchPath, watch);
-  watching.http2.write(frame(watch[0], { create_request: { key: Buffer.alloc(9000) } }).subarray(0, 8000));
-  assert.equal((await watching.ended).code, Code.Unavailable);
-  first.http2.close();
-  second.http2.close();
+test('partial messages cannot exceed the memory budget, and give way once they have stalled', async (t) => {
+  const { client, member } = await startTestEtcd(t);
+  const { memory } = member.admission;
+  const large = { ...someKey, value: Buffer.alloc(1_500_000) };
+  const halves = Array.from({ length: 6 }, () => client.open('/etcdserverpb.KV/Put', put));
+  for (const { http2 } of halves) http2.write(frame(put[0], large).subarray(0, 750_000));
+  const { code, message } = await Promise.race(halves.map(({ ended }) => ended));
+  assert.equal(code, Code.Unavailable);
+  assert.match(message, /too many requests: .*memory budget of 8000000 bytes/);
+  while (memory.usedBytes < 6_000_000) await new Promise(setImmediate);
+  assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
+  member.nowMs = 60_000;
+  assert.equal((await client.outcome('/etcdserverpb.KV/Put', put, large)).code, Code.Ok);
+  client.session.destroy();
+  while (memory.usedBytes > 0) await new Promise(setImmediate);
+  assert.equal(member.admission.requests.size, 0);
 });
 
 test('pings are acknowledged', async (t) => {

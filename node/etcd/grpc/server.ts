@@ -5,16 +5,20 @@
  *     const grpc = new GrpcServer({ methods, … });
  *     const server = new Http2Server({ service: grpc, … });
  */
+
+import type { Admission } from '../../admission/admission.ts';
+import { SharedLimit } from '../../admission/shared-limit.ts';
+import { Transfer } from '../../admission/transfer.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
-import { BufferBudget } from './buffer-budget.ts';
 import { Call } from './call.ts';
 import { HttpRefusal } from './http-refusal.ts';
+import { MessageReader } from './message-reader.ts';
 import type { Method, Methods } from './method.ts';
 import { type PipelinedRequestHandler, PipelinedRequests } from './pipelined-requests.ts';
 import { encodeTrailers, replyFailure, replyOnce, StreamReply } from './reply.ts';
-import { Code, GrpcError } from './status.ts';
+import { Code, codeName, GrpcError } from './status.ts';
 import { StreamingRequests } from './streaming-requests.ts';
 import { parseTimeout } from './timeout.ts';
 import { UnaryRequest, type UnaryRequestHandler } from './unary-request.ts';
@@ -23,14 +27,13 @@ export type GrpcLimits = {
   readonly maxMessageBytes: number;
   /** Maximum number of concurrent calls of all kinds. */
   readonly maxCalls: number;
-  /** Maximum total size of partially received messages across all connections. */
-  readonly maxBufferedBytes: number;
   /** Maximum duration of a unary call, even if the client's timeout is longer. */
   readonly maxTimeoutMs: number;
 };
 
 export type GrpcServerOptions = {
   readonly methods: Methods;
+  readonly admission: Admission;
   readonly limits: GrpcLimits;
   /** Runs before each call's handler. @throws any error that `errorOf` handles */
   readonly before: (call: Call, kind: Method['kind']) => void;
@@ -50,6 +53,9 @@ export type GrpcServerOptions = {
 /** The supported message encodings. An empty header means no compression. */
 const ENCODINGS: ReadonlySet<string> = new Set(['', 'identity', 'gzip']);
 
+/** The memory of a call's stream, promises and closures. */
+const CALL_BYTES = 2048;
+
 type Unary = Method & { readonly kind: 'Unary' };
 type ServerStream = Method & { readonly kind: 'ServerStream' };
 type Bidi = Method & { readonly kind: 'Bidi' };
@@ -58,23 +64,22 @@ export class GrpcServer implements Http2Service {
   readonly #options: GrpcServerOptions;
   readonly #methods: ReadonlyMap<string, Method>;
   readonly #streamingCalls = new Set<StreamReply>();
-  readonly #budget: BufferBudget;
+  readonly #calls: SharedLimit;
   readonly #unary: UnaryRequestHandler<Unary>;
   readonly #each: PipelinedRequestHandler;
   readonly #aborted: Buffer;
-  #calls = 0;
   #isClosing = false;
 
   constructor(options: GrpcServerOptions) {
-    const { limits, tooMany } = options;
+    const { limits } = options;
     this.#options = options;
     this.#methods = new Map(Object.entries(options.methods));
-    this.#budget = new BufferBudget(limits.maxBufferedBytes, tooMany);
+    this.#calls = new SharedLimit('calls', limits.maxCalls);
     this.#aborted = encodeTrailers(options.overloaded);
     this.#unary = this.#handlerOf((stream, call, method, message) => this.#runUnary(stream, call, method, message));
     this.#each = {
       maxMessageBytes: limits.maxMessageBytes,
-      budget: this.#budget,
+      readerOf: this.#readerOf,
       ended: (call, reply, error) => this.#endReply(reply, call, error),
       closed: this.#callClosed,
     };
@@ -93,20 +98,24 @@ export class GrpcServer implements Http2Service {
     if (Number.isNaN(timeoutMs)) {
       return refuse(stream, new GrpcError(Code.Internal, 'malformed grpc-timeout'));
     }
-    const { limits, before, errorOf, tooMany, overloaded } = this.#options;
+    const { admission, limits, before, errorOf, tooMany, overloaded } = this.#options;
     const encoding = headers['grpc-encoding'];
     if (!ENCODINGS.has(encoding ?? '')) return refuseEncoding(stream, encoding!);
     const method = this.#methods.get(path);
     if (method === undefined) return refuse(stream, this.#unknownMethod(path));
-    const call = new Call(path, headers, stream, timeoutMs, limits.maxTimeoutMs);
+    const { client } = stream.session;
+    const request = admission.begin(client, path);
+    request.isStream = method.kind !== 'Unary';
+    const call = new Call(request, headers, stream, timeoutMs, limits.maxTimeoutMs);
     this.#options.onStart?.(path);
-    if (this.#calls >= limits.maxCalls) return this.#fail(stream, call, method.kind === 'Unary' ? tooMany : overloaded);
+    if (!this.#calls.allows(client, 1)) return this.#fail(stream, call, method.kind === 'Unary' ? tooMany : overloaded);
     try {
+      request.hold(CALL_BYTES);
       before(call, method.kind);
     } catch (error) {
       return this.#fail(stream, call, errorOf(error, call));
     }
-    this.#calls += 1;
+    this.#calls.add(client, 1);
     if (method.kind === 'Unary') return new UnaryRequest(stream, call, method, this.#unary);
     if (method.kind === 'AnswerEach') {
       return new PipelinedRequests(stream, call, method, this.#startReply(stream, call), this.#each);
@@ -121,8 +130,18 @@ export class GrpcServer implements Http2Service {
     for (const reply of this.#streamingCalls) reply.end(this.#options.stopped);
   }
 
-  readonly #callClosed = (): void => {
-    this.#calls -= 1;
+  readonly #callClosed = ({ request }: Call): void => {
+    this.#calls.add(request.client, -1);
+    request.end('Canceled');
+  };
+
+  readonly #readerOf = ({ request, encoding }: Call, fail: (error: Error) => void): MessageReader => {
+    const { admission, limits } = this.#options;
+    return new MessageReader(
+      limits.maxMessageBytes,
+      encoding,
+      new Transfer(admission.memory, request.client, 'request', fail),
+    );
   };
 
   #unknownMethod(path: string): GrpcError {
@@ -140,8 +159,9 @@ export class GrpcServer implements Http2Service {
   #runUnary(stream: Stream, call: Call, method: Unary, message: Buffer): void {
     method.run(message, call).then(
       (frame) => {
+        call.request.responseBytes = frame.length;
+        this.#end(call, Code.Ok);
         replyOnce(stream, frame);
-        this.#observe(call, Code.Ok);
       },
       (error: unknown) => this.#fail(stream, call, this.#options.errorOf(error, call)),
     );
@@ -149,8 +169,8 @@ export class GrpcServer implements Http2Service {
 
   /** Ends a call that has not sent anything yet. */
   #fail(stream: Stream, call: Call, failure: GrpcError): null {
+    this.#end(call, failure.code);
     replyFailure(stream, failure);
-    this.#observe(call, failure.code);
     return null;
   }
 
@@ -163,18 +183,16 @@ export class GrpcServer implements Http2Service {
   }
 
   #serveBidi(stream: Stream, call: Call, method: Bidi): Receiver {
-    const { maxMessageBytes } = this.#options.limits;
-    const messages = new StreamingRequests(stream, maxMessageBytes, call.encoding, this.#budget, this.#callClosed);
-    call.onAbort(() => messages.inbox.discard());
+    const messages = new StreamingRequests(stream, call, this.#each);
     const reply = this.#startReply(stream, call);
-    this.#endReplyAfter(method.run(messages.inbox, call, reply.send), reply, call);
+    this.#endReplyAfter(method.run(messages, call, reply.send), reply, call);
     return messages;
   }
 
   #handlerOf<M>(take: UnaryRequestHandler<M>['take']): UnaryRequestHandler<M> {
     return {
       maxMessageBytes: this.#options.limits.maxMessageBytes,
-      budget: this.#budget,
+      readerOf: this.#readerOf,
       take,
       fail: (stream, call, error) => this.#fail(stream, call, this.#options.errorOf(error, call)),
       closed: this.#callClosed,
@@ -182,7 +200,7 @@ export class GrpcServer implements Http2Service {
   }
 
   #startReply(stream: Stream, call: Call): StreamReply {
-    const reply = new StreamReply(stream);
+    const reply = new StreamReply(stream, call.request);
     this.#streamingCalls.add(reply);
     stream.once('close', () => this.#streamingCalls.delete(reply));
     call.onAbort((reason) => reply.end(reason));
@@ -200,8 +218,8 @@ export class GrpcServer implements Http2Service {
   /** @param error the failure; null on success */
   #endReply(reply: StreamReply, call: Call, error: unknown): void {
     const failure = error === null ? null : this.#streamErrorOf(error, call);
+    this.#end(call, failure === null ? Code.Ok : failure.code);
     reply.end(failure);
-    this.#observe(call, failure === null ? Code.Ok : failure.code);
   }
 
   #streamErrorOf(error: unknown, call: Call): GrpcError {
@@ -210,7 +228,9 @@ export class GrpcServer implements Http2Service {
     return failure.code === tooMany.code && failure.message === tooMany.message ? overloaded : failure;
   }
 
-  #observe(call: Call, code: Code): void {
+  /** Call before sending the response, which takes over the request's memory. */
+  #end(call: Call, code: Code): void {
+    call.request.end(codeName(code));
     this.#options.observe?.(call.path, code, (performance.now() - call.startedMs) / 1000);
   }
 }

@@ -1,49 +1,88 @@
 /**
- * Receives the messages of a bidirectional call. The handler pulls them, and backpressure applies when too many are
- * waiting.
+ * Receives the messages of a bidirectional call. They stay in the reader's buffer, which counts toward the memory budget,
+ * until the handler pulls them. Supports one consumer, which may stop at any point.
  */
+import { setImmediate } from 'node:timers/promises';
 import type { Receiver, Stream } from '../../http2/stream.ts';
-import type { BufferBudget } from './buffer-budget.ts';
-import { Inbox } from './inbox.ts';
-import { type Encoding, MessageReader } from './message-reader.ts';
+import type { Call } from './call.ts';
+import type { MessageReader } from './message-reader.ts';
 
-/** How many messages may wait for the handler. */
-const MAX_WAITING_MESSAGES = 128;
-const MAX_WAITING_BYTES = 1 << 20;
+/** The callbacks that the gRPC server provides. */
+export type StreamingRequestHandler = {
+  /** @param fail is called if the client stalls within a message while its memory is needed */
+  readerOf(call: Call, fail: (error: Error) => void): MessageReader;
+  closed(call: Call): void;
+};
 
-export class StreamingRequests implements Receiver {
-  readonly inbox: Inbox;
+/**
+ * A reconnecting client can create thousands of watches at once. Yield to writes and heartbeats after this many
+ * messages.
+ */
+const MESSAGES_PER_TURN = 32;
+
+export class StreamingRequests implements Receiver, AsyncIterable<Buffer> {
   readonly #stream: Stream;
+  readonly #call: Call;
+  readonly #handler: StreamingRequestHandler;
   readonly #reader: MessageReader;
-  readonly #onClosed: () => void;
+  #isEnded = false;
+  #failure: Error | null = null;
+  #wake: (() => void) | null = null;
 
-  constructor(stream: Stream, maxMessageBytes: number, encoding: Encoding, budget: BufferBudget, onClosed: () => void) {
+  constructor(stream: Stream, call: Call, handler: StreamingRequestHandler) {
     this.#stream = stream;
-    this.#reader = new MessageReader(maxMessageBytes, encoding, budget);
-    this.#onClosed = onClosed;
-    this.inbox = new Inbox(() => stream.resume());
+    this.#call = call;
+    this.#handler = handler;
+    this.#reader = handler.readerOf(call, (error) => this.#discard(error));
+    call.onAbort(() => this.#discard(null));
   }
 
   data(chunk: Buffer): void {
-    const { inbox } = this;
-    const reader = this.#reader;
+    if (this.#isEnded) return;
+    // Backpressure: the client's window stays as it is until the handler has pulled all complete messages.
+    this.#stream.pause();
     try {
-      reader.push(chunk);
-      for (let message = reader.next(); message !== null; message = reader.next()) inbox.push(message);
-      reader.charge();
-      if (inbox.size >= MAX_WAITING_MESSAGES || inbox.bytes >= MAX_WAITING_BYTES) this.#stream.pause();
+      this.#reader.push(chunk);
+      this.#reader.charge();
     } catch (error) {
-      inbox.fail(error as Error);
+      this.#discard(error as Error);
     }
+    this.#wake?.();
   }
 
   end(): void {
-    this.inbox.end();
+    this.#isEnded = true;
+    this.#wake?.();
   }
 
   closed(): void {
+    this.#discard(null);
+    this.#handler.closed(this.#call);
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void, undefined> {
+    for (let taken = 0; ; ) {
+      const message = this.#reader.next();
+      if (message !== null) {
+        this.#call.request.requestBytes += message.length;
+        // A copy, because a watch keeps its key, which would keep the reader's whole buffer.
+        yield Buffer.from(message);
+        if (++taken % MESSAGES_PER_TURN === 0) await setImmediate();
+        continue;
+      }
+      if (this.#failure !== null) throw this.#failure;
+      if (this.#isEnded) return this.#reader.release();
+      this.#reader.charge();
+      this.#stream.resume();
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+  }
+
+  #discard(failure: Error | null): void {
+    this.#failure ??= failure;
     this.#reader.release();
-    this.inbox.discard();
-    this.#onClosed();
+    this.end();
   }
 }

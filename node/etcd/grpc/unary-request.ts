@@ -1,17 +1,17 @@
 /** Receives the single request message of a call, and starts the handler as soon as it arrives. */
 import type { Receiver, Stream } from '../../http2/stream.ts';
-import type { BufferBudget } from './buffer-budget.ts';
 import type { Call } from './call.ts';
-import { MessageReader, soleMessage } from './message-reader.ts';
+import { type MessageReader, soleMessage } from './message-reader.ts';
 import { Code, GrpcError } from './status.ts';
 
 /** The limits and callbacks that the gRPC server provides. */
 export type UnaryRequestHandler<M> = {
   readonly maxMessageBytes: number;
-  readonly budget: BufferBudget;
+  /** @param fail is called if the client stalls within a message while its memory is needed */
+  readerOf(call: Call, fail: (error: Error) => void): MessageReader;
   take(stream: Stream, call: Call, method: M, message: Buffer): void;
   fail(stream: Stream, call: Call, error: unknown): void;
-  closed(): void;
+  closed(call: Call): void;
 };
 
 export class UnaryRequest<M> implements Receiver {
@@ -35,6 +35,8 @@ export class UnaryRequest<M> implements Receiver {
       const message = this.#messageOf(chunk);
       if (message === null) return;
       this.#isTaken = true;
+      this.#call.request.requestBytes = message.length;
+      this.#call.request.hold(message.length);
       this.#handler.take(this.#stream, this.#call, this.#method, message);
     } catch (error) {
       this.#fail(error);
@@ -47,15 +49,15 @@ export class UnaryRequest<M> implements Receiver {
 
   closed(): void {
     this.#reader?.release();
-    this.#handler.closed();
+    this.#handler.closed(this.#call);
   }
 
   #messageOf(chunk: Buffer): Buffer | null {
-    const { maxMessageBytes, budget } = this.#handler;
+    const { maxMessageBytes } = this.#handler;
     if (this.#reader === null) {
       const message = soleMessage(chunk, maxMessageBytes);
       if (message !== null) return message;
-      this.#reader = new MessageReader(maxMessageBytes, this.#call.encoding, budget);
+      this.#reader = this.#handler.readerOf(this.#call, (error) => this.#fail(error));
     }
     this.#reader.push(chunk);
     const message = this.#reader.next();

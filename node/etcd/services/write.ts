@@ -17,9 +17,9 @@ export async function write<K extends Kind>(
   kind: K,
   call: Call,
 ): Promise<ResultOf<K>> {
-  const { timeoutMs, maxWaitMs } = call;
+  const { timeoutMs, maxWaitMs, request } = call;
   const isWanted = (): boolean => !call.isOver;
-  const result = await etcd.memberOf(call).propose(command, { timeoutMs, maxWaitMs, isWanted });
+  const result = await etcd.memberOf(call).propose(command, { timeoutMs, maxWaitMs, isWanted, request });
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   if (result.kind !== kind) throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
   return result as ResultOf<K>;

@@ -69,7 +69,7 @@ export async function startTestEtcd(
       gateway = etcd.gateway;
       return new Http2Server({
         service: etcd.grpc,
-        responseBudget: member.responseBudget,
+        admission: member.admission,
         isDraining: () => drain.isOn,
         limits: { ...http2Limits, ...limits },
       });

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { ResponseBudget } from '../../server/response-budget.ts';
+import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { Connection, type ConnectionOptions } from '../connection.ts';
 import { FlushScheduler } from '../flush-scheduler.ts';
 import { FrameReader } from '../frame-reader.ts';
@@ -47,12 +47,12 @@ export async function serve(t: TestContext, options: Partial<ConnectionOptions> 
   const connections: Connection[] = [];
   const closed = { count: 0 };
   const flushScheduler = new FlushScheduler();
-  const responseBudget = new ResponseBudget(() => performance.now(), 256 << 20);
+  const admission = testAdmission({ budgetBytes: 256 << 20 });
   const server = createServer((socket) => {
     const onClose = (): void => {
       closed.count += 1;
     };
-    connections.push(new Connection(socket, { onStream: echo, onClose, flushScheduler, responseBudget, ...options }));
+    connections.push(new Connection(socket, { onStream: echo, onClose, flushScheduler, admission, ...options }));
   });
   server.listen(0, '127.0.0.1');
   t.after(() => {

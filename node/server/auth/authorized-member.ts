@@ -7,7 +7,9 @@
  * authorized it, and is checked against the current revision at apply time. A read is authorized again when it
  * completes.
  */
+
 import type { ApiReadiness } from '../../../client/types.ts';
+import type { Admission } from '../../admission/admission.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
 import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
@@ -68,6 +70,10 @@ export class AuthorizedMember implements Member {
   constructor(inner: Member, credentials: Credentials) {
     this.#inner = inner;
     this.#credentials = credentials;
+  }
+
+  get admission(): Admission {
+    return this.#inner.admission;
   }
 
   get responseBudget(): ResponseBudget {

@@ -1,0 +1,59 @@
+/** Divides a member's memory and CPU time among its clients. docs/reference/limits.md lists the limits. */
+
+import type { Clock } from '../server/clock.ts';
+import type { AdmissionLimits } from './admission-limits.ts';
+import type { Client } from './client.ts';
+import { ClientRequest } from './client-request.ts';
+import { Clients } from './clients.ts';
+import { FairQueue } from './fair-queue.ts';
+import { MemoryBudget } from './memory-budget.ts';
+
+/** Enough to keep the storage engine's threads busy. */
+const CONCURRENT_SMALL_READS = 8;
+/** One slice can use the main thread while another waits for the engine. Threads remain for small reads and the log. */
+const CONCURRENT_LARGE_READS = 2;
+/** The total cost (server/writes/write-cost.ts) of the expensive writes that can be ahead of a small write. */
+const CONCURRENT_WRITE_COST = 4 << 20;
+
+export class Admission {
+  readonly clock: Clock;
+  readonly clients: Clients;
+  readonly memory: MemoryBudget;
+  readonly smallReads: FairQueue;
+  readonly largeReads: FairQueue;
+  readonly writes: FairQueue;
+  readonly #requests = new Set<ClientRequest>();
+  readonly #listeners: ((request: ClientRequest) => void)[] = [];
+
+  constructor(limits: AdmissionLimits, clock: Clock) {
+    this.clock = clock;
+    this.clients = new Clients(clock, limits.maxConnections);
+    this.memory = new MemoryBudget(limits, clock);
+    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, clock);
+    this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, clock);
+    this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
+  }
+
+  /** The running requests, oldest first. */
+  get requests(): ReadonlySet<ClientRequest> {
+    return this.#requests;
+  }
+
+  /** Registers a request. The caller must end it. */
+  begin(client: Client, method: string): ClientRequest {
+    const request = new ClientRequest(this, client, method, this.clock.nowMs());
+    client.lastActiveMs = request.startedMs;
+    this.#requests.add(request);
+    return request;
+  }
+
+  onRequestEnd(listener: (request: ClientRequest) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Called by `ClientRequest.end`. */
+  ended(request: ClientRequest): void {
+    this.#requests.delete(request);
+    for (const listener of this.#listeners) listener(request);
+  }
+}

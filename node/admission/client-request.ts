@@ -1,0 +1,157 @@
+/** One request or stream of a client: what it costs, and what it holds until it ends. */
+import type { Clock } from '../server/clock.ts';
+import { RequestError } from '../server/request-error.ts';
+import type { Keys } from '../store/types.ts';
+import type { Client } from './client.ts';
+import type { FairQueue } from './fair-queue.ts';
+import { overloaded } from './limit-error.ts';
+import type { MemoryBudget, Reservation } from './memory-budget.ts';
+import type { Pacer } from './pacer.ts';
+
+/** The size of a read is unknown in advance, so it counts as small until it exceeds one of these. */
+const SMALL_READ = { slices: 4, rows: 256, bytes: 256 << 10 };
+
+type RequestOwner = {
+  readonly clock: Clock;
+  readonly memory: MemoryBudget;
+  readonly smallReads: FairQueue;
+  readonly largeReads: FairQueue;
+  ended(request: ClientRequest): void;
+};
+
+export class ClientRequest implements Pacer {
+  readonly client: Client;
+  /** The gRPC path, or the HTTP method and route. */
+  readonly method: string;
+  readonly startedMs: number;
+  /** The total time that the request may wait in queues. */
+  maxQueuedMs: number = Number.POSITIVE_INFINITY;
+  /** Whether the request is a stream, whose duration says nothing about its cost. */
+  isStream = false;
+  user: string | null = null;
+  range: Keys | null = null;
+  rowsScanned = 0;
+  requestBytes = 0;
+  responseBytes = 0;
+  queuedMs = 0;
+  /** The gRPC code name or the HTTP status. Null until the request ends. */
+  outcome: string | number | null = null;
+  readonly #owner: RequestOwner;
+  #memory: Reservation | null = null;
+  #turn: FairQueue | null = null;
+  #slices = 0;
+  #waits: Set<(error: RequestError) => void> | null = null;
+
+  constructor(owner: RequestOwner, client: Client, method: string, nowMs: number) {
+    this.#owner = owner;
+    this.client = client;
+    this.method = method;
+    this.startedMs = nowMs;
+  }
+
+  get heldBytes(): number {
+    return this.#memory?.bytes ?? 0;
+  }
+
+  /** Reserves memory until the request ends, without waiting. A negative number frees it. @throws LimitError */
+  hold(bytes: number): void {
+    if (this.outcome === null) this.#reservation().addOrThrow(bytes);
+  }
+
+  pace(rows: number, bytes: number): Promise<void> | undefined {
+    this.endTurn();
+    this.rowsScanned += rows;
+    if (this.outcome !== null) throw canceled();
+    if (bytes === 0 || this.#reservation().tryAdd(bytes)) return this.#takeTurn();
+    const cause = `its memory budget of ${this.#owner.memory.limitBytes} bytes for clients is spent (--memory-limit)`;
+    return this.#wait(cause, (resume) => this.#reservation().enqueue(bytes, resume)).then(() => this.#takeTurn());
+  }
+
+  endTurn(): void {
+    this.#turn?.release();
+    this.#turn = null;
+  }
+
+  /** Runs a job in its turn. A job that has started keeps the turn even if the client disconnects. */
+  async runIn<T>(queue: FairQueue, job: () => Promise<T>, weight = 1): Promise<T> {
+    if (!queue.tryAcquire(weight)) {
+      await this.#wait(`too many ${queue.name} are queued`, (resume) => queue.enqueue(this.client, resume, weight));
+    }
+    try {
+      return await job();
+    } finally {
+      queue.release(weight);
+    }
+  }
+
+  /** Releases everything that the request holds or waits for. Only the first call counts. */
+  end(outcome: string | number): void {
+    if (this.outcome !== null) return;
+    this.outcome = outcome;
+    if (this.#waits !== null) for (const fail of this.#waits) fail(canceled());
+    this.endTurn();
+    this.#memory?.release();
+    this.#owner.ended(this);
+  }
+
+  #reservation(): Reservation {
+    this.#memory ??= this.#owner.memory.reserve(this.client, 'request');
+    return this.#memory;
+  }
+
+  #takeTurn(): Promise<void> | undefined {
+    if (this.outcome !== null) throw canceled();
+    const isSmall =
+      ++this.#slices <= SMALL_READ.slices && this.rowsScanned <= SMALL_READ.rows && this.heldBytes <= SMALL_READ.bytes;
+    const queue = isSmall ? this.#owner.smallReads : this.#owner.largeReads;
+    // A large read queues even if it is alone, because that yields to the event loop.
+    if (isSmall && queue.tryAcquire()) {
+      this.#beginTurn(queue);
+      return undefined;
+    }
+    return this.#wait(`too many ${queue.name} are queued`, (resume) =>
+      queue.enqueue(this.client, () => {
+        this.#beginTurn(queue);
+        resume();
+      }),
+    );
+  }
+
+  #beginTurn(queue: FairQueue): void {
+    // Concurrent jobs of one stream share one turn.
+    this.endTurn();
+    this.#turn = queue;
+  }
+
+  /** @param enqueue joins a queue, and returns a function that leaves it */
+  #wait(cause: string, enqueue: (resume: () => void) => () => void): Promise<void> {
+    const { clock } = this.#owner;
+    const sinceMs = clock.nowMs();
+    this.#waits ??= new Set();
+    const waits = this.#waits;
+    return new Promise((resolve, reject) => {
+      if (this.outcome !== null) throw canceled();
+      const stopWaiting = (): void => {
+        timer?.cancel();
+        waits.delete(fail);
+        this.queuedMs += clock.nowMs() - sinceMs;
+      };
+      const fail = (error: RequestError): void => {
+        leave();
+        stopWaiting();
+        reject(error);
+      };
+      const leave = enqueue(() => {
+        stopWaiting();
+        resolve();
+      });
+      const leftMs = Math.max(0, this.maxQueuedMs - this.queuedMs);
+      const timer = Number.isFinite(leftMs) ? clock.after(leftMs, () => fail(overloaded(cause))) : null;
+      waits.add(fail);
+    });
+  }
+}
+
+function canceled(): RequestError {
+  return new RequestError('timeout', 'the client canceled the request');
+}

@@ -1,0 +1,245 @@
+/**
+ * The memory that a member spends on its clients: request bodies, reads in progress, unread responses and watches.
+ * When it is spent, the largest consumers are refused first (shared-limit.ts).
+ *
+ * One reservation at a time may be *oversized*, and then does not count toward the limit. This lets a request succeed
+ * that is larger than the budget, and it keeps half-finished reads from waiting for each other forever.
+ */
+import type { Clock, Timer } from '../server/clock.ts';
+import type { Client } from './client.ts';
+import { LimitError, overloaded } from './limit-error.ts';
+import { RoundRobin } from './round-robin.ts';
+import { SharedLimit } from './shared-limit.ts';
+
+/** `request` covers a request's body, and its result until the response is complete. */
+export type MemoryUse = 'request' | 'response' | 'watch';
+
+export type MemoryLimits = {
+  readonly budgetBytes: number;
+  readonly maxOversizedBytes: number;
+};
+
+/** Every connection may hold this much. The limit on connections bounds the total. */
+const GUARANTEED_BYTES = 8 << 10;
+const SMALL_REQUEST_BYTES = 256 << 10;
+/** The interval between fruitless searches for reservations to evict, and between retries of waiting ones. */
+const RETRY_INTERVAL_MS = 25;
+
+type Waiter = {
+  readonly client: Client;
+  readonly reservation: Reservation;
+  readonly bytes: number;
+  readonly resume: () => void;
+};
+
+export class MemoryBudget {
+  readonly limitBytes: number;
+  readonly maxOversizedBytes: number;
+  readonly bytesByUse: Record<MemoryUse, number> = { request: 0, response: 0, watch: 0 };
+  /** The number of requests and responses that failed for lack of memory. */
+  refusedCount = 0;
+  readonly clock: Clock;
+  readonly #shared: SharedLimit;
+  readonly #evictable = new Set<Reservation>();
+  readonly #waiters = new RoundRobin<Waiter>();
+  #oversized: Reservation | null = null;
+  #lastEvictionMs = Number.NEGATIVE_INFINITY;
+  #retry: Timer | null = null;
+
+  constructor({ budgetBytes, maxOversizedBytes }: MemoryLimits, clock: Clock) {
+    this.limitBytes = budgetBytes;
+    this.maxOversizedBytes = maxOversizedBytes;
+    this.clock = clock;
+    this.#shared = new SharedLimit('memory', budgetBytes);
+  }
+
+  get usedBytes(): number {
+    return this.#shared.used + (this.#oversized?.bytes ?? 0);
+  }
+
+  get waitingCount(): number {
+    return this.#waiters.size;
+  }
+
+  usedBytesOf(client: Client): number {
+    return client.usage.memory + (this.#oversized?.client === client ? this.#oversized.bytes : 0);
+  }
+
+  /** @param evict asks the holder to free the memory. The holder may decline by doing nothing. */
+  reserve(client: Client, use: MemoryUse, evict: (() => void) | null = null): Reservation {
+    return new Reservation(this, client, use, evict);
+  }
+
+  /** Counts a refusal, and returns its error. */
+  refuse(): LimitError {
+    this.refusedCount += 1;
+    return overloaded(`its memory budget of ${this.limitBytes} bytes for clients is spent (--memory-limit)`);
+  }
+
+  // The remaining methods implement `Reservation`.
+
+  makeSpace(reservation: Reservation, bytes: number): boolean {
+    if (this.#fits(reservation, bytes)) return true;
+    this.#evictFor(reservation, bytes);
+    return this.#fits(reservation, bytes);
+  }
+
+  makeOversized(reservation: Reservation): boolean {
+    if (this.#oversized === null) {
+      this.#oversized = reservation;
+      this.#shared.add(reservation.client, -reservation.bytes);
+    }
+    return this.#oversized === reservation;
+  }
+
+  isOverdrawnBy(reservation: Reservation): boolean {
+    return reservation !== this.#oversized && this.#shared.isOverdrawnBy(reservation.client);
+  }
+
+  /** Records that a reservation has changed by this many bytes. */
+  count(reservation: Reservation, bytes: number): void {
+    const { client } = reservation;
+    this.bytesByUse[reservation.use] += bytes;
+    if (reservation.evict !== null) {
+      if (reservation.bytes === 0) this.#evictable.delete(reservation);
+      else if (reservation.bytes === bytes) this.#evictable.add(reservation);
+    }
+    if (reservation !== this.#oversized) {
+      this.#shared.add(client, bytes);
+    } else if (
+      bytes <= 0 &&
+      (reservation.bytes <= GUARANTEED_BYTES || this.#shared.allows(client, reservation.bytes))
+    ) {
+      this.#oversized = null;
+      this.#shared.add(client, reservation.bytes);
+      // Not immediately: a finished read must first be able to pass its place on to its response.
+      this.clock.soon(() => this.#resumeWaiters());
+    }
+  }
+
+  enqueue(waiter: Waiter): () => void {
+    this.#waiters.push(waiter);
+    this.#retry ??= this.clock.after(0, () => this.#resumeWaiters());
+    return () => this.#waiters.delete(waiter);
+  }
+
+  #fits(reservation: Reservation, bytes: number): boolean {
+    const { client } = reservation;
+    const totalBytes = reservation.bytes + bytes;
+    if (reservation === this.#oversized) return totalBytes <= this.maxOversizedBytes;
+    return (
+      this.#shared.allows(client, bytes, totalBytes <= SMALL_REQUEST_BYTES) ||
+      client.usage.memory + bytes <= GUARANTEED_BYTES
+    );
+  }
+
+  /** Evicts other reservations until the bytes fit, starting with the largest consumer. */
+  #evictFor(reservation: Reservation, bytes: number): void {
+    const nowMs = this.clock.nowMs();
+    if (nowMs - this.#lastEvictionMs < RETRY_INTERVAL_MS) return;
+    if (reservation !== this.#oversized) this.#oversized?.evict?.();
+    const { client } = reservation;
+    const victims = [...this.#evictable].sort((a, b) => compareUsage(b.client, a.client));
+    for (const victim of victims) {
+      if (this.#fits(reservation, bytes)) return;
+      // Requests and responses give way only if they have stalled. Watch queues always do, so spare the smaller ones.
+      const isSpared = victim.use === 'watch' && compareUsage(victim.client, client) < 0;
+      if (victim !== reservation && victim.bytes > 0 && !isSpared) victim.evict!();
+    }
+    this.#lastEvictionMs = nowMs;
+  }
+
+  #resumeWaiters(): void {
+    for (const waiter of this.#waiters) {
+      if (!waiter.reservation.tryAdd(waiter.bytes)) continue;
+      this.#waiters.delete(waiter);
+      waiter.resume();
+    }
+    const next = this.#oversized === null ? this.#waiters.shift() : undefined;
+    if (next !== undefined) {
+      this.makeOversized(next.reservation);
+      next.reservation.add(next.bytes);
+      next.resume();
+    }
+    this.#retry?.cancel();
+    this.#retry = this.#waiters.size === 0 ? null : this.clock.after(RETRY_INTERVAL_MS, () => this.#resumeWaiters());
+  }
+}
+
+function compareUsage(a: Client, b: Client): number {
+  return a.host.usage.memory - b.host.usage.memory || a.usage.memory - b.usage.memory;
+}
+
+/** The memory of one request, response or watch. The ways to grow differ in what happens if the budget is spent. */
+export class Reservation {
+  readonly client: Client;
+  readonly use: MemoryUse;
+  readonly evict: (() => void) | null;
+  readonly #budget: MemoryBudget;
+  #bytes = 0;
+
+  constructor(budget: MemoryBudget, client: Client, use: MemoryUse, evict: (() => void) | null) {
+    this.#budget = budget;
+    this.client = client;
+    this.use = use;
+    this.evict = evict;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Counts bytes unconditionally. A negative number frees them. */
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    this.#budget.count(this, bytes);
+  }
+
+  tryAdd(bytes: number): boolean {
+    const fits = bytes <= 0 || this.#budget.makeSpace(this, bytes);
+    if (fits) this.add(bytes);
+    return fits;
+  }
+
+  /** For input, which cannot wait without being held. @throws LimitError */
+  addOrThrow(bytes: number): void {
+    if (this.tryAdd(bytes)) return;
+    this.#assertPossible(bytes);
+    const budget = this.#budget;
+    const isLarge = this.#bytes + bytes > budget.limitBytes / 4;
+    if (!isLarge || !budget.makeOversized(this)) throw budget.refuse();
+    this.add(bytes);
+  }
+
+  /** For output that already exists. Returns false if the holder must discard it and release the reservation. */
+  overdraw(bytes: number): boolean {
+    if (this.tryAdd(bytes)) return true;
+    this.#budget.makeOversized(this);
+    this.add(bytes);
+    return !this.#budget.isOverdrawnBy(this);
+  }
+
+  /**
+   * Calls `resume` once the bytes are added. Returns a function that stops waiting.
+   * @throws LimitError if they can never fit
+   */
+  enqueue(bytes: number, resume: () => void): () => void {
+    this.#assertPossible(bytes);
+    return this.#budget.enqueue({ client: this.client, reservation: this, bytes, resume });
+  }
+
+  /** Frees all bytes. The reservation can be used again. */
+  release(): void {
+    if (this.#bytes !== 0) this.add(-this.#bytes);
+  }
+
+  #assertPossible(bytes: number): void {
+    const { maxOversizedBytes } = this.#budget;
+    if (this.#bytes + bytes <= maxOversizedBytes) return;
+    throw new LimitError(
+      'too_large',
+      `the request needs more than the ${maxOversizedBytes} bytes of memory that this member allows one request: ` +
+        'use fewer keys at a time, or raise the memory limit (--memory-limit)',
+    );
+  }
+}

@@ -1,0 +1,13 @@
+/** Lets a long job share the member with other work. */
+export interface Pacer {
+  /**
+   * Call before each slice of work, which should take a few milliseconds. Waits for memory, and then for a turn.
+   *
+   * @param rows the rows scanned since the last call
+   * @param bytes the additional memory that the job needs; negative if it has freed some
+   * @throws RequestError if the client is gone, its deadline has passed, or the memory can never be granted
+   */
+  pace(rows: number, bytes: number): Promise<void> | undefined;
+  /** Call before waiting for anything slow, such as the client, so that other jobs can run meanwhile. */
+  endTurn(): void;
+}
