@@ -144,8 +144,8 @@ export async function startClientPort({
       files: clientTls,
       clientCertificates: config.clientTls?.requireClientCert === true ? 'Require' : optional,
       commonName: etcdAccess === null ? undefined : etcdAccess.certificatesNameUsers ? 'Last' : 'None',
-      onRefused: ({ address, reason }) =>
-        log('warn', 'client_tls_refused', { address, reason: reason.replace('--client-tls-ca', caFlag) }),
+      onRefused: (refusal) =>
+        log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
     },
   });
 }

@@ -58,6 +58,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/types.ts',
       'node/server/request-error.ts',
       'node/server/member-status.ts',
+      'node/server/rate-limited-log.ts',
       'node/server/auth/authorized-member.ts',
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',

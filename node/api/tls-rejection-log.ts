@@ -6,20 +6,17 @@
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { systemClock } from '../server/clock.ts';
+import { RateLimitedLog } from '../server/rate-limited-log.ts';
 import { refusalOf, shownCertificate } from './client-certificate.ts';
 
 export type Refusal = { readonly address: string; readonly reason: string };
 
-const QUIET_MS = 60_000;
-const MOST_A_MINUTE = 100;
-
 export class TlsRejectionLog {
-  readonly #log: (refusal: Refusal) => void;
-  /** When each rejection was logged, oldest first. */
-  readonly #logged = new Map<string, number>();
+  readonly #log: RateLimitedLog<Refusal>;
 
   constructor(log: (refusal: Refusal) => void) {
-    this.#log = log;
+    this.#log = new RateLimitedLog(log, systemClock);
   }
 
   watch(server: Server): void {
@@ -38,15 +35,7 @@ export class TlsRejectionLog {
   }
 
   #refused(address: string | undefined, reason: string): void {
-    const nowMs = performance.now();
-    for (const [refusal, loggedMs] of this.#logged) {
-      if (nowMs - loggedMs < QUIET_MS) break;
-      this.#logged.delete(refusal);
-    }
-    const refusal = `${address} ${reason}`;
-    if (this.#logged.has(refusal) || this.#logged.size >= MOST_A_MINUTE) return;
-    this.#logged.set(refusal, nowMs);
-    this.#log({ address: address ?? 'unknown', reason });
+    this.#log.log(`${address} ${reason}`, () => ({ address: address ?? 'unknown', reason }));
   }
 }
 
