@@ -185,6 +185,7 @@ export class StoreMember implements Member {
   propose: Member['propose'] = (command, options) =>
     this.#answer('propose', { command, options }, async () => {
       await this.gate;
+      if (options.isWanted?.() === false) throw new RequestError('timeout', 'the client is gone');
       const applied = this.#applying.then(() => this.#apply(command, options));
       this.#applying = applied.catch(() => undefined);
       return applied;

@@ -1,4 +1,5 @@
 /** The write path of all services: proposes the command and maps rejections to etcd's errors. */
+import type { WriteOptions } from '../../server/types.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode } from '../errors.ts';
@@ -16,11 +17,15 @@ export async function write<K extends Kind>(
   command: Command,
   kind: K,
   call: Call,
+  options: WriteOptions = whileCallLasts(call),
 ): Promise<ResultOf<K>> {
-  const { timeoutMs, maxWaitMs, request } = call;
-  const isWanted = (): boolean => !call.isOver;
-  const result = await etcd.memberOf(call).propose(command, { timeoutMs, maxWaitMs, isWanted, request });
+  const result = await etcd.memberOf(call).propose(command, options);
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   if (result.kind !== kind) throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
   return result as ResultOf<K>;
+}
+
+function whileCallLasts(call: Call): WriteOptions {
+  const { timeoutMs, maxWaitMs, request } = call;
+  return { timeoutMs, maxWaitMs, request, isWanted: () => !call.isOver };
 }

@@ -87,7 +87,7 @@ export async function dequeue(
     success: [{ kind: 'DeleteRange', key, rangeEnd: null, returnPrevious: false }],
     failure: [],
   };
-  return write(etcd, leave, 'Txn', call);
+  return write(etcd, leave, 'Txn', call, { timeoutMs: etcd.limits.requestTimeoutMs });
 }
 
 /** The range of all keys with this prefix, which must not be empty. */
