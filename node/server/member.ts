@@ -59,6 +59,7 @@ import type {
 import { BackendQuota } from './writes/backend-quota.ts';
 import { withDefaults } from './writes/command-defaults.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
+import { submitInTurn } from './writes/write-cost.ts';
 
 /** How long calls without their own timeout wait for a newly started member to catch up. */
 const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
@@ -216,7 +217,9 @@ export class LocalMember implements Member {
         return this.#backendQuota.refuse(store.retainedBytes, options);
       }
       const isLimited = store !== null && store.usage.prefixes.length > 0;
-      return isLimited ? this.#proposeWithin(store, replica, whole, options) : replica.writes.submit(whole, options);
+      return isLimited
+        ? this.#proposeWithin(store, replica, whole, options)
+        : submitInTurn(this.admission.writes, replica.writes, whole, options);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -241,7 +244,7 @@ export class LocalMember implements Member {
     // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
     const timeMs = store.timeMs + this.#with.clock.nowMs() - replica.writes.lastAppliedMs;
     return this.#guard.submit(command, { usage: store.usage, newestVersions }, timeMs, () =>
-      replica.writes.submit(command, options),
+      submitInTurn(this.admission.writes, replica.writes, command, options),
     );
   }
 

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { Client } from '../../admission/client.ts';
+import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
+import type { Command, Put, Result } from '../../store/types.ts';
+import { submitInTurn } from './write-cost.ts';
+
+function put(bytes: number): Put {
+  return { kind: 'Put', key: Buffer.from('k'), value: Buffer.alloc(bytes), lease: 0n, returnPrevious: false };
+}
+
+const floods: [name: string, command: Command, admitted: number][] = [
+  ['large values', put(1 << 20), 4],
+  ['transactions', { kind: 'Txn', compares: [], success: Array(128).fill(put(0)), failure: [] }, 32],
+];
+
+for (const [name, flood, admitted] of floods) {
+  test(`a flood of ${name} does not get ahead of other clients' writes`, async () => {
+    const admission = testAdmission();
+    const log: { command: Command; resolve: (result: Result) => void }[] = [];
+    const writes = { submit: (command: Command) => new Promise<Result>((resolve) => log.push({ command, resolve })) };
+    const send = (client: Client, command: Command): void => {
+      client.usage.calls += 1;
+      void submitInTurn(admission.writes, writes, command, { timeoutMs: 1, request: admission.begin(client, 'Put') });
+    };
+    const careless = testClient(admission);
+    for (let n = 0; n < 1000; n += 1) send(careless, flood);
+    const [small, large] = [put(10), put(100_000)];
+    send(testClient(admission), large);
+    send(testClient(admission), small);
+    assert.equal(log[admitted]?.command, small);
+    for (const { resolve } of log) resolve({ kind: 'Put', revision: 2, previous: null });
+    while (log.length === admitted + 1) await setImmediate();
+    assert.equal(log[admitted + 2]?.command, large);
+  });
+}

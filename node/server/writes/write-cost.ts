@@ -1,0 +1,48 @@
+/**
+ * Makes expensive writes take turns by client. The log is applied in order, so a write waits for everything that has
+ * entered the log before it.
+ */
+import type { FairQueue } from '../../admission/fair-queue.ts';
+import { payloadBytes } from '../../store/commands.ts';
+import type { Command, Keys, Result } from '../../store/types.ts';
+import type { WriteOptions } from '../types.ts';
+
+/** Costs are in bytes. Applying an operation takes about as long as replicating this many. */
+const OPERATION_COST = 1 << 10;
+/** A guess, because the number of keys in a range is unknown until the write is applied. */
+const RANGE_COST = 64 * OPERATION_COST;
+/** A small write skips the queue, unless its client has many requests open. */
+const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32 };
+
+export function submitInTurn(
+  queue: FairQueue,
+  writes: { submit(command: Command, options: WriteOptions): Promise<Result> },
+  command: Command,
+  options: WriteOptions,
+): Promise<Result> {
+  const { request } = options;
+  const cost = payloadBytes(command) + operationsCost(command);
+  if (request === undefined || (cost <= UNQUEUED.cost && request.client.requestCount <= UNQUEUED.requests)) {
+    return writes.submit(command, options);
+  }
+  const submit = (): Promise<Result> => {
+    if (request.queuedMs === 0) return writes.submit(command, options);
+    return writes.submit(command, {
+      ...options,
+      maxWaitMs: (options.maxWaitMs ?? options.timeoutMs) - request.queuedMs,
+    });
+  };
+  return request.runIn(queue, submit, cost);
+}
+
+function operationsCost(command: Command): number {
+  if (command.kind !== 'Txn') return 'rangeEnd' in command ? keysCost(command) : OPERATION_COST;
+  const branchCost = (branch: readonly Command[]): number =>
+    branch.reduce((cost, operation) => cost + operationsCost(operation), 0);
+  const comparesCost = command.compares.reduce((cost, compare) => cost + keysCost(compare), 0);
+  return comparesCost + Math.max(OPERATION_COST, branchCost(command.success), branchCost(command.failure));
+}
+
+function keysCost({ rangeEnd }: Keys): number {
+  return rangeEnd === null ? OPERATION_COST : RANGE_COST;
+}
