@@ -1,4 +1,5 @@
 /** Executes calls: selects the endpoint, retries when that is safe, and enforces the deadline. */
+
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
 import type { Credentials, Token } from './credentials.ts';
 import { errorFromResponse, type QuorateError } from './errors.ts';
@@ -10,7 +11,7 @@ import {
   isVerdict,
   unknownAfter,
 } from './retry.ts';
-import { waitMs } from './wait.ts';
+import { LONGEST_TIMER_MS, waitMs } from './wait.ts';
 
 export type CallOptions = {
   /** Cancels the call, which then rejects with the signal's reason. */
@@ -210,7 +211,7 @@ export class Caller {
     const abort = () => controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
     const tooLate = new Error(`no response within ${Math.round(budgetMs)} ms`);
-    const timer = setTimeout(() => controller.abort(tooLate), budgetMs);
+    const timer = setTimeout(() => controller.abort(tooLate), Math.min(LONGEST_TIMER_MS, budgetMs));
     try {
       const response = await this.#options.fetch(this.#url(endpoint, request, budgetMs), {
         method: request.method,

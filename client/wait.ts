@@ -4,10 +4,13 @@
 export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
-    const timer = setTimeout(() => {
-      signal?.removeEventListener('abort', abort);
-      resolve();
-    }, delayMs);
+    const timer = setTimeout(
+      () => {
+        signal?.removeEventListener('abort', abort);
+        resolve();
+      },
+      Math.min(LONGEST_TIMER_MS, delayMs),
+    );
     const abort = () => {
       clearTimeout(timer);
       reject(signal!.reason);
@@ -17,7 +20,7 @@ export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
 }
 
 /** The maximum timer delay. A timer with a longer delay, such as Infinity, would fire immediately. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** Waits for a shared promise. Rejects if `signal` is aborted, or with the result of `tooLate` after `limitMs`. */
 export function waitFor<T>(
