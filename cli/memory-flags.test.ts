@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bufferFlags, missingFlags } from './memory-flags.ts';
+import { bufferFlags, givenLimitBytes, missingFlags } from './memory-flags.ts';
 
 const flags = ['--max-semi-space-size=4', '--max-old-space-size=300'];
 
@@ -20,4 +20,12 @@ test('replaces a heap limit that is too large for the container, once', () => {
   const given = ['--max-semi-space-size=4', '--max-old-space-size=512'];
   assert.deepEqual(missingFlags(flags, given, 600), ['--max-old-space-size=300']);
   assert.deepEqual(missingFlags(flags, [...given, '--max-old-space-size=300'], 300), []);
+});
+
+test('--memory-limit is found in either spelling, and overrides its variable', () => {
+  const env = { QUORATE_MEMORY_LIMIT: '1GiB' };
+  assert.equal(givenLimitBytes(['node', '--memory-limit', '512MiB'], env), 512 << 20);
+  assert.equal(givenLimitBytes(['node', '--memory-limit=256MiB'], env), 256 << 20);
+  assert.equal(givenLimitBytes(['node'], env), 1 << 30);
+  assert.equal(givenLimitBytes(['node'], {}), null);
 });

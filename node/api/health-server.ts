@@ -49,6 +49,8 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   const server = createServer({ keepAliveTimeout: 75_000, requestTimeout: 10_000 }, (request, response) => {
     void serve(calls, watched, request, response);
   });
+  // These connections use the same file descriptors as those of the client port.
+  server.on('connection', (socket) => watched?.member.admission.clients.of(socket));
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(options.listen.port, options.listen.host, resolve);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { Agent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import test from 'node:test';
+import { until } from '../../test/harness/until.ts';
 import { startHttpServer } from './http-server.ts';
 import { readEvents } from './testing/read-events.ts';
 import { startTestApi } from './testing/start-test-api.ts';
@@ -100,6 +102,14 @@ test('shutdown aborts remaining requests at the deadline', async (t) => {
     failed.then(([error]) => Promise.reject(error)),
     { code: 'ECONNRESET' },
   );
+});
+
+test('the kernel probes idle connections for vanished clients', { skip: process.platform !== 'linux' }, async (t) => {
+  const { port, request } = await startTestApi(t);
+  await (await request('/livez')).text();
+  // The columns are the local and remote address, the state (01: established), the queues and the timer (02: keepalive).
+  const probed = new RegExp(`:0*${port.toString(16)} \\S+ 01 \\S+ 02:`, 'i');
+  await until('a keepalive timer', () => probed.test(readFileSync('/proc/net/tcp', 'latin1')));
 });
 
 test('a port that is in use fails with the system error', async (t) => {

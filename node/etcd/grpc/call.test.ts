@@ -76,6 +76,15 @@ test('a call is aborted at its deadline and when the client disconnects', async 
   assert.deepEqual(reasons, ['context deadline exceeded', 'context canceled']);
 });
 
+test('a deadline of 25 days does not expire at once', async (t) => {
+  const { ask } = await startLooking(t, async ({ signal }) => {
+    // An overflowing timer has a delay of 1 ms, so it would fire before this one.
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    signal.throwIfAborted();
+  });
+  assert.equal((await ask({}, { 'grpc-timeout': '600H' })).code, Code.Ok);
+});
+
 test('a call exposes the name of a trusted client certificate, or why the certificate was rejected', async (t) => {
   const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), client: makeTlsPaths(t), foreign: makeTlsPaths(t) };
