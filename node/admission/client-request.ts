@@ -58,6 +58,10 @@ export class ClientRequest implements Pacer {
     if (this.outcome === null) this.#reservation().addOrThrow(bytes);
   }
 
+  tryHold(bytes: number): boolean {
+    return this.outcome === null && this.#reservation().tryAdd(bytes);
+  }
+
   pace(rows: number, bytes: number): Promise<void> | undefined {
     this.endTurn();
     this.rowsScanned += rows;

@@ -1,5 +1,6 @@
 /** Lets a long job share the member with other work. */
 export interface Pacer {
+  rowsScanned: number;
   /**
    * Call before each slice of work, which should take a few milliseconds. Waits for memory, and then for a turn.
    *
@@ -8,6 +9,8 @@ export interface Pacer {
    * @throws RequestError if the client is gone, its deadline has passed, or the memory can never be granted
    */
   pace(rows: number, bytes: number): Promise<void> | undefined;
+  /** Reserves memory if it is available now. A negative number frees it. */
+  tryHold(bytes: number): boolean;
   /** Call before waiting for anything slow, such as the client, so that other jobs can run meanwhile. */
   endTurn(): void;
 }

@@ -371,7 +371,12 @@ export class LocalMember implements Member {
   }
 
   async visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void> {
-    await this.#readStore(this.#serving(), options, (store) => store.visitLeaseKeys(visit));
+    await this.#readStore(this.#serving(), options, (store) =>
+      store.leaseKeyPages(null, (keys) => {
+        visit(keys);
+        return [];
+      }),
+    );
   }
 
   async cluster(options: RequestOptions): ReturnType<Member['cluster']> {

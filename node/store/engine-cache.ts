@@ -27,13 +27,13 @@ export class EngineCache {
   counts: CountCache;
   leaseKeys: LeaseKeys;
   readonly #limits: CacheLimits;
-  readonly #readLeaseKeys: (id: LeaseId) => Promise<readonly Buffer[]>;
+  readonly #readLeaseKeys: (id: LeaseId) => Promise<readonly Buffer[] | null>;
 
   constructor(
     absent: AbsentRows,
     revision: number,
     limits: CacheLimits = CACHE_LIMITS,
-    readLeaseKeys: (id: LeaseId) => Promise<readonly Buffer[]>,
+    readLeaseKeys: (id: LeaseId) => Promise<readonly Buffer[] | null>,
   ) {
     this.absent = absent;
     this.#limits = limits;

@@ -56,6 +56,11 @@ export interface EngineReader {
    * Requesting a page after the reader is closed is an error.
    */
   pages(range: KeyRange, options: PageOptions): AsyncIterable<Row[]>;
+  /**
+   * Reports memory that the caller keeps, or is about to load, beyond one page of rows. A negative number frees it. Only
+   * the readers of client requests implement this (reads/paced-read.ts).
+   */
+  retain?(bytes: number): void;
 }
 
 /** A point-in-time view of the rows, held until `close`. */

@@ -8,6 +8,7 @@
  * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
  * stored index (etcd issue 13766 shows what happens otherwise).
  */
+
 import type { AuthState } from './auth/state.ts';
 import type { Engine, EngineOperation } from './engine.ts';
 import { EngineCache } from './engine-cache.ts';
@@ -21,11 +22,13 @@ import { loadLeases } from './leases/stored-leases.ts';
 import { Mutex } from './mutex.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
 import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
-import { type HistoryPage, type KeyHistory, readHistory } from './reads/key-history.ts';
+import { type EncodeKeys, type Recipient, type Sized, totalBytes } from './reads/encoded-pages.ts';
+import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './reads/key-history.ts';
+import { pacedRead, tryHoldResult, type WrapReader } from './reads/paced-read.ts';
 import { PointReads } from './reads/point-reads.ts';
 import { readRange } from './reads/range-read.ts';
 import { isReadOnly } from './reads/read-only.ts';
-import { resultBytes } from './reads/result-bytes.ts';
+import { responseBytes, resultBytes } from './reads/result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 import { SnapshotReads } from './reads/snapshot-reads.ts';
 import type { Replication } from './replication/state.ts';
@@ -115,6 +118,10 @@ const MAX_HELD_EVENTS = 5000;
  * tens of microseconds.
  */
 const KEYS_PER_SPLIT = 200;
+/** A cached result up to this size is returned without waiting for a turn. */
+const MAX_UNPACED_BYTES = 128 << 10;
+/** A cached result is encoded in one piece. Only a transaction that repeats ranges can exceed this size. */
+const MAX_CACHED_BYTES = 4 << 20;
 const WATCH_BATCH: BatchLimits = { events: 1000, bytes: 1 << 20 };
 
 export class Store {
@@ -157,14 +164,14 @@ export class Store {
     this.#size = size;
     const absent = new AbsentRows(engine, writeBuffer, meta.applied);
     this.#memory = new EngineCache(absent, meta.applied.revision, options.recentVersions, (id) =>
-      this.#readLeaseKeys(id),
+      this.#snapshotReads.fewAttachedKeys(attachmentRange(id)),
     );
     this.#storedBlocks = storedBlocks;
     this.#tombstones = tombstones;
     this.#blockSplitter = new BlockSplitter(engine, writeBuffer, storedBlocks.blocks);
     this.#snapshotReads = new SnapshotReads(engine, writeBuffer, storedBlocks, tombstones);
     this.#pointReads = new PointReads(writeBuffer.reader, {
-      readAlone: (range) => this.#rangeInSnapshot(range),
+      readAlone: (range, recipient) => this.#pacedRange(range, recipient),
       isGone: (key, modRevision, revision) => this.#tombstones.isGone(key, modRevision, revision),
       found: (key, version, index) => {
         if (index === this.appliedIndex) this.#memory.versions.set(key.toString('latin1'), version);
@@ -335,27 +342,37 @@ export class Store {
    *
    * @throws StoreError with `compacted` or `future_revision`
    */
-  async range(range: Range): Promise<RangeResult> {
-    const recent = cachedRange(this.#recent, range);
-    if (recent !== null) return recent;
+  async range(range: Range, recipient: Recipient = {}): Promise<RangeResult> {
+    const recent = cachedRange(this.#recent, range, MAX_UNPACED_BYTES);
+    if (recent !== null && tryHoldResult(recipient.request, responseBytes(recent))) return recent;
     const isNewestOfOne = range.rangeEnd === null && range.revision === 0;
-    return isNewestOfOne ? this.#pointReads.read(range) : this.#rangeInSnapshot(range);
+    return isNewestOfOne ? this.#pointReads.read(range, recipient) : this.#pacedRange(range, recipient);
   }
 
   /**
    * Executes a read-only transaction on a consistent state, concurrently with `apply`. Returns `Failed` in the same
    * cases as execution through the log.
    */
-  read(txn: Txn): Promise<TxnResult | Failed> {
+  read(txn: Txn, { request, encode }: Recipient = {}): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
-    const recent = cachedTxn(this.#recent, txn);
-    if (recent !== null) return Promise.resolve(recent);
+    const recent = cachedTxn(this.#recent, txn, MAX_UNPACED_BYTES);
+    if (recent !== null && tryHoldResult(request, responseBytes(recent))) return Promise.resolve(recent);
+    const read = async (wrap: WrapReader): Promise<TxnResult | Failed> =>
+      cachedTxn(this.#recent, txn, MAX_CACHED_BYTES) ?? this.#txnInSnapshot(txn, encode, wrap);
+    return pacedRead(request, read, responseBytes);
+  }
+
+  #txnInSnapshot(txn: Txn, encode: Recipient['encode'], wrap: WrapReader): Promise<TxnResult | Failed> {
     return this.#memory.filling((memory) =>
-      this.#snapshotReads.read(0, async (_source, applied, stored) => {
-        const draft = new Draft(stored, { ...this.#meta, applied }, this.#leases, RESULT_LIMITS, 0);
-        await prefetchCommand(draft, txn);
-        return readTxn(draft, txn, memory);
-      }),
+      this.#snapshotReads.read(
+        0,
+        async (_source, applied, stored) => {
+          const draft = new Draft(stored, { ...this.#meta, applied }, this.#leases, RESULT_LIMITS, 0);
+          await prefetchCommand(draft, txn);
+          return readTxn(draft, txn, { ...memory, encode });
+        },
+        wrap,
+      ),
     );
   }
 
@@ -445,16 +462,21 @@ export class Store {
     return this.#leases.values();
   }
 
-  /** The keys attached to a lease, in order. */
-  leaseKeys(id: LeaseId): Promise<readonly Buffer[]> {
-    return this.#memory.leaseKeys.of(id);
+  /** All keys attached to a lease, in order. Client requests use `leaseKeyPages`. */
+  async leaseKeys(id: LeaseId): Promise<readonly Buffer[]> {
+    return (await this.leaseKeyPages(id, (keys) => keys)).flat();
   }
 
-  /**
-   * Calls `visit` with all keys that are attached to leases, in chunks. An exception from `visit` stops the iteration.
-   */
-  visitLeaseKeys(visit: (keys: readonly Buffer[]) => void): Promise<void> {
-    return this.#snapshotReads.visitAttachedKeys(attachmentTable(), visit);
+  /** Encodes the keys attached to a lease, or to any lease if `id` is null. */
+  async leaseKeyPages<Page extends Sized>(
+    id: LeaseId | null,
+    encode: EncodeKeys<Page>,
+    { request }: Recipient = {},
+  ): Promise<Page[]> {
+    const few = id === null ? null : await this.#memory.leaseKeys.of(id);
+    if (few !== null) return [encode(few)];
+    const rows = id === null ? attachmentTable() : attachmentRange(id);
+    return pacedRead(request, (wrap) => this.#snapshotReads.attachedKeys(rows, encode, wrap), totalBytes);
   }
 
   /**
@@ -497,22 +519,31 @@ export class Store {
   }
 
   /** One page of a key's change history. */
-  async history(key: Buffer, page: HistoryPage): Promise<KeyHistory> {
+  async history(key: Buffer, page: HistoryPage, { request }: Recipient = {}): Promise<KeyHistory> {
     // A large delete creates its events later, so create this key's event now.
     if (this.#tombstones.includes(key))
       await this.#tombstones.splitAround(key, Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents));
-    const found = await this.#snapshotReads.read(0, async (_source, applied, { reader, tombstonedAt }) =>
-      tombstonedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
-    );
+    const read = (wrap: WrapReader): Promise<KeyHistory | null> =>
+      this.#snapshotReads.read(
+        0,
+        async (_source, applied, { reader, tombstonedAt }) =>
+          tombstonedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
+        wrap,
+      );
+    const found = await pacedRead(request, read, (result) => (result === null ? 0 : historyBytes(result)));
     // A large delete removed the key in the meantime.
-    return found ?? this.history(key, page);
+    return found ?? this.history(key, page, { request });
   }
 
   /** The revision at a time on the leader's wall clock, to the precision of the recorded times. */
-  revisionAt(wallMs: number): Promise<RevisionAt> {
-    return this.#snapshotReads.read(0, ({ reader }, { compactedRevision }) =>
-      findRevisionAt(recordedTimes(reader), wallMs, compactedRevision),
-    );
+  revisionAt(wallMs: number, { request }: Recipient = {}): Promise<RevisionAt> {
+    const read = (wrap: WrapReader): Promise<RevisionAt> =>
+      this.#snapshotReads.read(
+        0,
+        ({ reader }, { compactedRevision }) => findRevisionAt(recordedTimes(reader), wallMs, compactedRevision),
+        wrap,
+      );
+    return pacedRead(request, read, () => 0);
   }
 
   /**
@@ -542,20 +573,25 @@ export class Store {
    * @param pause awaited between steps
    * @throws StoreError with `compacted` or `future_revision`
    */
-  async hash(revision: number, pause?: () => Promise<void>): Promise<StateHash> {
+  async hash(revision: number, pause?: () => Promise<void>, { request }: Recipient = {}): Promise<StateHash> {
     await this.settle();
-    const hash = await this.#snapshotReads.read(revision, async ({ reader }, applied, { tombstonedAt }) => {
-      // Another large delete was applied in the meantime.
-      if (!tombstonedAt(applied.revision).isEmpty) return null;
-      const hashedRevision = revision === 0 ? applied.revision : revision;
-      return {
-        revision: applied.revision,
-        hashedRevision,
-        compactedRevision: applied.compactedRevision,
-        hash: await hashKeys(reader, hashedRevision, applied.revision, pause),
-      };
-    });
-    return hash ?? this.hash(revision, pause);
+    const read = (wrap: WrapReader): Promise<StateHash | null> =>
+      this.#snapshotReads.read(
+        revision,
+        async ({ reader }, applied, { tombstonedAt }) => {
+          // Another large delete was applied in the meantime.
+          if (!tombstonedAt(applied.revision).isEmpty) return null;
+          const hashedRevision = revision === 0 ? applied.revision : revision;
+          return {
+            revision: applied.revision,
+            hashedRevision,
+            compactedRevision: applied.compactedRevision,
+            hash: await hashKeys(reader, hashedRevision, applied.revision, pause),
+          };
+        },
+        wrap,
+      );
+    return (await pacedRead(request, read, () => 0)) ?? this.hash(revision, pause, { request });
   }
 
   /** The newest version of each key, possibly without its value, or null for a key that does not exist. */
@@ -580,22 +616,23 @@ export class Store {
     };
   }
 
-  #rangeInSnapshot(range: Range): Promise<RangeResult> {
-    return this.#memory.filling((memory) =>
-      this.#snapshotReads.read(range.revision, (source, applied) => readRange(source, range, applied.revision, memory)),
-    );
+  #pacedRange(range: Range, { request, encode }: Recipient): Promise<RangeResult> {
+    const read = async (wrap: WrapReader): Promise<RangeResult> =>
+      cachedRange(this.#recent, range, MAX_CACHED_BYTES) ??
+      this.#memory.filling((memory) =>
+        this.#snapshotReads.read(
+          range.revision,
+          (source, { revision }) => readRange(source, range, revision, { ...memory, encode }),
+          wrap,
+        ),
+      );
+    return pacedRead(request, read, responseBytes);
   }
 
   /** The current cached state. */
   get #recent(): Recent {
     const { versions, counts } = this.#memory;
     return { versions, counts, applied: this.#meta.applied };
-  }
-
-  async #readLeaseKeys(id: LeaseId): Promise<readonly Buffer[]> {
-    const all: Buffer[] = [];
-    await this.#snapshotReads.visitAttachedKeys(attachmentRange(id), (keys) => void all.push(...keys));
-    return all;
   }
 
   /** The newest version of a key according to memory, or undefined if the engine must be read. */

@@ -304,17 +304,29 @@ export type StoreErrorCode =
 export type Failed = { readonly kind: 'Failed'; readonly code: StoreErrorCode; readonly message: string };
 
 export type PutResult = { readonly kind: 'Put'; readonly revision: number; readonly previous: KeyValue | null };
+/** Consecutive items of a result, in the wire format of the client's API. See reads/encoded-pages.ts. */
+export type EncodedPage = {
+  readonly bytes: Buffer;
+  readonly itemCount: number;
+  /** The size of the keys and values before encoding. */
+  readonly payloadBytes: number;
+  readonly lastKey: Buffer;
+};
 export type DeleteRangeResult = {
   readonly kind: 'DeleteRange';
   readonly revision: number;
   readonly deleted: number;
   readonly previous: readonly KeyValue[];
+  /** If present, these pages replace `previous`. */
+  readonly encoded?: readonly EncodedPage[];
 };
 export type RangeResult = {
   readonly kind: 'Range';
   /** The store's revision at the time of the read, regardless of the requested revision. */
   readonly revision: number;
   readonly items: readonly KeyValue[];
+  /** If present, these pages replace `items`. Only a caller that supplies an encoder gets them. */
+  readonly encoded?: readonly EncodedPage[];
   /** The number of keys in the range. As in etcd, it ignores the limit and the revision filters. */
   readonly count: number;
   readonly more: boolean;

@@ -252,7 +252,11 @@ export class StoreMember implements Member {
 
   leases: Member['leases'] = (options) => this.#answer('leases', options, () => [...this.store.leases()]);
   leaseKeys: Member['leaseKeys'] = async (id) => this.store.leaseKeys(id);
-  visitLeaseKeys: Member['visitLeaseKeys'] = async (visit) => this.store.visitLeaseKeys(visit);
+  visitLeaseKeys: Member['visitLeaseKeys'] = async (visit) =>
+    void (await this.store.leaseKeyPages(null, (keys) => {
+      visit(keys);
+      return [];
+    }));
 
   cluster: Member['cluster'] = (options) =>
     this.#answer('cluster', options, () => ({ clusterId, membership: this.#shownMembership() }));

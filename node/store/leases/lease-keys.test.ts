@@ -14,11 +14,11 @@ function reading(lengthOfKey = 1): { keys: LeaseKeys; reads: bigint[] } {
 test('the keys of a lease are cached until they change, even if they change during the read', async () => {
   const { keys, reads } = reading();
   await keys.of(1n);
-  assert.deepEqual((await keys.of(1n)).join(), '1');
+  assert.deepEqual((await keys.of(1n))?.join(), '1');
   keys.changed([1n, 2n]);
   const before = keys.of(1n);
   keys.changed([1n]);
-  assert.deepEqual([(await before).join(), (await keys.of(1n)).join(), (await keys.of(1n)).join()], ['2', '3', '3']);
+  assert.deepEqual([(await before)?.join(), (await keys.of(1n))?.join(), (await keys.of(1n))?.join()], ['2', '3', '3']);
   assert.deepEqual(reads, [1n, 1n, 1n]);
 });
 
@@ -41,7 +41,5 @@ test('the oldest leases are evicted, and a lease with many keys is not cached', 
   await keys.of(1n);
   assert.equal(reads.length, 6001);
   const large = reading(5000);
-  await large.keys.of(1n);
-  await large.keys.of(1n);
-  assert.equal(large.reads.length, 2);
+  assert.equal(await large.keys.of(1n), null);
 });

@@ -10,28 +10,29 @@ const MAX_LEASE_BYTES = 4096;
 /** The approximate memory overhead of each lease and of each key. */
 const OVERHEAD_BYTES = 256;
 
-type Remembered = { readonly keys: Promise<readonly Buffer[]>; bytes: number };
+type Remembered = { readonly keys: Promise<readonly Buffer[] | null>; bytes: number };
 
 export class LeaseKeys {
-  readonly #read: (id: LeaseId) => Promise<readonly Buffer[]>;
+  readonly #read: (id: LeaseId) => Promise<readonly Buffer[] | null>;
   /** The cached leases, oldest first. */
   readonly #remembered = new Map<LeaseId, Remembered>();
   #bytes = 0;
 
   /** @param read a function that reads the keys attached to a lease, as of the call or slightly later */
-  constructor(read: (id: LeaseId) => Promise<readonly Buffer[]>) {
+  constructor(read: (id: LeaseId) => Promise<readonly Buffer[] | null>) {
     this.#read = read;
   }
 
-  of(id: LeaseId): Promise<readonly Buffer[]> {
+  /** Resolves to null if the keys are too many or too large to cache. The caller must then read them in pages. */
+  of(id: LeaseId): Promise<readonly Buffer[] | null> {
     const known = this.#remembered.get(id);
     if (known !== undefined) return known.keys;
     // Cache the promise before it resolves, so that a concurrent change finds and invalidates it.
-    const remembered: Remembered = { keys: this.#read(id), bytes: OVERHEAD_BYTES };
+    const remembered: Remembered = { keys: this.#read(id).then(cacheable), bytes: OVERHEAD_BYTES };
     this.#remembered.set(id, remembered);
     this.#bytes += remembered.bytes;
     remembered.keys.then(
-      (keys) => this.#weigh(id, remembered, keys),
+      (keys) => this.#weigh(id, remembered, keys ?? []),
       () => this.#forget(id, remembered),
     );
     return remembered.keys;
@@ -47,8 +48,7 @@ export class LeaseKeys {
 
   #weigh(id: LeaseId, remembered: Remembered, keys: readonly Buffer[]): void {
     if (this.#remembered.get(id) !== remembered) return;
-    const keyBytes = keys.reduce((bytes, key) => bytes + key.length + OVERHEAD_BYTES, 0);
-    if (keyBytes > MAX_LEASE_BYTES) return this.#forget(id, remembered);
+    const keyBytes = bytesOf(keys);
     remembered.bytes += keyBytes;
     this.#bytes += keyBytes;
     for (const [oldest, one] of this.#remembered) {
@@ -62,4 +62,12 @@ export class LeaseKeys {
     this.#remembered.delete(id);
     this.#bytes -= remembered.bytes;
   }
+}
+
+function cacheable(keys: readonly Buffer[] | null): readonly Buffer[] | null {
+  return keys !== null && bytesOf(keys) <= MAX_LEASE_BYTES ? keys : null;
+}
+
+function bytesOf(keys: readonly Buffer[]): number {
+  return keys.reduce((bytes, key) => bytes + key.length + OVERHEAD_BYTES, 0);
 }

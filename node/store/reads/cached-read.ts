@@ -10,6 +10,7 @@ import type { CountCache } from './count-cache.ts';
 import { PageBudget } from './page-budget.ts';
 import { isStreamable, pointResult } from './range-read.ts';
 import { MAX_WRITE_RESULT_BYTES } from './result-budget.ts';
+import { ITEM_OVERHEAD_BYTES, responseBytes } from './result-bytes.ts';
 import { textSpan } from './text-span.ts';
 
 /** The cached state, consistent as of one point in time. */
@@ -19,7 +20,8 @@ export type Recent = {
   readonly applied: Pick<Applied, 'revision' | 'keyCount'>;
 };
 
-export function cachedRange(recent: Recent, range: Range): RangeResult | null {
+/** @param maxBytes a larger response also returns null */
+export function cachedRange(recent: Recent, range: Range, maxBytes: number): RangeResult | null {
   const { versions, applied } = recent;
   const { revision } = applied;
   if (range.revision !== 0 && range.revision !== revision) return null;
@@ -33,24 +35,25 @@ export function cachedRange(recent: Recent, range: Range): RangeResult | null {
     const count = recentCount(recent, range);
     return count === null ? null : { kind: 'Range', revision, items: [], count, more: false };
   }
-  return isStreamable(range) && !range.sort?.descending ? recentPage(recent, range) : null;
+  return isStreamable(range) && !range.sort?.descending ? recentPage(recent, range, maxBytes) : null;
 }
 
 /**
  * @returns the result, or null if the engine must be read. An oversized result also returns null, because only
  * the engine read path computes the exact size.
  */
-export function cachedTxn(recent: Recent, txn: Txn): TxnResult | null {
-  return runTxn(recent, txn, { leftBytes: MAX_WRITE_RESULT_BYTES });
+export function cachedTxn(recent: Recent, txn: Txn, maxBytes: number): TxnResult | null {
+  return runTxn(recent, txn, { leftBytes: Math.min(maxBytes, MAX_WRITE_RESULT_BYTES) });
 }
 
-function recentPage({ versions, counts, applied }: Recent, range: Range): RangeResult | null {
+function recentPage({ versions, counts, applied }: Recent, range: Range, maxBytes: number): RangeResult | null {
   const { revision } = applied;
   const { from, to } = textSpan(range);
   const found = versions.ranges.find(from, to, range.limit === null ? Number.POSITIVE_INFINITY : range.limit + 1);
   if (found === null) return null;
   const items: RangeResult['items'][number][] = [];
   const budget = new PageBudget(range);
+  let leftBytes = maxBytes;
   for (let n = found.start; n < found.end; n += 1) {
     const version = found.versions[n]!;
     if (budget.isFull) {
@@ -58,6 +61,8 @@ function recentPage({ versions, counts, applied }: Recent, range: Range): RangeR
       return count === null ? null : { kind: 'Range', revision, items, count, more: true };
     }
     if (version.value === null && !range.keysOnly) return null;
+    leftBytes -= ITEM_OVERHEAD_BYTES + version.key.length + (range.keysOnly ? 0 : version.valueBytes);
+    if (leftBytes < 0) return null;
     budget.take(version);
     items.push(toKeyValue(version, range.keysOnly ? null : version.value));
   }
@@ -93,8 +98,8 @@ function runTxn(recent: Recent, txn: Txn, answer: Answer): TxnResult | null {
 
 function readStep(recent: Recent, operation: Exclude<Txn['success'][number], Txn>, answer: Answer): RangeResult | null {
   if (operation.kind !== 'Range') return null;
-  const result = cachedRange(recent, operation);
+  const result = cachedRange(recent, operation, answer.leftBytes);
   if (result === null) return null;
-  for (const { key, value } of result.items) answer.leftBytes -= key.length + value.length;
+  answer.leftBytes -= responseBytes(result);
   return answer.leftBytes < 0 ? null : result;
 }

@@ -2,22 +2,26 @@
  * Batches single-key reads at the newest revision. All reads that arrive while the engine is busy share one round trip.
  * The store's metadata is fetched with them, so that the reported revision matches the data.
  */
+
 import type { EngineReader } from '../engine.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
 import { currentKey, historyKey } from '../rows/row-keys.ts';
 import { decodeCurrent, decodeEvent, type Version } from '../rows/row-values.ts';
 import type { Range, RangeResult } from '../types.ts';
+import type { Recipient } from './encoded-pages.ts';
+import { tryHoldResult } from './paced-read.ts';
 import { pointResult } from './range-read.ts';
 
 type Waiting = {
   readonly range: Range;
+  readonly recipient: Recipient;
   readonly resolve: (result: RangeResult | Promise<RangeResult>) => void;
   readonly reject: (error: unknown) => void;
 };
 
 export type PointReadHooks = {
   /** Reads one key separately, when the batched read cannot serve it. */
-  readAlone(range: Range): Promise<RangeResult>;
+  readAlone(range: Range, recipient: Recipient): Promise<RangeResult>;
   /**
    * Whether a large range delete has deleted the version that was read, although RocksDB still has it. `modRevision` is
    * the version's revision, and `revision` is the store's revision at the time of the read.
@@ -30,6 +34,8 @@ export type PointReadHooks = {
 /** Two round trips run concurrently, so that a read that waits for the disk does not block all other reads. */
 const MAX_TRIPS = 2;
 const MAX_KEYS_PER_TRIP = 256;
+/** Larger values would delay the other reads of their round trip. */
+const MAX_BATCHED_VALUE_BYTES = 128 << 10;
 
 export class PointReads {
   readonly #reader: EngineReader;
@@ -43,9 +49,9 @@ export class PointReads {
     this.#hooks = hooks;
   }
 
-  read(range: Range): Promise<RangeResult> {
+  read(range: Range, recipient: Recipient): Promise<RangeResult> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ range, resolve, reject });
+      this.#waiting.push({ range, recipient, resolve, reject });
       if (this.#isScheduled || this.#trips >= MAX_TRIPS) return;
       this.#isScheduled = true;
       // Start in a microtask, because all reads released by one ReadIndex round arrive in the same event loop
@@ -82,14 +88,22 @@ export class PointReads {
     const elsewhere: { readonly waiting: Waiting; readonly version: Version }[] = [];
     for (let n = 0; n < batch.length; n += 1) {
       const waiting = batch[n]!;
-      const { range } = waiting;
+      const { range, recipient } = waiting;
       const row = rows[n]!;
       const found = row === null ? null : decodeCurrent(range.key, row);
       const isGone = found !== null && this.#hooks.isGone(range.key, found.modRevision, applied.revision);
       const version = isGone ? null : found;
       this.#hooks.found(range.key, version, applied.index);
-      if (version?.value === null && !range.keysOnly && !range.countOnly) elsewhere.push({ waiting, version });
-      else waiting.resolve(pointResult(range, version, applied.revision));
+      if (version?.value !== null || range.keysOnly || range.countOnly) {
+        waiting.resolve(pointResult(range, version, applied.revision));
+      } else if (
+        version.valueBytes <= MAX_BATCHED_VALUE_BYTES &&
+        tryHoldResult(recipient.request, version.valueBytes)
+      ) {
+        elsewhere.push({ waiting, version });
+      } else {
+        waiting.resolve(this.#hooks.readAlone(range, recipient));
+      }
     }
     if (elsewhere.length > 0) await this.#readFromHistory(elsewhere, applied);
   }
@@ -108,7 +122,7 @@ export class PointReads {
         waiting.resolve(pointResult(waiting.range, whole, applied.revision));
       } else {
         // The version was replaced and compacted between the two round trips, so read the key again.
-        waiting.resolve(this.#hooks.readAlone(waiting.range));
+        waiting.resolve(this.#hooks.readAlone(waiting.range, waiting.recipient));
       }
     });
   }

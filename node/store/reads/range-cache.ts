@@ -28,7 +28,7 @@ export type Found = { readonly versions: readonly Version[]; readonly start: num
 const OVERHEAD_BYTES = 400;
 
 export class RangeCache {
-  readonly #maxBytes: number;
+  readonly maxBytes: number;
   /** Sorted by key, without overlaps. */
   readonly #segments: Segment[] = [];
   /** The same segments, least recently read first. */
@@ -37,7 +37,7 @@ export class RangeCache {
   #sizeBytes = 0;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
   }
 
   /**
@@ -88,7 +88,7 @@ export class RangeCache {
   fill(filling: Filling, from: string, to: string | null, versions: readonly Version[]): void {
     if ((to !== null && to <= from) || !this.#fillings.has(filling)) return;
     const sizeBytes = sizeOfAll({ from, to }, versions);
-    if (sizeBytes > this.#maxBytes) return;
+    if (sizeBytes > this.maxBytes) return;
     const keys = versions.map(({ key }) => key.toString('latin1'));
     let segment: Segment = { from, to, keys, versions: packVersions(versions), sizeBytes, unusedBytes: 0 };
     for (const [keyText, version] of filling.changes) {
@@ -101,10 +101,10 @@ export class RangeCache {
       if (!meets(other, segment)) break;
       this.#remove(n);
       const joined = join(other, segment);
-      if (joined.sizeBytes <= this.#maxBytes) segment = joined;
+      if (joined.sizeBytes <= this.maxBytes) segment = joined;
     }
     this.#add(segment);
-    while (this.#sizeBytes > this.#maxBytes) this.#removeOldest();
+    while (this.#sizeBytes > this.maxBytes) this.#removeOldest();
   }
 
   /** Records a key's newest version, or null for a delete. */
@@ -118,7 +118,7 @@ export class RangeCache {
     const before = segment.sizeBytes;
     change(segment, keyText, kept);
     this.#sizeBytes += segment.sizeBytes - before;
-    while (this.#sizeBytes > this.#maxBytes) this.#removeOldest();
+    while (this.#sizeBytes > this.maxBytes) this.#removeOldest();
   }
 
   /** Records a change for the reads in progress. A read that accumulates too many changes is not cached. */
@@ -128,7 +128,7 @@ export class RangeCache {
     for (const filling of this.#fillings) {
       filling.changes.push(noted);
       filling.sizeBytes += sizeBytes;
-      if (filling.sizeBytes <= this.#maxBytes) continue;
+      if (filling.sizeBytes <= this.maxBytes) continue;
       this.#fillings.delete(filling);
       filling.changes.length = 0;
     }
@@ -267,7 +267,8 @@ function sizeOfAll({ from, to }: TextSpan, versions: readonly Version[]): number
   return sizeBytes;
 }
 
-function sizeOf({ key, value }: Version): number {
+/** The approximate memory use of a version. */
+export function sizeOf({ key, value }: Version): number {
   return OVERHEAD_BYTES + 2 * key.length + (value?.length ?? 0);
 }
 

@@ -1,14 +1,18 @@
 /** Reads a range from any `RowSource`, in the same order of steps as etcd: count, filter, sort, limit. */
+
 import { StoreError } from '../errors.ts';
-import { coversAllKeys, isOpenEnded, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
+import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
 import type { Applied } from '../rows/meta.ts';
-import { loadValues, type RowSource, withSmallValues } from '../rows/row-source.ts';
-import { toKeyValue, type Version } from '../rows/row-values.ts';
+import { type RowSource, withSmallValues } from '../rows/row-source.ts';
+import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../rows/row-values.ts';
 import type { Range, RangeResult } from '../types.ts';
 import type { CountCache } from './count-cache.ts';
+import type { EncodeItems } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
-import type { Filling, RangeCache } from './range-cache.ts';
-import { isWithinBounds, type Selection, selectAll } from './sorted-selection.ts';
+import { type Filling, type RangeCache, sizeOf } from './range-cache.ts';
+import { ResultItems } from './result-items.ts';
+import { isWithinBounds, selectAll } from './sorted-selection.ts';
+import { textSpan } from './text-span.ts';
 
 const PAGE_ROWS = 1000;
 
@@ -18,6 +22,7 @@ export type ReadMemory = {
   readonly ranges: RangeCache;
   /** The changes made during this read. Recording must start before the engine snapshot is taken. */
   readonly filling: Filling;
+  readonly encode?: EncodeItems | undefined;
 };
 
 /**
@@ -35,17 +40,19 @@ export async function readRange(
     if (range.rangeEnd !== null && isNewest(range, revision)) memory?.counts.setNewest(range, revision, count);
     return { kind: 'Range', revision, items: [], count, more: false };
   }
-  const { versions, count, more } = await select(source, range, revision, memory);
-  const values = range.keysOnly ? null : await loadValues(source.reader, versions);
-  const items = versions.map((version, n) => toKeyValue(version, values === null ? null : values[n]!));
-  return { kind: 'Range', revision, items, count, more };
+  const items = new ResultItems(source.reader, range.keysOnly, memory?.encode);
+  const { count, more } = await select(source, range, revision, memory, (versions) => items.add(versions));
+  return { kind: 'Range', revision, ...items.fields, count, more };
 }
 
 /** The size of the keys and values that a read would return. Counting stops at the item that exceeds `mostBytes`. */
 export async function rangeBytes(source: RowSource, range: Range, mostBytes: number): Promise<number> {
   if (range.countOnly) return 0;
-  const { versions } = await select(source, { ...range, maxBytes: mostBytes + 1 }, 0, null);
-  return versions.reduce((bytes, { key, valueBytes }) => bytes + key.length + (range.keysOnly ? 0 : valueBytes), 0);
+  let bytes = 0;
+  await select(source, { ...range, maxBytes: mostBytes + 1 }, 0, null, (versions) => {
+    for (const { key, valueBytes } of versions) bytes += key.length + (range.keysOnly ? 0 : valueBytes);
+  });
+  return bytes;
 }
 
 /** The result of a single-key read at the newest revision. The value must already be loaded. */
@@ -81,48 +88,82 @@ export function unreadable(
   return null;
 }
 
-function select(source: RowSource, range: Range, revision: number, memory: ReadMemory | null): Promise<Selection> {
-  if (!isStreamable(range)) return selectAll(source, range);
-  return selectPage(source, range, revision, memory);
-}
+/** Receives the selected versions in result order, some at a time. */
+type Emit = (versions: readonly Version[]) => Promise<void> | void;
+type Totals = Pick<RangeResult, 'count' | 'more'>;
 
-/** Selects versions in key order, so that reading can stop at the limit. The remaining keys are only counted. */
-async function selectPage(
+async function select(
   source: RowSource,
   range: Range,
   revision: number,
   memory: ReadMemory | null,
-): Promise<Selection> {
-  const readRevision = range.revision === 0 ? revision : range.revision;
+  emit: Emit,
+): Promise<Totals> {
+  if (isStreamable(range)) return selectInKeyOrder(source, range, revision, memory, emit);
+  const selection = await selectAll(source, range);
+  await emit(selection.versions);
+  return selection;
+}
+
+/** Stops reading at the limit. The remaining keys are only counted. */
+async function selectInKeyOrder(
+  source: RowSource,
+  range: Range,
+  revision: number,
+  memory: ReadMemory | null,
+  emit: Emit,
+): Promise<Totals> {
   const descending = range.sort?.descending ?? false;
-  const isKept = memory !== null && !descending && isNewest(range, revision) && range.rangeEnd !== null;
   const pageRows = range.limit === null ? PAGE_ROWS : Math.min(range.limit + 1, PAGE_ROWS);
-  const versions: Version[] = [];
   const budget = new PageBudget(range);
+  // Versions are withheld for as long as all of them may still fit into the range cache.
+  let cache = !descending && isNewest(range, revision) && range.rangeEnd !== null ? memory : null;
+  let withheld: Version[] = [];
+  let withheldBytes = 0;
+  let selectedCount = 0;
+  let lastKey = range.key;
+  let next: Version | undefined;
   for await (const page of source.pages(range, { descending, pageRows })) {
+    const bytesBefore = withheldBytes;
     for (const version of page) {
       if (budget.isFull) {
-        const last = versions.at(-1)!.key;
-        const rest = descending ? rangeBefore(range, last) : rangeAfter(range, last);
-        // The store's total key count is known without a scan.
-        const known =
-          memory?.counts.get(range, readRevision) ?? (coversAllKeys(range) ? await source.count(range) : null);
-        const left = known === null ? await source.count(rest) : known - versions.length;
-        memory?.counts.set(rest, readRevision, left);
-        if (isNewest(range, revision)) memory?.counts.setNewest(range, revision, versions.length + left);
-        const count = versions.length + left;
-        if (!isKept) return { versions, count, more: true };
-        const kept = await remember(memory, source, range, [...versions, version], keyAfter(version.key));
-        return { versions: kept.slice(0, -1), count, more: true };
+        next = version;
+        break;
       }
       budget.take(version);
-      versions.push(version);
+      withheld.push(version);
+      withheldBytes += cachedBytes(version, range);
+      selectedCount += 1;
+      lastKey = version.key;
     }
+    source.reader.retain?.(withheldBytes - bytesBefore);
+    if (cache === null || withheldBytes > cache.ranges.maxBytes) {
+      cache = null;
+      await emit(withheld);
+      source.reader.retain?.(-withheldBytes);
+      withheld = [];
+      withheldBytes = 0;
+    }
+    if (next !== undefined) break;
   }
-  const kept = isKept
-    ? await remember(memory, source, range, versions, isOpenEnded(range) ? null : range.rangeEnd)
-    : versions;
-  return { versions: kept, count: versions.length, more: false };
+  if (cache !== null) await emit(await remember(cache, source, range, withheld, next));
+  source.reader.retain?.(-withheldBytes);
+  if (next === undefined) return { count: selectedCount, more: false };
+  const rest = descending ? rangeBefore(range, lastKey) : rangeAfter(range, lastKey);
+  const readRevision = range.revision === 0 ? revision : range.revision;
+  // The store's total key count is known without a scan.
+  const count =
+    memory?.counts.get(range, readRevision) ??
+    (coversAllKeys(range) ? await source.count(range) : selectedCount + (await source.count(rest)));
+  memory?.counts.set(rest, readRevision, count - selectedCount);
+  if (isNewest(range, revision)) memory?.counts.setNewest(range, revision, count);
+  return { count, more: true };
+}
+
+/** The size of a version in the range cache, including a value that `remember` would load. */
+function cachedBytes(version: Version, { keysOnly }: Range): number {
+  const loadsValue = !keysOnly && version.value === null && version.valueBytes <= MAX_KEPT_VALUE_BYTES;
+  return sizeOf(version) + (loadsValue ? version.valueBytes : 0);
 }
 
 function isNewest(range: Range, revision: number): boolean {
@@ -132,19 +173,21 @@ function isNewest(range: Range, revision: number): boolean {
 /**
  * Caches the versions from the start of the range, with their small values.
  *
- * @param to the exclusive end of the cached range, or null if it is unbounded
- * @returns the cached versions, whose values the result also needs
+ * @param next the first version beyond the limit, if there is one
+ * @returns `versions` with these values, which the result also needs
  */
 async function remember(
   memory: ReadMemory,
   { reader }: RowSource,
-  { key, keysOnly }: Range,
+  range: Range,
   versions: readonly Version[],
-  to: Buffer | null,
+  next: Version | undefined,
 ): Promise<readonly Version[]> {
-  const kept = keysOnly ? versions : await withSmallValues(reader, versions);
-  memory.ranges.fill(memory.filling, key.toString('latin1'), to === null ? null : to.toString('latin1'), kept);
-  return kept;
+  const known = next === undefined ? versions : [...versions, next];
+  const kept = range.keysOnly ? known : await withSmallValues(reader, known);
+  const { from, to } = textSpan(range);
+  memory.ranges.fill(memory.filling, from, next === undefined ? to : keyAfter(next.key).toString('latin1'), kept);
+  return kept.slice(0, versions.length);
 }
 
 /**

@@ -4,7 +4,7 @@ import type { KeyValue, Result } from '../types.ts';
 export function resultBytes(result: Result): number {
   switch (result.kind) {
     case 'Range':
-      return sumOf(result.items, itemBytes);
+      return result.encoded ? sumOf(result.encoded, (page) => page.payloadBytes) : sumOf(result.items, itemBytes);
     case 'DeleteRange':
       return sumOf(result.previous, itemBytes);
     case 'Put':
@@ -27,7 +27,18 @@ export function resultBytes(result: Result): number {
   }
 }
 
-function itemBytes({ key, value }: KeyValue): number {
+/** The approximate size of an item's other fields in a response. */
+export const ITEM_OVERHEAD_BYTES = 64;
+
+/** The approximate size of the response for a result. */
+export function responseBytes(result: Result): number {
+  if (result.kind === 'Txn') return sumOf(result.results, responseBytes);
+  if (result.kind !== 'Range' && result.kind !== 'DeleteRange') return resultBytes(result);
+  if (result.encoded) return sumOf(result.encoded, (page) => page.bytes.length);
+  return resultBytes(result) + ITEM_OVERHEAD_BYTES * (result.kind === 'Range' ? result.items : result.previous).length;
+}
+
+export function itemBytes({ key, value }: KeyValue): number {
   return key.length + value.length;
 }
 

@@ -2,6 +2,7 @@
  * Runs reads on an engine snapshot, concurrently with `Store.apply`. Two in-memory structures are captured with the
  * snapshot: the key counts, and the range tombstones (deleted ranges whose keys the engine still has).
  */
+
 import type { Engine, KeyRange } from '../engine.ts';
 import type { Stored } from '../execute/draft.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
@@ -12,9 +13,12 @@ import { keyOfAttachment } from '../rows/row-keys.ts';
 import { CurrentSource, type RowSource } from '../rows/row-source.ts';
 import type { StoredBlocks } from '../rows/stored-blocks.ts';
 import type { WriteBuffer } from '../rows/write-buffer.ts';
+import type { EncodeKeys, Sized } from './encoded-pages.ts';
+import type { WrapReader } from './paced-read.ts';
 import { assertReadable } from './range-read.ts';
 
-const ATTACHED_KEYS_PER_PAGE = 1000;
+const ATTACHED_KEYS_PAGE = { pageRows: 1000, pageBytes: 256 << 10, keysOnly: true };
+const FEW_KEYS = 16;
 
 export class SnapshotReads {
   readonly #engine: Engine;
@@ -41,6 +45,7 @@ export class SnapshotReads {
   async read<T>(
     revision: number,
     read: (source: RowSource, applied: Applied, stored: Stored) => Promise<T>,
+    wrap?: WrapReader,
   ): Promise<T> {
     await this.#writeBuffer.write();
     const snapshot = this.#engine.snapshot();
@@ -49,13 +54,14 @@ export class SnapshotReads {
     try {
       const applied = decodeApplied((await snapshot.get(appliedRowKey))!);
       assertReadable(revision, applied);
+      const reader = wrap?.(snapshot) ?? snapshot;
       const counts = countsFor(applied);
       const isNewest = revision === 0 || revision === applied.revision;
       const source = isNewest
-        ? new CurrentSource(snapshot, applied.keyCount, [], counts, tombstonedAt(applied.revision))
-        : withoutRanges(new RevisionSource(snapshot, revision, []), tombstonedAt(revision));
+        ? new CurrentSource(reader, applied.keyCount, [], counts, tombstonedAt(applied.revision))
+        : withoutRanges(new RevisionSource(reader, revision, []), tombstonedAt(revision));
       return await read(source, applied, {
-        reader: snapshot,
+        reader,
         blocks: { counts },
         tombstonedAt,
         prewrite: null,
@@ -65,17 +71,31 @@ export class SnapshotReads {
     }
   }
 
-  /**
-   * Calls `visit` with the keys in this part of the lease-to-key index, in chunks. An exception from `visit` stops the
-   * iteration.
-   */
-  visitAttachedKeys(rows: KeyRange, visit: (keys: readonly Buffer[]) => void): Promise<void> {
+  /** Encodes the keys in this part of the lease-to-key index, page by page. */
+  attachedKeys<Page extends Sized>(rows: KeyRange, encode: EncodeKeys<Page>, wrap: WrapReader): Promise<Page[]> {
+    return this.read(
+      0,
+      async (_source, applied, { reader, tombstonedAt }) => {
+        const tombstoned = tombstonedAt(applied.revision);
+        const pages: Page[] = [];
+        for await (const found of reader.pages(rows, ATTACHED_KEYS_PAGE)) {
+          const page = encode(found.map(({ key }) => keyOfAttachment(key)).filter((key) => !tombstoned.includes(key)));
+          reader.retain?.(page.length);
+          pages.push(page);
+        }
+        return pages;
+      },
+      wrap,
+    );
+  }
+
+  /** The keys in this part of the lease-to-key index, or null if there are more than a few. */
+  fewAttachedKeys(rows: KeyRange): Promise<Buffer[] | null> {
     return this.read(0, async (_source, applied, { reader, tombstonedAt }) => {
+      const found = await reader.scan(rows, { limit: FEW_KEYS + 1, keysOnly: true });
+      if (found.length > FEW_KEYS) return null;
       const tombstoned = tombstonedAt(applied.revision);
-      for await (const page of reader.pages(rows, { pageRows: ATTACHED_KEYS_PER_PAGE, keysOnly: true })) {
-        const keys = page.map(({ key }) => keyOfAttachment(key));
-        visit(keys.filter((key) => !tombstoned.includes(key)));
-      }
+      return found.map(({ key }) => keyOfAttachment(key)).filter((key) => !tombstoned.includes(key));
     });
   }
 }

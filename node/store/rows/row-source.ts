@@ -20,7 +20,7 @@ export interface RowSource {
 
 const NO_KEYS = new KeyRanges([]);
 const PAGE_BYTES = 1 << 20;
-const COUNT_PAGE_ROWS = 10_000;
+const COUNT_PAGE_ROWS = 1000;
 /** Loading all values of a long list at once would block the event loop for a second, including heartbeats. */
 const VALUES_PER_TRIP = 500;
 
@@ -85,9 +85,12 @@ export async function loadValues(reader: EngineReader, versions: readonly Versio
   const absent = versions.filter(({ value }) => value === null);
   if (absent.length === 0) return versions.map(({ value }) => value!);
   const loaded: Buffer[] = [];
+  const loadedBytes = absent.reduce((bytes, { valueBytes }) => bytes + valueBytes, 0);
+  reader.retain?.(loadedBytes);
   for (let from = 0; from < absent.length; from += VALUES_PER_TRIP) {
     for (const value of await valuesInHistory(reader, absent.slice(from, from + VALUES_PER_TRIP))) loaded.push(value);
   }
+  reader.retain?.(-loadedBytes);
   let next = 0;
   return versions.map(({ value }) => value ?? loaded[next++]!);
 }

@@ -1,0 +1,43 @@
+/**
+ * Encodes the items of a result page by page. As JavaScript objects, a million items would fill the heap, and encoding
+ * them at once would block the event loop.
+ */
+import type { Pacer } from '../../admission/pacer.ts';
+import type { EncodedPage, KeyValue } from '../types.ts';
+import { itemBytes } from './result-bytes.ts';
+
+const PAGE_ITEMS = 500;
+const PAGE_BYTES = 256 << 10;
+
+export type EncodeItems = (items: readonly KeyValue[], keysOnly: boolean) => Buffer;
+
+/** Encoded data, with its size in bytes. */
+export type Sized = { readonly length: number };
+/** May be called twice for the same keys. An exception ends the read. */
+export type EncodeKeys<Page extends Sized> = (keys: readonly Buffer[]) => Page;
+
+/** The client's side of a read. The member's own reads have neither field. */
+export type Recipient = { readonly request?: Pacer | undefined; readonly encode?: EncodeItems | undefined };
+
+/** Splits items into pages that take about a millisecond to encode. */
+export function* pagesOf<T>(items: readonly T[], bytesOf: (item: T) => number): Generator<T[]> {
+  for (let from = 0, to = 0; from < items.length; from = to) {
+    const end = Math.min(items.length, from + PAGE_ITEMS);
+    for (let bytes = 0; to < end && bytes < PAGE_BYTES; to += 1) bytes += bytesOf(items[to]!);
+    yield items.slice(from, to);
+  }
+}
+
+export function encodePage(items: readonly KeyValue[], keysOnly: boolean, encode: EncodeItems): EncodedPage {
+  return {
+    bytes: encode(items, keysOnly),
+    itemCount: items.length,
+    payloadBytes: items.reduce((bytes, item) => bytes + itemBytes(item), 0),
+    // The key may be a view that would keep its whole row in memory.
+    lastKey: Buffer.from(items.at(-1)!.key),
+  };
+}
+
+export function totalBytes(pages: readonly Sized[]): number {
+  return pages.reduce((bytes, { length }) => bytes + length, 0);
+}
