@@ -141,6 +141,9 @@ function findProblem(host, needsRocksDb) {
  * @param {{needsRocksDb?: boolean}} options
  */
 function launch(file, args, options) {
+  // As in cli/main.ts: this process may stay as the program's parent, and SIGUSR1 would open a debugger in it.
+  process.on('SIGUSR1', function () {});
+  process.on('SIGUSR2', function () {});
   var host = realHost();
   var problem = findProblem(host, Boolean(options && options.needsRocksDb));
   if (problem !== null) {

@@ -6,6 +6,9 @@ import { resolveCommand } from './container-command.ts';
 import { endAfter } from './end-process.ts';
 import { applyMemoryFlags } from './memory-flags.ts';
 
+// By default, SIGUSR1 opens a debugger without authentication, and SIGUSR2 ends the process. etcd ignores both.
+for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
+
 const args = resolveCommand(process.argv.slice(2), process.env, existsSync);
 applyMemoryFlags(args[0]);
 
