@@ -1,9 +1,11 @@
 /** Reads a snapshot of the source from a file in etcd's format. */
+import { randomBytes } from 'node:crypto';
 import { decodeEtcdEvent } from '../node/etcd/snapshot-file/etcd-events.ts';
 import { readCompacted } from '../node/etcd/snapshot-file/etcd-header.ts';
 import { decodeEtcdLease } from '../node/etcd/snapshot-file/etcd-leases.ts';
 import { withEtcdSnapshot } from '../node/etcd/snapshot-file/etcd-snapshot.ts';
 import { readUsers } from '../node/etcd/snapshot-file/etcd-users.ts';
+import { randomTokenKey } from '../node/store/auth/token-key.ts';
 import type { SourceSnapshot } from './source.ts';
 
 export function withSnapshotFile<T>(path: string, use: (snapshot: SourceSnapshot) => Promise<T>): Promise<T> {
@@ -15,6 +17,7 @@ export function withSnapshotFile<T>(path: string, use: (snapshot: SourceSnapshot
         const { users, roles, ...settings } = await readUsers(snapshot);
         return {
           ...settings,
+          tokenKey: randomTokenKey(randomBytes),
           users: users.map((user) => ({ ...user, roles: [...user.roles] })),
           roles: roles.map((role) => ({ ...role, permissions: [...role.permissions] })),
         };

@@ -1,12 +1,14 @@
 /** Creates the token provider that `--auth-token` selects, and loads its keys from files. */
-import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { AuthTokenSetting } from './config/auth-token-setting.ts';
 import { ConfigError } from './config/parse-config.ts';
 import { reasonOf } from './file-error-reason.ts';
 import { type JwtMethodName, jwtMethods } from './server/auth/jwt-method.ts';
 import { JwtTokens } from './server/auth/jwt-tokens.ts';
+import { RekeyingTokens } from './server/auth/rekeying-tokens.ts';
 import { SimpleTokens, type Tokens } from './server/auth/user-tokens.ts';
+import type { LocalMember } from './server/member.ts';
 import { privateKeyIn } from './transport/pem-files.ts';
 
 type JwtSetting = Extract<AuthTokenSetting, { kind: 'Jwt' }>;
@@ -78,4 +80,10 @@ function refusal(message: string): ConfigError {
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Makes simple tokens replace a derived signing key. JWTs do not use that key. */
+export function withRekeying(tokens: Tokens, member: LocalMember, timeoutMs: number): Tokens {
+  if (!(tokens instanceof SimpleTokens)) return tokens;
+  return new RekeyingTokens(tokens, { member, isRestored: () => member.isRestored, randomBytes, timeoutMs });
 }

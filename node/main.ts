@@ -10,7 +10,7 @@ import { type Addresses, resolveAddresses } from './addresses.ts';
 import { Drain } from './api/drain.ts';
 import { type HealthServer, startHealthServer } from './api/health-server.ts';
 import type { HttpServer } from './api/http-server.ts';
-import { authTokens } from './auth-tokens.ts';
+import { authTokens, withRekeying } from './auth-tokens.ts';
 import { untilRemoved } from './bootstrap/member-exit.ts';
 import { startClientPort } from './client-port.ts';
 import type { BootstrapMode, Config } from './config/config.ts';
@@ -89,7 +89,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
  */
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
-  const tokens = authTokens(config.authToken, config.simpleTokenTtlMs);
+  const configuredTokens = authTokens(config.authToken, config.simpleTokenTtlMs);
   const destination = logOutputs(hooks.openLogOutputs?.());
   const logger = createLogger({ level: config.logLevel, member: addresses.name, destination });
   hooks.onStart(logger.log);
@@ -151,6 +151,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     await lock.release();
     throw error;
   }
+  const tokens = withRekeying(configuredTokens, member, config.requestTimeoutMs);
   let server: Pick<HttpServer, 'close'> | null = null;
   try {
     server = await startClientPort({
@@ -182,10 +183,12 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     ) {
       autoBootstrap(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
     }
-    const { onReady } = hooks;
-    if (onReady !== undefined) {
-      void Promise.resolve(formed).then(() => whenReady(member, forming.signal, () => onReady(logger.log)));
-    }
+    const onReady = (): void => {
+      // If this fails, the next login or token repeats it.
+      tokens.prepare?.().catch(() => undefined);
+      hooks.onReady?.(logger.log);
+    };
+    void Promise.resolve(formed).then(() => whenReady(member, forming.signal, onReady));
     return await ending.promise;
   } finally {
     forming.abort();

@@ -1,7 +1,7 @@
 /** Decodes the request in a WAL entry, an `etcdserverpb.InternalRaftRequest`, into a command for the store. */
 import { randomBytes } from 'node:crypto';
 import type { AuthChange } from '../../store/auth/state.ts';
-import { tokenKeyFrom } from '../../store/auth/token-key.ts';
+import { randomTokenKey } from '../../store/auth/token-key.ts';
 import { MAX_LEASE_TTL_SECONDS } from '../../store/execute/validate.ts';
 import { MAX_TXN_OPERATIONS } from '../../store/txn-size.ts';
 import type { CommandOf } from '../../store/types.ts';
@@ -30,7 +30,6 @@ export type RaftRequest =
   | { readonly kind: 'ClusterVersion'; readonly version: string };
 
 const HEADER = 100;
-const TOKEN_KEY_BYTES = 32;
 
 /**
  * The field numbers of the requests that do not affect the imported data: reads, logins, member attributes, downgrade
@@ -90,7 +89,7 @@ function decodeAuthChange(field: number, fields: ProtoFields): AuthChange | null
   const name = fields.text(1);
   switch (field) {
     case 1000:
-      return { kind: 'Enable', tokenKey: tokenKeyFrom(randomBytes(TOKEN_KEY_BYTES)) };
+      return { kind: 'Enable', tokenKey: randomTokenKey(randomBytes) };
     case 1011:
       return { kind: 'Disable' };
     case 1100: {

@@ -30,8 +30,7 @@ export async function readUsers({ buckets, sha256 }: EtcdSnapshot): Promise<Auth
   return {
     isEnabled: settingOf('authEnabled')?.[0] === 1,
     revision,
-    // Derive the token signing key from the snapshot's hash. All initial members then compute the same key, and nobody
-    // can compute it without the snapshot.
+    // All initial members must compute the same key. They replace it before use (server/auth/rekeying-tokens.ts).
     tokenKey: tokenKeyFrom(createHmac('sha256', sha256).update('signs tokens').digest()),
     users: users.sort(byName),
     roles: roles.sort(byName),

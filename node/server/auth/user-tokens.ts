@@ -14,6 +14,8 @@ import { VerifiedTokens } from './verified-tokens.ts';
 export type Tokens = {
   /** False when this member only verifies tokens that an external issuer signs. */
   readonly canIssue: boolean;
+  /** Resolves once the signing key is usable. */
+  prepare?(): Promise<void>;
   /** Returns a new token for the user, or null if this member has no signing key. */
   issue(state: AuthState, user: User, nowMs: number): string | null;
   /**

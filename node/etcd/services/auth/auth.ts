@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { RequestError } from '../../../server/request-error.ts';
 import { isRoot } from '../../../store/auth/authorization.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
-import { tokenKeyFrom } from '../../../store/auth/token-key.ts';
+import { randomTokenKey } from '../../../store/auth/token-key.ts';
 import { ENABLED_AT_FORMAT } from '../../../store/formats.ts';
 import { isEmpty } from '../../../store/key-range.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -26,8 +26,6 @@ type Password = Named & {
   readonly hashedPassword: string;
   readonly options?: { readonly no_password: boolean } | null;
 };
-
-const TOKEN_KEY_BYTES = 32;
 
 export function authMethods(etcd: EtcdContext): Methods {
   return {
@@ -129,7 +127,7 @@ async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthCha
       if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
     });
   }
-  return { kind: 'Enable', tokenKey: tokenKeyFrom(randomBytes(TOKEN_KEY_BYTES)) };
+  return { kind: 'Enable', tokenKey: randomTokenKey(randomBytes) };
 }
 
 /**
@@ -177,6 +175,7 @@ function authenticate(etcd: EtcdContext): Method {
   const request = reflected<Named & { password: string }>('etcdserverpb.AuthenticateRequest');
   const response = reflected<HeaderOnly & { token: string }>('etcdserverpb.AuthenticateResponse');
   return unary(request.decode, response.encode, async ({ name, password }, call) => {
+    await etcd.tokens.prepare?.();
     const state = await presentState(etcd, call);
     if (!state.isEnabled) throw etcdError('authNotEnabled');
     const user = state.users.find((one) => one.name === name);
