@@ -1,18 +1,18 @@
 /** The facts about this machine that the translation of etcd's flags needs. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { hasEtcdData } from '../../node/config/etcd-data.ts';
 import type { Machine } from './translate.ts';
 
 export function thisMachine(): Machine {
-  return { defaultHost: defaultHost(), hasData };
+  return { defaultHost: defaultHost(), hasData, exists: existsSync };
 }
 
 /** Recognizes the data of `quorate node`, `quorate etcd` and etcd. */
 function hasData(directory: string): boolean {
-  return (
-    hasState(directory) || hasState(join(directory, 'member/quorate')) || existsSync(join(directory, 'member/snap/db'))
-  );
+  return hasState(directory) || hasState(join(directory, 'member/quorate')) || hasEtcdData(directory);
 }
 
 /**

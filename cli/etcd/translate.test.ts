@@ -11,7 +11,12 @@ type Setting = Partial<Machine> & { readonly env?: Record<string, string> };
 function translated(args: string, { env = {}, ...machine }: Setting = {}): Translation {
   const given = parseArguments(args.split(/\s+/).filter(Boolean));
   assert.ok(given !== 'Help');
-  return translate(new Flags(given), env, { defaultHost: '10.0.0.7', hasData: () => false, ...machine });
+  return translate(new Flags(given), env, {
+    defaultHost: '10.0.0.7',
+    hasData: () => false,
+    exists: () => false,
+    ...machine,
+  });
 }
 
 const configOf = (args: string, setting?: Setting): Config => translated(args, setting).config;
@@ -142,6 +147,13 @@ test("in the image, a relative data directory does not hide the data in etcd's w
   assertRefused('', /set --data-dir to \/var\/lib\/etcd\/default\.etcd$/, inImage);
   assert.equal(configOf('--data-dir=/default.etcd', inImage).dataDir, '/default.etcd');
   assert.equal(configOf('', { hasData }).dataDir, 'default.etcd');
+});
+
+test("a member does not start empty beside Bitnami's data or volume", () => {
+  const exists = (path: string): boolean => path === '/bitnami/etcd';
+  assertRefused('', /set ETCD_DATA_DIR to \/bitnami\/etcd\/data/, { exists });
+  assertRefused('--data-dir=/volume', /to \/volume\/data$/, { hasData: (path) => path === '/volume/data' });
+  assert.equal(configOf('', { exists, hasData: () => true }).dataDir, 'default.etcd');
 });
 
 test('settings that would leave a connection less protected than they say are refused', () => {

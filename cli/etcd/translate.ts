@@ -16,6 +16,7 @@ export type Machine = {
   readonly defaultHost: string | null;
   /** Whether a directory has the data of a Quorate or etcd member. */
   readonly hasData: (directory: string) => boolean;
+  readonly exists: (path: string) => boolean;
 };
 
 export type Translation = { readonly config: Config; readonly warnings: readonly Warning[] };
@@ -26,8 +27,7 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
   const base = baseConfig(env);
   const name = values.name || 'default';
   const dataDir = values['data-dir'] || `${name}.etcd`;
-  // This variable indicates Quorate's container image, which always sets it.
-  if (env['QUORATE_DATA_DIR']) rejectMovedDirectory(flags, dataDir, machine);
+  rejectMissedData(flags, dataDir, env, machine);
   const network = translateNetwork(flags, dataDir, machine.defaultHost);
   const forceNewCluster = values['force-new-cluster'];
   const config: Config = {
@@ -59,18 +59,23 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
 /** The working directories of etcd's images. */
 const ETCD_WORKING_DIRECTORIES = ['/var/lib/etcd', '/'];
 
-/**
- * Quorate's image has a different working directory than etcd's images, so a relative `--data-dir` resolves to a
- * different path. Fail if the member would start empty while the data is at etcd's path.
- */
-function rejectMovedDirectory(flags: Flags, dataDir: string, { hasData }: Machine): void {
-  if (isAbsolute(dataDir) || hasData(dataDir)) return;
-  const found = ETCD_WORKING_DIRECTORIES.map((directory) => join(directory, dataDir)).find(hasData);
-  if (found === undefined) return;
-  throw new UserError(
-    `${dataDir} has no data, but ${found} does: this image has another working directory than etcd's, so set ` +
-      `${flags.where('data-dir')} to ${found}`,
-  );
+const BITNAMI_VOLUME = '/bitnami/etcd';
+
+/** Fails if the member would start empty beside the data, or outside the volume, that it was evidently meant to use. */
+function rejectMissedData(flags: Flags, dataDir: string, env: Environment, { hasData, exists }: Machine): void {
+  if (hasData(dataDir)) return;
+  // Quorate's image always sets this variable. Its working directory differs from that of etcd's images.
+  const isMoved = Boolean(env['QUORATE_DATA_DIR']) && !isAbsolute(dataDir);
+  const moved = isMoved ? ETCD_WORKING_DIRECTORIES.map((directory) => join(directory, dataDir)) : [];
+  const found = [...moved, join(dataDir, 'data')].find(hasData);
+  const setting = flags.where('data-dir');
+  if (found !== undefined) throw new UserError(`${dataDir} has no data, but ${found} does: set ${setting} to ${found}`);
+  if (flags.values['data-dir'] === '' && exists(BITNAMI_VOLUME)) {
+    throw new UserError(
+      `the default data directory ${dataDir} is outside the volume ${BITNAMI_VOLUME}: set ETCD_DATA_DIR to ` +
+        `${BITNAMI_VOLUME}/data, which Bitnami's image uses`,
+    );
+  }
 }
 
 const MIN_HEARTBEAT_MS = 5;

@@ -1,11 +1,12 @@
 /**
- * Imports etcd's data directory at the first start of `quorate etcd`, and verifies at every later start that etcd has
- * not run on that directory since.
+ * Imports etcd's data directory at the first start of `quorate etcd`, and fences etcd. Every later start verifies that
+ * etcd has not run on that directory since.
  *
  * The import takes effect atomically, when the bootstrap record (the cluster's ID and initial members) is written. If
  * it is interrupted earlier, the next start repeats it. Afterward, a marker file is written next to the member's
  * directory. If that directory is later lost, the marker prevents a second import of etcd's outdated files.
  */
+
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -13,6 +14,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../config/parse-config.ts';
 import { type Alarm, AlarmType, type Backend, digestBackend, withBuckets } from '../etcd/data-directory/backend.ts';
+import { fenceEtcd } from '../etcd/data-directory/fence.ts';
 import { type Fingerprint, fingerprintOf, isUnchanged } from '../etcd/data-directory/fingerprint.ts';
 import { ImportRefused } from '../etcd/data-directory/import-refused.ts';
 import { planImport } from '../etcd/data-directory/plan.ts';
@@ -28,6 +30,8 @@ import { readDirectoryRecord } from '../storage/directory-record.ts';
 import { DataDamaged, isDiskFull, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../storage/record-file.ts';
 import { systemDisk } from '../storage/system-disk.ts';
+import { putAuth, readAuth } from '../store/auth/state-codec.ts';
+import { randomTokenKey } from '../store/auth/token-key.ts';
 import { sha256OfFile } from './initial-snapshot.ts';
 
 export type ImportOptions = {
@@ -62,18 +66,27 @@ export async function importEtcdData(options: ImportOptions): Promise<PeerBootst
   try {
     await removeTemporaryFiles(directory);
     const files = await findEtcdFiles(dataDirectory, options.walDirectory);
-    if (await hasOwnData(directory)) {
-      if (files !== null) await markImported(await assertUnchanged(files, options), options);
-      return null;
+    const bootstrap = await importUnlessDone(files, options);
+    // A directory of `quorate node` was never meant for etcd.
+    if ((files !== null || directory !== dataDirectory) && (await fenceEtcd(dataDirectory))) {
+      options.log('info', 'etcd_fenced', { data_dir: dataDirectory });
     }
-    if (files !== null) await assertNotImported(files, options);
-    await rm(join(directory, FINGERPRINT_NAME), { force: true });
-    return files && (await importFiles(files, options));
+    return bootstrap;
   } catch (error) {
     await removeTemporaryFiles(directory);
     const reason = reasonOf(error);
     throw reason === null ? error : new ConfigError([`cannot use etcd's data in ${dataDirectory}: ${reason}`]);
   }
+}
+
+async function importUnlessDone(files: EtcdFiles | null, options: ImportOptions): Promise<PeerBootstrap | null> {
+  if (await hasOwnData(options.directory)) {
+    if (files !== null) await markImported(await assertUnchanged(files, options), options);
+    return null;
+  }
+  if (files !== null) await assertNotImported(files, options);
+  await rm(join(options.directory, FINGERPRINT_NAME), { force: true });
+  return files && importFiles(files, options);
 }
 
 async function importFiles(files: EtcdFiles, options: ImportOptions): Promise<PeerBootstrap | null> {
@@ -136,6 +149,7 @@ async function bootstrapAlone(
   let replayed!: Replayed;
   const opened = await openDirectory(directory, 0, {
     amendState: async (engine) => {
+      await engine.write([putAuth({ ...(await readAuth(engine)), tokenKey: randomTokenKey(randomBytes) })]);
       replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, signal });
       assertNotCorrupt(replayed.alarms);
       await lastCheck();

@@ -14,14 +14,22 @@ export type EtcdImport = {
  */
 const OWN_DIRECTORY = 'member/quorate';
 
-/** The first two are found in etcd's `--data-dir`, the third in its `member` subdirectory. */
-const ETCD_FILES = ['member/snap/db', 'member/wal', 'snap/db'];
+/** What etcd leaves in its `--data-dir`. The database has a second name once Quorate has fenced it. */
+const ETCD_FILES = ['member/snap/db', 'member/snap/db.before-quorate', 'member/wal'];
+/** The same, seen from the `member` subdirectory. */
+const MEMBER_FILES = ['snap/db', 'snap/FENCED.txt'];
+
+export function hasEtcdData(dataDirectory: string): boolean {
+  return ETCD_FILES.some((file) => existsSync(join(dataDirectory, file)));
+}
 
 /** The directory for the member's own files, given etcd's `--data-dir`. */
 export function memberDirectoryIn(dataDirectory: string): string {
   // Do not nest inside a directory with another layout. The member uses a directory of `quorate node` directly, and
   // refuses a directory of `quorate up` or etcd's `member` directory when it starts.
-  const isOtherLayout = ['identity', 'cluster.json', 'snap/db'].some((file) => existsSync(join(dataDirectory, file)));
+  const isOtherLayout = ['identity', 'cluster.json', ...MEMBER_FILES].some((file) =>
+    existsSync(join(dataDirectory, file)),
+  );
   return isOtherLayout ? dataDirectory : join(dataDirectory, OWN_DIRECTORY);
 }
 
@@ -33,7 +41,9 @@ export function etcdDataProblem(directory: string): string | null {
       `${join(directory, OWN_DIRECTORY)} as the member's --data-dir`
     );
   }
-  const found = ETCD_FILES.find((file) => existsSync(join(directory, file)));
+  // Bitnami's image and chart keep the data directory in `data` on the volume.
+  if (hasEtcdData(join(directory, 'data'))) return etcdDataProblem(join(directory, 'data'));
+  const found = [...ETCD_FILES, ...MEMBER_FILES].find((file) => existsSync(join(directory, file)));
   if (found === undefined) return null;
   const dataDirectory = found.startsWith('member/') ? directory : dirname(directory);
   return (

@@ -33,6 +33,7 @@ test(`writes that are only in the WAL are imported as a restarted etcd applies t
   const imported = await contentsOf(host.url, PASSWORDS);
   await host.stop();
   await assertReplayed(host, 200);
+  await host.unfence();
   assert.deepEqual(await hashFiles(host.path('member/snap'), host.path('member/wal')), before);
 
   await host.start('etcd', FLAGS);
@@ -83,6 +84,7 @@ test('a WAL of several segments in --wal-dir is replayed, with large transaction
   const imported = await contentsOf(host.url);
   await host.stop();
   await assertReplayed(host, 70);
+  await host.unfence();
   await host.start('etcd', flags);
   assert.deepEqual(imported, await contentsOf(host.url));
 });
@@ -104,5 +106,6 @@ test('a received snapshot that is newer than the database is imported instead of
   const names = await readdir(host.path('member/snap'));
   await host.start('quorate');
   assert.deepEqual(await contentsOf(host.url), served);
+  await host.unfence();
   assert.deepEqual(await readdir(host.path('member/snap')), names);
 });

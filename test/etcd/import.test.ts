@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { type ImportOptions, importEtcdData } from '../../node/bootstrap/import-etcd.ts';
@@ -25,6 +25,11 @@ async function startEtcdWithKeys(host: Host): Promise<void> {
   await etcdctl(host.url, 'put', 'a', '1');
   await etcdctl(host.url, 'snapshot', 'save', host.scratch('snapshot'));
   await etcdctl(host.url, 'put', 'b', '2');
+}
+
+async function assertFenced(host: Host): Promise<void> {
+  await assert.rejects(copyFile(host.path('member/snap/db'), host.scratch('backup')), { code: 'ENOENT' });
+  await assert.rejects(host.start('etcd'), /failed to open database/);
 }
 
 function importOptions(host: Host, directory: string): ImportOptions {
@@ -50,11 +55,14 @@ test("after the import, Quorate's data follows what happens to the member direct
   await host.kill();
 
   await t.test('a restart keeps the new writes, also after etcdutl has defragmented the old database', async () => {
+    await host.unfence();
     await etcdutl('defrag', `--data-dir=${host.spec.directory}`);
     await host.start('quorate');
     assert.deepEqual(await keysOf(host), ['a', 'b', 'of-quorate']);
     await host.stop();
   });
+
+  await t.test('a directory that was imported without a fence gets one', () => assertFenced(host));
 
   await t.test('quorate node does not mistake the directory for an empty one', async () => {
     const { stderr } = await run(['node', '--name=m1', `--data-dir=${host.spec.directory}`]);
@@ -75,6 +83,8 @@ test("after the import, Quorate's data follows what happens to the member direct
   });
 
   await t.test('after a rollback to etcd, the user must choose, and both choices work', async () => {
+    await assertFenced(host);
+    await host.unfence();
     await host.start('etcd', ONLY_IN_WAL);
     await etcdctl(host.url, 'put', 'of-etcd', '4');
     await host.kill();
@@ -99,6 +109,8 @@ test("after the import, Quorate's data follows what happens to the member direct
     const imported = await contentsOf(host.url);
     await host.stop();
     assert.equal(imported['keys'].revision, '+1002');
+    await assertFenced(host);
+    await host.unfence();
     await host.start('etcd');
     assert.deepEqual(imported, await contentsOf(host.url));
     await host.stop();
@@ -112,11 +124,38 @@ test("after the import, Quorate's data follows what happens to the member direct
   });
 
   await t.test('etcd data that appears next to data of a new Quorate cluster is not ignored', async () => {
+    await assertFenced(host);
+    await host.unfence();
     await host.start('etcd');
     await host.stop();
     assert.match(await host.refusal(), /holds Quorate data that was not imported from it/);
   });
 });
+
+for (const size of [1, 2]) {
+  test(`two imports of the same data into clusters of ${size} do not accept each other's tokens`, async (t) => {
+    const [source] = await Host.create(t);
+    await source.start('etcd', ['--bcrypt-cost=4']);
+    await etcdctl(source.url, 'user', 'add', 'root:secret');
+    await etcdctl(source.url, 'auth', 'enable');
+    await etcdctl(source.url, '--user=root:secret', 'snapshot', 'save', source.scratch('snapshot'));
+    await source.stop();
+    const copies: { url: string; token: string }[] = [];
+    while (copies.length < 2) {
+      const hosts = await Host.create(t, size);
+      for (const host of hosts) await etcdutl('snapshot', 'restore', source.scratch('snapshot'), ...host.restoreFlags);
+      await Promise.all(hosts.map((host) => host.start('quorate')));
+      const [{ url }] = hosts;
+      const body = JSON.stringify({ name: 'root', password: 'secret' });
+      const login = await fetch(`${url}/v3/auth/authenticate`, { method: 'POST', body });
+      copies.push({ url, token: ((await login.json()) as { token: string }).token });
+    }
+    const statuses = copies.map(async ({ token }) => {
+      return (await fetch(`${copies[0]!.url}/v1/kv`, { headers: { authorization: `Bearer ${token}` } })).status;
+    });
+    assert.deepEqual(await Promise.all(statuses), [200, 401]);
+  });
+}
 
 test('the import is refused while etcd runs or the disk is too small', async (t) => {
   const [host] = await Host.create(t);
@@ -177,6 +216,7 @@ test('an import that is killed at any point is repeated or complete', async (t) 
     await host.start('quorate');
     assert.deepEqual(await keysOf(host), ['a', 'b']);
   });
+  await host.unfence();
   assert.deepEqual(await hashFiles(host.path('member/snap'), host.path('member/wal')), before);
 });
 

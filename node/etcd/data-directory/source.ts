@@ -7,6 +7,9 @@ import { isLockedByEtcd } from './running-etcd.ts';
 import { scanWal, type Wal } from './wal.ts';
 import { listSegments, type Segment } from './wal-records.ts';
 
+/** The name of etcd's database behind the fence (fence.ts). */
+export const FENCED_DATABASE_NAME = 'db.before-quorate';
+
 export type EtcdFiles = {
   readonly snapDirectory: string;
   readonly walDirectory: string;
@@ -26,7 +29,7 @@ export async function findEtcdFiles(
 ): Promise<EtcdFiles | null> {
   const snapDirectory = join(dataDirectory, 'member', 'snap');
   const walDirectory = customWalDirectory ?? join(dataDirectory, 'member', 'wal');
-  const database = existing(join(snapDirectory, 'db'));
+  const database = existingFile(join(snapDirectory, 'db')) ?? existingFile(join(snapDirectory, FENCED_DATABASE_NAME));
   const segments = await listSegments(walDirectory);
   const last = segments.at(-1);
   if (last !== undefined && isLockedByEtcd(last.path)) {
@@ -60,7 +63,7 @@ export async function openEtcdData(files: EtcdFiles): Promise<{ readonly backend
   if (wal.snapshotIndex <= backend.consistentIndex) return { backend, wal };
   // etcd received a snapshot from its leader, and stopped before the snapshot replaced the database.
   const received = join(snapDirectory, `${wal.snapshotIndex.toString(16).padStart(16, '0')}.snap.db`);
-  if (existing(received) === null) {
+  if (existingFile(received) === null) {
     throw new ImportRefused(
       `${database} ends at index ${backend.consistentIndex}, before the snapshot at index ${wal.snapshotIndex}, ` +
         `and ${received} does not exist. Check --wal-dir, or restore a backup with "etcdutl snapshot restore"`,
@@ -70,6 +73,6 @@ export async function openEtcdData(files: EtcdFiles): Promise<{ readonly backend
 }
 
 /** Unlike `existsSync`, this throws if a directory is unreadable, which must not be mistaken for an empty one. */
-function existing(path: string): string | null {
-  return statSync(path, { throwIfNoEntry: false }) === undefined ? null : path;
+export function existingFile(path: string): string | null {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true ? path : null;
 }

@@ -1,7 +1,9 @@
 /** A data directory and its ports, on which etcd and `quorate etcd` run in turn with the same flags. */
+
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { readdir, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { CLI, type CommandLine, etcdCommand, type MemberSpec } from '../../harness/member-commands.ts';
@@ -69,7 +71,7 @@ export class Host {
     await until(`${program} to serve`, async () => child.exitCode !== null || (await isReady()), {
       retryOnError: true,
     });
-    if (child.exitCode !== null) throw new Error(`${program} exited: ${(await this.log()).slice(-3000)}`);
+    if (child.exitCode !== null) throw new Error(`${program} exited: ${(await this.log()).slice(-6000)}`);
   }
 
   /** Starts Quorate, expects it to fail, and returns its output. */
@@ -78,6 +80,13 @@ export class Host {
     const [code] = await once(this.spawn('quorate', flags).process, 'exit');
     if (code !== 1) throw new Error(`Quorate exited with code ${code}: ${(await this.log()).slice(before)}`);
     return (await this.log()).slice(before);
+  }
+
+  /** Follows the steps in FENCED.txt. The result is also the layout that 0.2.0 left after an import. */
+  async unfence(): Promise<void> {
+    for (const name of ['db', 'FENCED.txt']) await rm(this.path(`member/snap/${name}`));
+    const fenced = this.path('member/snap/db.before-quorate');
+    if (existsSync(fenced)) await rename(fenced, this.path('member/snap/db'));
   }
 
   stop(): Promise<void> {
