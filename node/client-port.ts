@@ -23,7 +23,7 @@ import { startListeners } from './listeners.ts';
 import { grpcMetrics } from './metrics/grpc-metrics.ts';
 import { httpMetrics } from './metrics/http-metrics.ts';
 import type { Metrics } from './metrics/metrics.ts';
-import { diskSizeOf, lastMeasured } from './process/disk-size.ts';
+import { diskSizeOf, freshUnlessHung, lastMeasured } from './process/disk-size.ts';
 import { VERSION } from './process/version.ts';
 import type { Tokens } from './server/auth/user-tokens.ts';
 import type { LocalMember } from './server/member.ts';
@@ -66,7 +66,7 @@ export async function startClientPort({
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
     isReady: () => readiness().ready,
-    disk,
+    disk: freshUnlessHung(disk),
     certificates: () => [
       ...(peerTls === null ? [] : [{ use: 'peer' as const, notAfterMs: peerTls.notAfterMs }]),
       ...(clientTls === null ? [] : [{ use: 'client' as const, notAfterMs: clientTls.notAfterMs }]),

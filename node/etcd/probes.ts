@@ -21,8 +21,16 @@ const ONE_KEY: Range = {
   maxCreateRevision: null,
 };
 
-const serializableRead: Check = (member, timeoutMs) =>
-  member.range(ONE_KEY, { consistency: 'serializable', timeoutMs });
+function readCheck(consistency: 'serializable' | 'linearizable'): Check {
+  return async (member, timeoutMs) => {
+    // Name the cause, instead of waiting for a read that may hang too.
+    const stall = member.readiness().checks.find(({ name, ok }) => name === 'storage' && !ok);
+    if (stall !== undefined) throw new Error(stall.message);
+    await member.range(ONE_KEY, { consistency, timeoutMs });
+  };
+}
+
+const serializableRead = readCheck('serializable');
 
 const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   livez: {
@@ -36,7 +44,7 @@ const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
       if (member.corruptMembers().length > 0) throw new Error('alarm activated: CORRUPT');
     },
     serializable_read: serializableRead,
-    linearizable_read: (member, timeoutMs) => member.range(ONE_KEY, { consistency: 'linearizable', timeoutMs }),
+    linearizable_read: readCheck('linearizable'),
     non_learner: async (member) => {
       if (member.position().isLearner) throw new Error('not supported for learner');
     },

@@ -1,5 +1,8 @@
 /** Reports the size and free space of a directory's file system. */
 import { statfs } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const MAX_WAIT_MS = 1000;
 
 export type DiskSize = { readonly freeBytes: number; readonly sizeBytes: number };
 
@@ -24,6 +27,19 @@ export function lastMeasured(measure: () => Promise<DiskSize>): () => DiskSize |
   void measureAgain();
   return () => {
     void measureAgain();
+    return last;
+  };
+}
+
+/** Returns a function that waits briefly for a new measurement, so that a hung disk cannot block a metrics scrape. */
+export function freshUnlessHung(measure: () => Promise<DiskSize>): () => Promise<DiskSize> {
+  let last: DiskSize = { freeBytes: Number.NaN, sizeBytes: Number.NaN };
+  let measuring: Promise<DiskSize> | null = null;
+  return async () => {
+    measuring ??= measure().finally(() => {
+      measuring = null;
+    });
+    last = await Promise.race([measuring, sleep(MAX_WAIT_MS, last, { ref: false })]);
     return last;
   };
 }

@@ -3,7 +3,7 @@
  * operator's lease renewal. Pino's own destination is asynchronous too, but its final synchronous write retries forever
  * if the reader has stopped, so the process never exits.
  */
-import { write, writeSync } from 'node:fs';
+import { constants, readFileSync, write, writeSync } from 'node:fs';
 
 const STANDARD_ERROR = 2;
 /** Maximum size of the buffered lines. Further lines are dropped until the reader catches up. */
@@ -17,6 +17,8 @@ type Destination = { write(lines: string): void; flushSync(): void };
 
 /** A destination that writes every line to each of the file descriptors. */
 export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): Destination {
+  // Node.js makes a pipe or socket nonblocking when it creates the stream.
+  if (descriptors.includes(STANDARD_ERROR)) void process.stderr;
   const outputs = descriptors.map((descriptor) => new LogOutput(descriptor));
   return {
     write: (lines) => {
@@ -65,7 +67,17 @@ class LogOutput {
   #writeWaiting(): void {
     const bytes = this.#take();
     if (bytes.length === 0 || this.#isClosed) this.#isWriting = false;
+    else if (isNonblocking(this.#descriptor)) this.#writeDirectly(bytes);
     else write(this.#descriptor, bytes, (error, written) => this.#wrote(bytes, error, written));
+  }
+
+  /** Bypasses libuv's thread pool. A hung disk can occupy all of its threads, and the log must still report that. */
+  #writeDirectly(bytes: Buffer): void {
+    try {
+      this.#wrote(bytes, null, writeSync(this.#descriptor, bytes));
+    } catch (error) {
+      this.#wrote(bytes, error as Error, 0);
+    }
   }
 
   #wrote(bytes: Buffer, error: Error | null, written: number): void {
@@ -91,6 +103,16 @@ class LogOutput {
     this.#waiting = [];
     this.#waitingBytes = 0;
     return bytes;
+  }
+}
+
+/** Not cached, because any process that shares the pipe can change the flag. */
+function isNonblocking(descriptor: number): boolean {
+  try {
+    const flags = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'))?.[1] ?? '0';
+    return (Number.parseInt(flags, 8) & constants.O_NONBLOCK) !== 0;
+  } catch {
+    return false;
   }
 }
 

@@ -16,6 +16,10 @@ const DISK_STALL_ELECTION_TIMEOUTS = 2;
  */
 const STATE_STALL_ELECTION_TIMEOUTS = 5;
 
+export function diskStallMs({ timing }: MemberOptions): number {
+  return DISK_STALL_ELECTION_TIMEOUTS * timing.electionTimeoutMs;
+}
+
 export function stateStallTicks({ timing }: MemberOptions): number {
   return STATE_STALL_ELECTION_TIMEOUTS * Math.ceil(timing.electionTimeoutMs / timing.tickMs);
 }

@@ -18,7 +18,7 @@ import type { Store } from '../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../store/types.ts';
 import type { PeerFrame } from '../transport/types.ts';
 import { assemble, type ComponentDependencies, type ComponentEvents, type Components } from './components.ts';
-import { stateStallTicks } from './core-options.ts';
+import { diskStallMs, stateStallTicks } from './core-options.ts';
 import { Ticker } from './ticker.ts';
 import { CommitNotifier } from './writes/commit-notifier.ts';
 
@@ -129,6 +129,10 @@ export class RaftLoop implements ComponentEvents {
     const { state, writes, leadership, timings, leader: knownLeader } = this.components;
     const { observer } = this.#with;
     observer.raftEvent(event);
+    if (event.kind === 'SteppedDown') {
+      const isStall = event.why === 'DiskStalled' || event.why === 'StateStalled';
+      observer.log(isStall ? 'warn' : 'info', 'stepped_down', { reason: event.why });
+    }
     if (event.kind === 'RoleChanged') {
       const { role, term, leader } = event;
       observer.log('info', 'role_changed', { role, term, leader });
@@ -198,9 +202,11 @@ export class RaftLoop implements ComponentEvents {
   }
 
   #tick(nowMs: number): void {
-    const { raft, state, writes, leader } = this.components;
+    const { raft, state, writes, leader, log } = this.components;
+    const { options } = this.#with;
+    log.stall.tick(options.timing.tickMs, diskStallMs(options));
     const isReleased = writes.release();
-    const isDue = raft.tick(state.tick(stateStallTicks(this.#with.options)));
+    const isDue = raft.tick(state.tick(stateStallTicks(options)));
     leader.notice();
     const isHousekeepingDue = nowMs - this.#lastHousekeepingMs >= HOUSEKEEPING_MS;
     if (isHousekeepingDue) this.#runHousekeeping(nowMs);

@@ -28,6 +28,7 @@ export class Replica {
   readonly clusterId: ClusterId;
   readonly state: Components['state'];
   readonly space: Components['space'];
+  readonly diskStall: Components['log']['stall'];
   readonly peers: Components['peers'];
   readonly leader: Components['leader'];
   readonly leadership: Components['leadership'];
@@ -70,6 +71,7 @@ export class Replica {
     const { components } = this.#loop;
     this.state = components.state;
     this.space = components.space;
+    this.diskStall = components.log.stall;
     this.peers = components.peers;
     this.leader = components.leader;
     this.leadership = components.leadership;

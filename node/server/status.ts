@@ -140,11 +140,19 @@ export function buildReadiness(phase: Phase): ApiReadiness {
     differs
       ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
       : { name: 'same_keys', ok: true },
-    // While engine writes are stalled, this member can serve neither writes nor linearizable reads.
-    replica.state.isStalled ? { name: 'storage', ok: false, message: STALLED } : { name: 'storage', ok: true },
+    storageCheck(replica),
     ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
   ];
   return { ready: checks.every(({ ok }) => ok), checks };
+}
+
+/** While its storage is stalled, a member can serve neither writes nor linearizable reads. */
+function storageCheck({ diskStall: { stalledMs }, state }: Replica): ApiReadiness['checks'][number] {
+  if (stalledMs !== null) {
+    const message = `the disk has stalled: a write to the Raft log has not completed for ${stalledMs} ms`;
+    return { name: 'storage', ok: false, message };
+  }
+  return state.isStalled ? { name: 'storage', ok: false, message: STALLED } : { name: 'storage', ok: true };
 }
 
 /** The name of the check that fails while a standby would serve reads from an incomplete copy. */

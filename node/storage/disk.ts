@@ -14,6 +14,8 @@ export interface DiskFile {
   read(position: number, length: number): Promise<Buffer>;
   /** Makes the content durable, along with the metadata needed to read it (fdatasync). */
   sync(): Promise<void>;
+  /** The same as `write` followed by `sync`, but cheaper. The file must stay open until this settles. */
+  writeDurably(chunks: readonly Uint8Array[], position: number): Promise<void>;
   truncate(size: number): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;

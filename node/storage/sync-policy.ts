@@ -1,15 +1,15 @@
 /**
- * Decides whether small writes and their fsyncs run on the main thread. On a fast disk, the round trip to a worker
- * thread costs more than the write, especially when the CPU is busy. But a slow disk must not delay heartbeats.
- * Blocking time above an allowance therefore accumulates as a debt. When the debt exceeds a threshold, writes move to
- * worker threads until it is repaid.
+ * Decides whether the main thread blocks while the sync thread writes (sync-thread.ts). On a fast disk, blocking is
+ * cheaper than being woken through the event loop. But a slow disk must not delay heartbeats. Blocking time above an
+ * allowance therefore accumulates as a debt. When the debt exceeds a threshold, writes are asynchronous until it is
+ * repaid.
  */
 
 /** The average time for which a write may block the main thread. */
 const ALLOWED_MS = 1;
 /** The debt that is tolerated in a burst, because the cause may be a busy CPU and not the disk. */
 const BURST_MS = 10;
-/** The approximate cost of handing a write to a worker thread. Each such write repays this much debt. */
+/** The approximate cost of completing a write asynchronously. Each such write repays this much debt. */
 const HANDOVER_MS = 0.05;
 /** Caps the debt. A longer stall is not the disk's fault: the virtual machine was paused, possibly for hours. */
 const MAX_DEBT_MS = 5_000;
@@ -19,7 +19,7 @@ export class SyncPolicy {
   #debtMs = 0;
   #isRepaying = false;
 
-  /** Whether the next write runs on the main thread. Call it once per write. */
+  /** Whether the next write blocks the main thread. Call it once per write. */
   shouldBlockNext(): boolean {
     if (!this.#isRepaying) return true;
     this.#debtMs -= HANDOVER_MS;

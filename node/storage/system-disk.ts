@@ -1,32 +1,14 @@
-/**
- * `Disk` on the real file system. Operations run on libuv's thread pool, so that a slow disk never delays heartbeats.
- * Only small writes and their fsyncs run on the main thread, and only while the disk is fast (sync-policy.ts).
- */
-import { fdatasyncSync, writeSync, writevSync } from 'node:fs';
+/** `Disk` on the real file system. No system call runs on the main thread, so a hung disk cannot freeze the process. */
 import { type FileHandle, mkdir, open, readdir, rename, rm, statfs, unlink } from 'node:fs/promises';
 import type { Disk, DiskFile } from './disk.ts';
 import { syncFile, syncFileData } from './sync-file.ts';
-import { SyncPolicy } from './sync-policy.ts';
+import { SyncThread } from './sync-thread.ts';
 
 const SPARSE_READ_BYTES = 8 << 20;
 const SPARSE_CHUNK_BYTES = 512 << 10;
 
-/** The calls that block the main thread, and the clock that times them. */
-export type BlockingCalls = {
-  /** Returns the number of bytes written. */
-  write(fd: number, chunks: readonly Uint8Array[], position: number): number;
-  sync(fd: number): void;
-  nowMs(): number;
-};
-
-const KERNEL: BlockingCalls = {
-  write: (fd, chunks, position) =>
-    chunks.length === 1
-      ? writeSync(fd, chunks[0]!, 0, chunks[0]!.length, position)
-      : writevSync(fd, chunks as Uint8Array[], position),
-  sync: fdatasyncSync,
-  nowMs: () => performance.now(),
-};
+/** The sync thread takes about 10 MiB, so a process that rarely writes does not start it. */
+const WRITES_BEFORE_SYNC_THREAD = 100;
 
 /** No O_DSYNC: a file system that honors fdatasync but ignores that flag would silently lose writes. */
 const OPEN_FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const;
@@ -35,65 +17,49 @@ const OPEN_FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const;
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
-/** @param blocking the blocking system calls, which only tests of stalled disks override */
-export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
-  // All files share one policy, because a member's log and records are on the same disk.
-  const policy = new SyncPolicy();
-  return {
-    open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE), policy, blocking),
-    list: async (directory) => (await readdir(directory)).sort(),
-    rename,
-    remove: unlink,
-    removeDirectory: (directory) => rm(directory, { recursive: true, force: true }),
-    makeDirectory: async (directory) => void (await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })),
-    syncDirectory: async (directory) => {
-      const handle = await open(directory, 'r');
-      try {
-        await syncFile(handle);
-      } finally {
-        await handle.close();
-      }
-    },
-    freeBytes: async (directory) => {
-      const { bavail, bsize } = await statfs(directory);
-      return bavail * bsize;
-    },
-  };
-}
+export const systemDisk: Disk = {
+  open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE)),
+  list: async (directory) => (await readdir(directory)).sort(),
+  rename,
+  remove: unlink,
+  removeDirectory: (directory) => rm(directory, { recursive: true, force: true }),
+  makeDirectory: async (directory) => void (await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })),
+  syncDirectory: async (directory) => {
+    const handle = await open(directory, 'r');
+    try {
+      await syncFile(handle);
+    } finally {
+      await handle.close();
+    }
+  },
+  freeBytes: async (directory) => {
+    const { bavail, bsize } = await statfs(directory);
+    return bavail * bsize;
+  },
+};
 
-export const systemDisk: Disk = createSystemDisk();
-
-/**
- * The size limit for writes on the main thread. A fast disk syncs this much before a worker thread would even start.
- */
-const SMALL_BYTES = 128 * 1024;
+let durableWrites = 0;
+let syncThread: SyncThread | null = null;
 
 class SystemFile implements DiskFile {
   readonly #handle: FileHandle;
-  readonly #policy: SyncPolicy;
-  readonly #blocking: BlockingCalls;
-  #unsyncedBytes = 0;
-  /** Whether the writes until the next sync run on the main thread. */
-  #isBlocking = false;
-  /** How long these writes have blocked the main thread so far. A disk can stall in a write as well as in an fsync. */
-  #blockedMs = 0;
 
-  constructor(handle: FileHandle, policy: SyncPolicy, blocking: BlockingCalls) {
+  constructor(handle: FileHandle) {
     this.#handle = handle;
-    this.#policy = policy;
-    this.#blocking = blocking;
+  }
+
+  writeDurably(chunks: readonly Uint8Array[], position: number): Promise<void> {
+    if (++durableWrites === WRITES_BEFORE_SYNC_THREAD) syncThread = SyncThread.start();
+    return (
+      syncThread?.tryWrite(this.#handle.fd, chunks, position) ?? this.write(chunks, position).then(() => this.sync())
+    );
   }
 
   async write(chunks: readonly Uint8Array[], position: number): Promise<void> {
-    const isFirst = this.#unsyncedBytes === 0;
-    for (const chunk of chunks) this.#unsyncedBytes += chunk.length;
-    const isSmall = this.#unsyncedBytes <= SMALL_BYTES;
-    if (isFirst) this.#isBlocking = isSmall && this.#policy.shouldBlockNext();
-    else if (!isSmall) this.#isBlocking = false;
     let rest = chunks;
     let at = position;
     while (rest.length > 0) {
-      const bytesWritten = this.#isBlocking ? this.#writeBlocking(rest, at) : await this.#writeChunks(rest, at);
+      const bytesWritten = await this.#writeChunks(rest, at);
       at += bytesWritten;
       rest = withoutFirst(rest, bytesWritten);
       if (bytesWritten === 0 && rest.length > 0)
@@ -136,14 +102,8 @@ class SystemFile implements DiskFile {
     return buffer.subarray(0, filled);
   }
 
-  async sync(): Promise<void> {
-    const isBlocking = this.#isBlocking;
-    this.#isBlocking = false;
-    this.#unsyncedBytes = 0;
-    if (isBlocking) this.#holdUp(() => this.#blocking.sync(this.#handle.fd));
-    if (isBlocking || this.#blockedMs > 0) this.#policy.recordBlocking(this.#blockedMs);
-    this.#blockedMs = 0;
-    if (!isBlocking) await syncFileData(this.#handle);
+  sync(): Promise<void> {
+    return syncFileData(this.#handle);
   }
 
   truncate(size: number): Promise<void> {
@@ -156,17 +116,6 @@ class SystemFile implements DiskFile {
 
   close(): Promise<void> {
     return this.#handle.close();
-  }
-
-  #writeBlocking(chunks: readonly Uint8Array[], position: number): number {
-    return this.#holdUp(() => this.#blocking.write(this.#handle.fd, chunks, position));
-  }
-
-  #holdUp<T>(call: () => T): T {
-    const startedMs = this.#blocking.nowMs();
-    const result = call();
-    this.#blockedMs += this.#blocking.nowMs() - startedMs;
-    return result;
   }
 
   async #writeChunks(chunks: readonly Uint8Array[], position: number): Promise<number> {

@@ -31,6 +31,7 @@ export class FaultyDisk {
   constructor(seed = 0) {
     const settings = { latencyMs: 0, syncLatencyMs: 0, slowChance: 0, capacityBytes: 2 ** 40 };
     this.#disk = new SimulatedDisk(new ImmediateScheduler(), new Random(String(seed)), settings);
+    this.#disk.mustFail = (operation) => operation === 'sync' && this.failsSyncs;
     this.#disk.directoryAt('/data');
     this.#disk.makeNamesDurable();
   }
@@ -50,7 +51,6 @@ export class FaultyDisk {
         return;
       }
       this.operations++;
-      if (operation === 'sync' && this.failsSyncs) this.#disk.failSync(1);
     };
     return { disk: this.#disk.mount(life), died };
   }

@@ -26,6 +26,7 @@ export const programDirectories: readonly string[] = ['go', 'etcd', 'helm', 'kub
 /** In installation order: later commands use earlier programs. */
 export const prerequisites = {
   binutils: programs(['readelf'], fromApt('binutils')),
+  cc: programs(['cc'], fromApt('gcc libc6-dev')),
   chromium: {
     description: 'Chromium, at /usr/bin/chromium or at QUORATE_CHROMIUM',
     isMet: () => isInstalled(process.env['QUORATE_CHROMIUM'] ?? '/usr/bin/chromium'),

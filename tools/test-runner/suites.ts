@@ -38,6 +38,7 @@ const integration: Suite = {
   'test/monitoring/etcd-mixin.test.ts': ['prometheus', 'go'],
   'test/operator/simulation/injected-bugs.test.ts': [],
   'test/processes/': [],
+  'test/processes/hanging-disk.test.ts': ['cc'],
   'test/processes/lost-data.test.ts': ['mount'],
   'test/simulation/bugs/': [],
   'test/simulation/event-coverage.test.ts': [],

@@ -6,6 +6,7 @@ import type { AppendToken, AppendToLog, Entry, HardState, Message, SnapshotMetad
 import type { DurableConfiguration, LogPosition, RaftLog } from '../../storage/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
+import { DiskStall } from './disk-stall.ts';
 
 type WritableLog = Pick<RaftLog, 'append' | 'truncatePrefix'>;
 
@@ -27,6 +28,7 @@ type Job =
   | { readonly kind: 'TruncatePrefix'; readonly base: LogPosition; readonly done: () => void };
 
 export class LogWriter {
+  readonly stall: DiskStall;
   readonly #log: WritableLog;
   readonly #clock: Clock;
   readonly #observer: Observer;
@@ -41,6 +43,7 @@ export class LogWriter {
 
   /** @param hardState the hard state that the log held at startup */
   constructor(log: WritableLog, hardState: HardState, clock: Clock, observer: Observer, events: LogWriterEvents) {
+    this.stall = new DiskStall(observer);
     this.#log = log;
     this.#hardState = hardState;
     this.#clock = clock;
@@ -92,7 +95,9 @@ export class LogWriter {
       const first = this.#queue[0] as Job;
       if (first.kind === 'TruncatePrefix') {
         this.#queue.shift();
+        this.stall.writeStarted();
         await this.#log.truncatePrefix(first.base);
+        this.stall.writeEnded();
         first.done();
       } else if (first.kind === 'Append' && first.append.snapshot !== null) {
         this.#queue.shift();
@@ -131,7 +136,9 @@ export class LogWriter {
     }
     if (hardState !== null || configuration !== null || entries.length > 0) {
       const startedMs = this.#clock.nowMs();
+      this.stall.writeStarted();
       await this.#log.append({ hardState, entries, configuration });
+      this.stall.writeEnded();
       let bytes = 0;
       for (const entry of entries) bytes += entry.data.length;
       this.#observer.logAppended((this.#clock.nowMs() - startedMs) / 1000, entries.length, bytes);

@@ -127,8 +127,7 @@ export class SegmentLog implements RaftLog {
     }
     const { bytes, copiedBytes } = measured;
     const pieces = writeBatch(this.#buffer(copiedBytes), measured, this.#sequence + 1, segment.seed);
-    await segment.file.write(pieces, segment.position);
-    await segment.file.sync();
+    await segment.file.writeDurably(pieces, segment.position);
     segment.position += bytes;
     this.#sequence++;
     this.#state = state;

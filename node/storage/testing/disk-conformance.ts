@@ -28,8 +28,8 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
         const file = await disk.open(join(directory, 'a'), 'create');
         const many = Array.from({ length: 2000 }, (_, at) => Buffer.alloc(at % 7, at));
         await file.write([Buffer.from('abc'), Buffer.alloc(0), Buffer.from('def')], 2);
-        await file.write(many, 8);
         await file.sync();
+        await file.writeDurably(many, 8);
         assert.deepEqual(await file.read(0, 8), Buffer.from('\0\0abcdef'));
         assert.deepEqual(await file.read(8, 100_000), Buffer.concat(many));
         assert.equal(await file.size(), 8 + Buffer.concat(many).length);

@@ -62,6 +62,8 @@ export class SimulatedDisk {
   #failSyncIn = 0;
   #fillerBytes = 0;
   watcher: DiskWatcher = () => {};
+  /** Selects syncs that fail with EIO. Unlike `failSync`, it covers any number of concurrent syncs. */
+  mustFail: (operation: DiskOperation) => boolean = () => false;
   /** Receives trace notes on directory changes and on what survived a power loss. */
   onNote: (what: string) => void = () => {};
 
@@ -146,7 +148,8 @@ export class SimulatedDisk {
     }
     return life.operation(this.#delayMs(operation), () => {
       if (epoch !== this.#epoch) return;
-      if (operation !== 'engineFlush' && this.#failSyncIn > 0 && --this.#failSyncIn === 0) {
+      const isDue = operation !== 'engineFlush' && this.#failSyncIn > 0 && --this.#failSyncIn === 0;
+      if (isDue || this.mustFail(operation)) {
         if (this.random.chance(0.5)) sync.fail?.();
         throw diskError('EIO', path);
       }
@@ -303,6 +306,10 @@ export class SimulatedDisk {
           const mark = file.mark();
           return { finish: () => file.sync(mark), fail: () => file.failSync(mark) };
         }),
+      async writeDurably(chunks, position) {
+        await this.write(chunks, position);
+        await this.sync();
+      },
       truncate: (size) =>
         perform('truncate', () => {
           mustBeWritable();
