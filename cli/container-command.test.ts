@@ -28,6 +28,6 @@ test("the image's default command stays node for the containers of earlier relea
   assert.equal(byDefault(etcd, ['/data/identity']), 'node');
 });
 
-test("a container that expects Bitnami's script to enable authentication does not start as an open etcd", () => {
-  assert.equal(byDefault({ ...etcd, ETCD_ROOT_PASSWORD: 'secret' }), 'node');
+test('a container with a root password starts as etcd, which applies the password', () => {
+  assert.equal(byDefault({ ...etcd, ETCD_ROOT_PASSWORD: 'secret' }), 'etcd');
 });

@@ -25,9 +25,6 @@ export function resolveCommand(
 /** Whether the environment has etcd's settings, and nothing suggests that `quorate node` is intended. */
 function isSetUpAsEtcd(env: Environment, exists: (path: string) => boolean): boolean {
   if (!env['ETCD_LISTEN_CLIENT_URLS'] && !env['ETCD_CONFIG_FILE']) return false;
-  // In Bitnami's etcd image, a startup script enables authentication with this password. This image has no such script,
-  // so starting as etcd would leave the store unprotected.
-  if (env['ETCD_ROOT_PASSWORD'] || env['ETCD_ROOT_PASSWORD_FILE']) return false;
   const nodeSetting =
     /^QUORATE_(?:CONFIG|NAME|JOIN|INITIAL_CLUSTER|BOOTSTRAP_EXPECT|(?:LISTEN|ADVERTISE|\w+_TLS)_\w+)$/;
   if (Object.keys(env).some((name) => nodeSetting.test(name) && env[name])) return false;

@@ -2,6 +2,7 @@
  * The member process: assembles all components and runs them until a signal arrives. No other module depends on all of
  * the components.
  */
+
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -17,6 +18,7 @@ import type { BootstrapMode, Config } from './config/config.ts';
 import { etcdDataProblem, memberDirectoryIn } from './config/etcd-data.ts';
 import { ignoredEtcdVariables } from './config/etcd-settings.ts';
 import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
+import { readRootPassword } from './config/root-password.ts';
 import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
 import { ownerHint } from './file-owner-hint.ts';
@@ -73,7 +75,7 @@ const FATAL = 70;
 
 /** Runs a member with the settings of `quorate node`. */
 export async function runMember(flags: Flags, env: Environment): Promise<number> {
-  const config = parseConfig(flags, env, (file) => documentText(readFileSync(file), 'it'), isInUse);
+  const config = parseConfig(flags, env, readText, isInUse);
   const onStart = (log: Log): void => {
     for (const ignored of ignoredEtcdVariables(env, settingVariables)) log('warn', 'etcd_variable_ignored', ignored);
   };
@@ -90,6 +92,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
   const configuredTokens = authTokens(config.authToken, config.simpleTokenTtlMs);
+  const rootPassword = readRootPassword(process.env, readText);
   const destination = logOutputs(hooks.openLogOutputs?.());
   const logger = createLogger({ level: config.logLevel, member: addresses.name, destination });
   hooks.onStart(logger.log);
@@ -154,6 +157,20 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const tokens = withRekeying(configuredTokens, member, config.requestTimeoutMs);
   let server: Pick<HttpServer, 'close'> | null = null;
   try {
+    if (config.membership.exitWhenRemoved) {
+      untilRemoved(member, logger.log).then(() => ending.resolve(CLEAN_STOP), ending.reject);
+    }
+    const formed = peerBootstrapper?.run(member, network, forming.signal).catch(ending.reject);
+    // It is awaited only after the client port has opened, which can be later than its rejection.
+    ending.promise.catch(() => undefined);
+    if (rootPassword !== null) {
+      const { enableAuth } = await import('./bootstrap/enable-auth.ts');
+      const exitCode = await Promise.race([
+        ending.promise,
+        enableAuth(member, rootPassword, config, logger.log, forming.signal),
+      ]);
+      if (exitCode !== undefined) return exitCode;
+    }
     server = await startClientPort({
       config,
       addresses,
@@ -171,10 +188,6 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
       peer: addresses.advertisePeer,
       data_dir: dataDirectory,
     });
-    if (config.membership.exitWhenRemoved) {
-      untilRemoved(member, logger.log).then(() => ending.resolve(CLEAN_STOP), ending.reject);
-    }
-    const formed = peerBootstrapper?.run(member, network, forming.signal).catch(ending.reject);
     if (
       formed === undefined &&
       member.phase.state === 'Parked' &&
@@ -205,6 +218,10 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     logger.log('info', 'stopped', {});
     logger.flush();
   }
+}
+
+function readText(file: string): string {
+  return documentText(readFileSync(file), 'it');
 }
 
 /**

@@ -20,14 +20,17 @@ Each flag is [mapped](#mapped-flags), [refused](#refused-flags) or [ignored](#ig
 |---|---|
 | Host | Link the program under etcd's name: \`ln -s "$(command -v quorate-etcd)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd. A link to \`quorate\` works too, but under systemd it needs Node.js 22.15 or later on the \`PATH\`. |
 | Container | The image has \`/usr/local/bin/etcd\`. Use \`etcd\` or that path as the entrypoint, or as the first word of the command. |
-| Container without a command | The image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set. It starts \`quorate node\` instead if that command's addresses or data are present, or if \`ETCD_ROOT_PASSWORD\` is set. |
+| Container without a command | The image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set. It starts \`quorate node\` instead if that command's addresses or data are present. |
 | systemd | Start that link, or \`quorate-etcd\`. \`Type=notify\` works with the Node.js version that npm installs with Quorate on Linux with glibc. Elsewhere, use \`Type=exec\`. |
 
 The image differs from etcd's in these ways:
 
 - It runs as user 65532. To use a volume that etcd wrote as root, change its owner, or run the container as root.
 - Its working directory is \`/data\`. Set \`--data-dir\` to the path on your volume.
-- It has no shell, and does not know the variables of Bitnami's startup scripts, such as \`ETCD_ROOT_PASSWORD\`.
+- It has no shell, and none of Bitnami's startup scripts. If \`/bitnami/etcd\` exists, a new member requires \`--data-dir\`.
+
+If \`ETCD_ROOT_PASSWORD\` or \`ETCD_ROOT_PASSWORD_FILE\` is set and authentication is disabled, the member sets the password of \`root\` and enables
+authentication before it opens its client port. As in Bitnami's image, changing the variable later does not change the password.
 
 When the member has a leader and has caught up, it logs \`ready to serve client requests\` and notifies systemd.
 

@@ -20,6 +20,8 @@ export function readVariables(env: Environment, commandLine: readonly Given[]): 
   const unknown: string[] = [];
   for (const [variable, text] of Object.entries(env)) {
     if (!variable.startsWith('ETCD_') || !text) continue;
+    // The member reads these itself (node/config/root-password.ts).
+    if (/^ETCD_ROOT_PASSWORD(?:_FILE)?$/.test(variable)) continue;
     const name = known.get(variable);
     // Images and installation scripts use ETCD_VERSION for their own purposes.
     if (name === undefined || name === 'version') {
