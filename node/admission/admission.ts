@@ -14,6 +14,8 @@ const CONCURRENT_SMALL_READS = 8;
 const CONCURRENT_LARGE_READS = 2;
 /** The total cost (server/writes/write-cost.ts) of the expensive writes that can be ahead of a small write. */
 const CONCURRENT_WRITE_COST = 4 << 20;
+/** Each holds pages of history, whose size is unknown in advance. */
+const CONCURRENT_SNAPSHOTS = 4;
 
 export class Admission {
   readonly clock: Clock;
@@ -21,6 +23,9 @@ export class Admission {
   readonly memory: MemoryBudget;
   readonly smallReads: FairQueue;
   readonly largeReads: FairQueue;
+  readonly snapshots: FairQueue;
+  /** These run on other members too, where no client is charged for them. */
+  readonly quorumHashes: FairQueue;
   readonly writes: FairQueue;
   readonly #requests = new Set<ClientRequest>();
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
@@ -31,6 +36,8 @@ export class Admission {
     this.memory = new MemoryBudget(limits, clock);
     this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, clock);
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, clock);
+    this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
+    this.quorumHashes = new FairQueue('hashes', 1, clock);
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }
 

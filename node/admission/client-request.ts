@@ -62,6 +62,21 @@ export class ClientRequest implements Pacer {
     return this.outcome === null && this.#reservation().tryAdd(bytes);
   }
 
+  /** Counts memory that is already in use. Returns false if the caller must discard it. */
+  overdraw(bytes: number): boolean {
+    return this.outcome === null && this.#reservation().overdraw(bytes);
+  }
+
+  /** Runs one of the many reads of a long call, and frees what the read has reserved. */
+  async releaseAfter<T>(read: () => Promise<T>): Promise<T> {
+    const bytesBefore = this.heldBytes;
+    try {
+      return await read();
+    } finally {
+      this.hold(Math.min(0, bytesBefore - this.heldBytes));
+    }
+  }
+
   pace(rows: number, bytes: number): Promise<void> | undefined {
     this.endTurn();
     this.rowsScanned += rows;

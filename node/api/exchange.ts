@@ -2,6 +2,7 @@
  * One request and its response. Every response goes through this class, which then removes the request from the count
  * of in-flight requests and records its metrics.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiErrorCode } from '../../client/types.ts';
@@ -13,9 +14,11 @@ import { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import { certificateNameOf } from '../server/auth/certificate-name.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { Member } from '../server/types.ts';
+import { totalBytes } from '../store/reads/encoded-pages.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
 import { ClientGone, errorBody, httpStatusOf, isTransientError } from './errors.ts';
+import { jsonChunks } from './paged-json.ts';
 import { parseQuery, type Query } from './query.ts';
 import { assertSameOrigin } from './same-origin.ts';
 import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
@@ -115,10 +118,15 @@ export class Exchange {
     this.send(status, ['Content-Type', 'application/json'], JSON.stringify(body));
   }
 
+  /** Sends a successful response that may contain `PagedList`s. */
+  pagedJson(body: object): void {
+    this.send(200, ['Content-Type', 'application/json'], jsonChunks(body));
+  }
+
   /** Sends a response. `headers` alternates names and values, and is modified in place. */
-  send(status: number, headers: string[], body: string | Buffer): void {
+  send(status: number, headers: string[], body: string | Buffer | Buffer[]): void {
     const { response } = this;
-    const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length;
+    const sizeBytes = Array.isArray(body) ? totalBytes(body) : Buffer.byteLength(body);
     this.clientRequest.responseBytes = sizeBytes;
     // The response takes over the request's memory.
     this.clientRequest.end(status);
@@ -128,9 +136,9 @@ export class Exchange {
       // Probes are never admitted, and must work even if the budget is spent.
       if (sizeBytes > LARGE_RESPONSE_BYTES && this.#isAdmitted) {
         const output = new Http1Output(response, this.api.member.admission.memory, this.clientRequest.client);
-        void output.end([typeof body === 'string' ? Buffer.from(body) : body]);
+        void output.end(typeof body === 'string' ? [Buffer.from(body)] : [body].flat());
       } else {
-        endWith(response, body, sizeBytes);
+        endWith(response, Array.isArray(body) ? Buffer.concat(body) : body, sizeBytes);
       }
     }
     this.#leave();

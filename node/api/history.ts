@@ -21,8 +21,7 @@ export async function history(exchange: Exchange): Promise<void> {
   const limit = query.integer('limit', 1) ?? defaultChanges;
   if (limit > mostChanges) throw invalid(`'limit' is ${limit}; a page has at most ${mostChanges} changes`);
   const page = { from: positionIn(query.text('cursor')), limit, maxBytes: pageBytes };
-  const isWanted = () => !response.destroyed;
-  const { revision, changes, next } = await member.history(key, page, { ...readOptions(query, exchange), isWanted });
+  const { revision, changes, next } = await member.history(key, page, readOptions(query, exchange));
   if (response.destroyed) throw new ClientGone();
   const answer: ApiHistory = { revision, changes: changes.map(changeToJson) };
   if (next !== null) answer.cursor = `${next.revision}.${next.sub}`;

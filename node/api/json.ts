@@ -1,4 +1,5 @@
 /** Converts between the store's values and the JSON types of client/types.ts. All input is validated. */
+
 import { isUtf8 } from 'node:buffer';
 import type {
   ApiDeleteAnswer,
@@ -9,8 +10,18 @@ import type {
   ApiWatchEvents,
 } from '../../client/types.ts';
 import type { WatchBatch } from '../server/types.ts';
-import type { DeleteRangeResult, KeyValue, LeaseId, PutResult, RangeResult, TxnResult } from '../store/types.ts';
+import { chunksOf, type ItemList } from '../store/reads/encoded-pages.ts';
+import type {
+  DeleteRangeResult,
+  EncodedPage,
+  KeyValue,
+  LeaseId,
+  PutResult,
+  RangeResult,
+  TxnResult,
+} from '../store/types.ts';
 import { invalid } from './errors.ts';
+import { jsonPage, type Paged, PagedList } from './paged-json.ts';
 
 export function keyValueToJson(item: KeyValue, withValue: boolean): ApiKeyValue {
   const json: ApiKeyValue = isUtf8(item.key)
@@ -34,6 +45,14 @@ export function keyValueToJson(item: KeyValue, withValue: boolean): ApiKeyValue 
   return json;
 }
 
+export function itemsToJson(items: readonly KeyValue[], list: ItemList): Buffer {
+  return jsonPage(items.map((item) => keyValueToJson(item, list !== 'Keys')));
+}
+
+function listOf(items: readonly KeyValue[], encoded: readonly EncodedPage[] | undefined, list: ItemList): PagedList {
+  return new PagedList(encoded === undefined ? [itemsToJson(items, list)] : chunksOf(encoded));
+}
+
 export function putToJson(result: PutResult): ApiPutAnswer {
   const json: ApiPutAnswer = { revision: result.revision };
   if (result.previous !== null) json.previous = keyValueToJson(result.previous, true);
@@ -41,16 +60,16 @@ export function putToJson(result: PutResult): ApiPutAnswer {
 }
 
 /** @param withPrevious whether the request asked for the deleted key-values */
-export function deleteToJson(result: DeleteRangeResult, withPrevious: boolean): ApiDeleteAnswer {
-  const json: ApiDeleteAnswer = { revision: result.revision, deleted: result.deleted };
-  if (withPrevious) json.previous = result.previous.map((item) => keyValueToJson(item, true));
+export function deleteToJson(result: DeleteRangeResult, withPrevious: boolean): Paged<ApiDeleteAnswer> {
+  const json: Paged<ApiDeleteAnswer> = { revision: result.revision, deleted: result.deleted };
+  if (withPrevious) json.previous = listOf(result.previous, result.encoded, 'Deleted');
   return json;
 }
 
-export function rangeToJson(result: RangeResult, keysOnly: boolean): ApiRangeAnswer {
+export function rangeToJson(result: RangeResult, keysOnly: boolean): Paged<ApiRangeAnswer> {
   return {
     revision: result.revision,
-    items: result.items.map((item) => keyValueToJson(item, !keysOnly)),
+    items: listOf(result.items, result.encoded, keysOnly ? 'Keys' : 'KeyValues'),
     count: result.count,
     more: result.more,
   };
@@ -63,7 +82,7 @@ export type OperationShape =
   | { readonly kind: 'Range'; readonly keysOnly: boolean }
   | { readonly kind: 'Txn'; readonly success: readonly OperationShape[]; readonly failure: readonly OperationShape[] };
 
-export function txnToJson(result: TxnResult, shape: OperationShape & { kind: 'Txn' }): ApiTxnAnswer {
+export function txnToJson(result: TxnResult, shape: OperationShape & { kind: 'Txn' }): Paged<ApiTxnAnswer> {
   const branch = result.succeeded ? shape.success : shape.failure;
   return {
     revision: result.revision,
@@ -75,10 +94,12 @@ export function txnToJson(result: TxnResult, shape: OperationShape & { kind: 'Tx
 function resultToJson(
   result: TxnResult['results'][number],
   shape: OperationShape | undefined,
-): ApiTxnAnswer['results'][number] {
+): Paged<ApiTxnAnswer['results'][number]> {
   switch (result.kind) {
     case 'Put':
-      return { put: putToJson(result) };
+      return {
+        put: result.encoded ? { revision: result.revision, previous: result.encoded.bytes } : putToJson(result),
+      };
     case 'DeleteRange':
       return { delete: deleteToJson(result, shape?.kind === 'DeleteRange' && shape.returnPrevious) };
     case 'Range':

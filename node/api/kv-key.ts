@@ -122,7 +122,7 @@ export async function deleteKey(exchange: Exchange, keys: Keys, query: Query): P
   const result = await write(exchange, command, preconditions(exchange.request.headers), query, null);
   if (result === null) return;
   if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
-  exchange.json(200, deleteToJson(result, command.returnPrevious));
+  exchange.pagedJson(deleteToJson(result, command.returnPrevious));
 }
 
 /** @returns null if a precondition failed, in which case the response has been sent */

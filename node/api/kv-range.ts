@@ -1,12 +1,13 @@
 /** `/v1/kv`: paginated key ranges, and single keys that are given in the query instead of the path. */
-import type { ApiRangeAnswer } from '../../client/types.ts';
+import { encodeWriteResult } from '../server/reads/paced-encoding.ts';
 import { rangeAfter } from '../store/key-range.ts';
+import { extentOf } from '../store/reads/encoded-pages.ts';
 import { rangeOf } from '../store/reads/range-of.ts';
 import type { Keys } from '../store/types.ts';
 import { assertWithin, decodeCursor, encodeCursor, type PagedRange } from './cursor.ts';
 import { ClientGone, invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
-import { deleteToJson, rangeToJson } from './json.ts';
+import { deleteToJson, itemsToJson, rangeToJson } from './json.ts';
 import { deleteKey, getKey, inQuery, putKey } from './kv-key.ts';
 import { preconditions } from './preconditions.ts';
 import { propose } from './propose.ts';
@@ -47,21 +48,20 @@ export async function getRange(exchange: Exchange): Promise<void> {
     keysOnly,
     countOnly,
   };
-  const isWanted = () => !exchange.response.destroyed;
-  const result = await exchange.member.range(page, { ...readOptions(query, exchange), isWanted });
+  const result = await exchange.member.range(page, { ...readOptions(query, exchange), encode: itemsToJson });
   if (exchange.response.destroyed) throw new ClientGone();
-  const answer: ApiRangeAnswer = rangeToJson(result, keysOnly);
+  const answer = rangeToJson(result, keysOnly);
   answer.count += delivered;
-  const last = result.items.at(-1);
+  const { itemCount, lastKey } = extentOf(result);
   if (query.has('cursor')) answer.revision = revision;
-  if (result.more && last !== undefined) {
+  if (result.more && lastKey !== undefined) {
     answer.cursor = encodeCursor({
       revision: revision === 0 ? result.revision : revision,
-      delivered: delivered + result.items.length,
-      keys: rangeAfter(keys, last.key),
+      delivered: delivered + itemCount,
+      keys: rangeAfter(keys, lastKey),
     });
   }
-  exchange.json(200, answer);
+  exchange.pagedJson(answer);
 }
 
 export async function putKeyInQuery(exchange: Exchange): Promise<void> {
@@ -88,9 +88,11 @@ export async function deleteRange(exchange: Exchange): Promise<void> {
     );
   }
   const returnPrevious = query.flag('prev', false);
-  const result = await propose(exchange, { kind: 'DeleteRange', ...(given ?? allKeys), returnPrevious }, query, null);
+  const command = { kind: 'DeleteRange', ...(given ?? allKeys), returnPrevious } as const;
+  const result = await propose(exchange, command, query, null);
   if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
-  exchange.json(200, deleteToJson(result, returnPrevious));
+  const encoded = await encodeWriteResult(result, command, exchange.clientRequest, itemsToJson);
+  exchange.pagedJson(deleteToJson(encoded, returnPrevious));
 }
 
 function keyInQuery(exchange: Exchange, kind: 'get' | 'put' | 'delete'): { keys: Keys; query: Query } | null {

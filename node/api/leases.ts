@@ -8,12 +8,14 @@ import type {
   ApiLeaseStatus,
   ApiLeases,
 } from '../../client/types.ts';
+import { encodeLeases } from '../server/reads/paced-encoding.ts';
 import type { LeaseId } from '../store/types.ts';
 import { readJson } from './body.ts';
 import { invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { parseLeaseId } from './json.ts';
 import { objectOf } from './json-object.ts';
+import { jsonPage, type Paged, PagedList } from './paged-json.ts';
 import { propose } from './propose.ts';
 import { readOptions, readParameters, requestOptions, requestParameters } from './request-options.ts';
 
@@ -43,32 +45,38 @@ export async function grantLease(exchange: Exchange): Promise<void> {
 
 export async function listLeases(exchange: Exchange): Promise<void> {
   const leases = await exchange.member.leases(readOptions(exchange.query(listParameters), exchange));
-  const answer: ApiLeases = {
-    leases: leases.map(({ id, ttlSeconds }) => ({ id: String(id), ttl_seconds: ttlSeconds })),
-  };
-  exchange.json(200, answer);
+  const pages = await encodeLeases(leases, exchange.clientRequest, (page) =>
+    jsonPage(page.map(({ id, ttlSeconds }) => ({ id: String(id), ttl_seconds: ttlSeconds }))),
+  );
+  const answer: Paged<ApiLeases> = { leases: new PagedList(pages) };
+  exchange.pagedJson(answer);
 }
 
 export async function leaseStatus(exchange: Exchange, parameters: LeaseParameters): Promise<void> {
   const query = exchange.query(statusParameters);
   const id = leaseOf(parameters);
   const withKeys = query.flag('keys', false);
-  const { lease, remainingSeconds, keys } = await exchange.member.timeToLive(
-    id,
-    withKeys,
-    requestOptions(query, exchange),
-  );
-  const answer: ApiLeaseStatus = {
+  const options = requestOptions(query, exchange);
+  const { lease, remainingSeconds } = await exchange.member.timeToLive(id, options);
+  const answer: Paged<ApiLeaseStatus> = {
     id: String(lease.id),
     ttl_seconds: lease.ttlSeconds,
     remaining_seconds: remainingSeconds,
   };
   if (withKeys) {
-    answer.keys = keys.filter((key) => isUtf8(key)).map((key) => key.toString('utf8'));
-    const others = keys.filter((key) => !isUtf8(key));
-    if (others.length > 0) answer.keys_base64 = others.map((key) => key.toString('base64'));
+    // `timeToLive` has waited for the quorum.
+    const pages = await exchange.member.leaseKeys(id, keysToJson, { ...options, consistency: 'serializable' });
+    answer.keys = new PagedList(pages.map(({ text }) => text));
+    const others = new PagedList(pages.map(({ base64 }) => base64));
+    if (others.pages.length > 0) answer.keys_base64 = others;
   }
-  exchange.json(200, answer);
+  exchange.pagedJson(answer);
+}
+
+function keysToJson(keys: readonly Buffer[]): { text: Buffer; base64: Buffer; length: number } {
+  const text = jsonPage(keys.filter((key) => isUtf8(key)).map((key) => key.toString('utf8')));
+  const base64 = jsonPage(keys.filter((key) => !isUtf8(key)).map((key) => key.toString('base64')));
+  return { text, base64, length: text.length + base64.length };
 }
 
 export async function keepLeaseAlive(exchange: Exchange, parameters: LeaseParameters): Promise<void> {

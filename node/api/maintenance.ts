@@ -2,8 +2,10 @@
  * `POST /v1/compact` compacts history, `GET /v1/snapshot` streams a consistent backup, and `GET /v1/hash` returns the
  * hash for verifying a backup.
  */
+
 import type { ApiCompactAnswer, ApiHash } from '../../client/types.ts';
 import { openBackupSnapshot } from '../server/backup-snapshot.ts';
+import { pacedChunks } from '../server/reads/paced-encoding.ts';
 import type { SnapshotSource } from '../storage/types.ts';
 import { readJson } from './body.ts';
 import { sendBytes } from './byte-stream.ts';
@@ -33,7 +35,9 @@ export async function compact(exchange: Exchange): Promise<void> {
 export async function hash(exchange: Exchange): Promise<void> {
   const revision = exchange.query(hashParameters).integer('revision', 1);
   if (revision === null) throw invalid("'revision' is missing: specify the revision at which to hash the keys");
-  const answer: ApiHash = { revision, hash: await exchange.member.quorumHash(revision) };
+  const { member, clientRequest } = exchange;
+  const agreed = await clientRequest.runIn(member.admission.quorumHashes, () => member.quorumHash(revision));
+  const answer: ApiHash = { revision, hash: agreed };
   exchange.json(200, answer);
 }
 
@@ -78,6 +82,8 @@ async function sendSnapshot(exchange: Exchange, source: SnapshotSource, isForEtc
   if (request.method === 'HEAD') return void response.end();
   const gone = new AbortController();
   response.once('close', () => gone.abort());
+  // The request's timeout covers only the time until the response starts.
+  exchange.clientRequest.maxQueuedMs = Number.POSITIVE_INFINITY;
   const pieces = isForEtcd ? api.etcdSnapshotOf(source.rows) : source.chunks(0);
-  await sendBytes(response, pieces, gone.signal, api.limits.maxStallMs);
+  await sendBytes(response, pacedChunks(pieces, exchange.clientRequest), gone.signal, api.limits.maxStallMs);
 }

@@ -1,5 +1,6 @@
 /** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
 
+import { encodeWriteResult } from '../server/reads/paced-encoding.ts';
 import { RequestError } from '../server/request-error.ts';
 import { refusalOf } from '../server/store-errors.ts';
 import { validate } from '../store/execute/validate.ts';
@@ -11,7 +12,7 @@ import type { Compare, Failed, Keys, Result, Txn, TxnOperation } from '../store/
 import { readJson } from './body.ts';
 import { invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
-import { parseLeaseId, txnToJson } from './json.ts';
+import { itemsToJson, parseLeaseId, txnToJson } from './json.ts';
 import { type JsonObject, objectOf } from './json-object.ts';
 import type { ApiLimits } from './limits.ts';
 import { propose } from './propose.ts';
@@ -29,7 +30,7 @@ export async function txn(exchange: Exchange): Promise<void> {
   const command = decodeTxn(objectOf(json, 'body'), exchange.api.limits);
   const result = await proposeOrRead(exchange, command, query, body);
   if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
-  exchange.json(200, txnToJson(result, command));
+  exchange.pagedJson(txnToJson(result, command));
 }
 
 /** Executes a transaction. A read-only transaction needs no log entry unless it has an idempotency key. */
@@ -39,18 +40,19 @@ async function proposeOrRead(
   query: Query,
   body: Buffer,
 ): Promise<Exclude<Result, Failed>> {
-  const { api, request, response } = exchange;
+  const { api, request } = exchange;
   // `decodeTxn` has already enforced the configured limit. `validate` counts operations differently, as etcd does, so a
   // low limit could make it reject a transaction that `decodeTxn` accepted. Give it at least the default limit.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {
-    return propose(exchange, command, query, body);
+    const written = await propose(exchange, command, query, body);
+    return written.kind === 'Txn' ? encodeWriteResult(written, command, exchange.clientRequest, itemsToJson) : written;
   }
   const result = await exchange.member.read(command, {
     ...requestOptions(query, exchange),
     consistency: 'linearizable',
-    isWanted: () => !response.destroyed,
+    encode: itemsToJson,
   });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;

@@ -6,13 +6,14 @@
 
 import type { ApiReadiness } from '../../client/types.ts';
 import { Admission } from '../admission/admission.ts';
+import type { ClientRequest } from '../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
-import { firstFormatOf, mayHaveLargeResult } from '../store/commands.ts';
+import { firstFormatOf } from '../store/commands.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
 import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
-import { type HistoryPage, historyBytes, type KeyHistory } from '../store/reads/key-history.ts';
-import { resultBytes } from '../store/reads/result-bytes.ts';
+import type { EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
+import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
 import { PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { StateHash, Store, StoreStats } from '../store/store.ts';
@@ -40,7 +41,6 @@ import type { CallBody, CallName, CallResult } from './peers/member-calls.ts';
 import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
 import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
-import { RangeReadLimiter } from './reads/range-read-limiter.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
 import { ResponseBudget } from './response-budget.ts';
@@ -74,6 +74,8 @@ export type MemberCounts = StoreStats & {
   readonly limits: readonly PrefixStatus[];
 };
 
+const REFERENCE_BYTES = 8;
+
 const NO_STORE: StoreStats = { keyCount: 0, leaseCount: 0, answerCount: 0, watcherCount: 0, unsyncedWatcherCount: 0 };
 
 export class LocalMember implements Member {
@@ -85,7 +87,6 @@ export class LocalMember implements Member {
   readonly #lifecycle: Lifecycle;
   readonly #leaderCalls: LeaderCalls;
   readonly #renewals: LeaseRenewals;
-  readonly #rangeReads: RangeReadLimiter;
   readonly #guard = new QuotaGuard();
   readonly #backendQuota: BackendQuota | null;
   #databaseBytes = 0;
@@ -104,7 +105,6 @@ export class LocalMember implements Member {
       () => dependencies.clock.nowMs(),
       dependencies.options.admission.budgetBytes,
     );
-    this.#rangeReads = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.ensureCapacity());
     const { backendQuotaBytes } = dependencies.options.limits;
     this.#backendQuota =
       backendQuotaBytes === null
@@ -206,7 +206,7 @@ export class LocalMember implements Member {
     }
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    return this.#readStore(replica, options, (store) => store.revisionAt(wallMs));
+    return this.#readStore(replica, options, (store) => store.revisionAt(wallMs, options));
   }
 
   propose(command: Command, options: WriteOptions): Promise<Result> {
@@ -215,7 +215,6 @@ export class LocalMember implements Member {
       if (command.kind === 'Txn' && firstFormatOf(command) > Math.max(FORMAT, replica.state.clusterFormat)) {
         return this.#proposeAfterRaisingFormat(command, options);
       }
-      if (mayHaveLargeResult(command)) this.responseBudget.assertCapacity();
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
@@ -275,40 +274,27 @@ export class LocalMember implements Member {
   }
 
   async range(range: Range, options: ReadOptions): Promise<RangeResult> {
-    const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
     // A standby cluster rejects reads while its copy of the source is incomplete. Reads at an explicit revision are
     // exempt, because `quorate follow` needs them, as does a user who salvages keys.
-    const read = (): Promise<RangeResult> =>
-      this.#read(replica, options, (store) =>
-        range.revision > 0 ? store.range(range) : readCompleteCopy(store, () => store.range(range)),
-      );
-    if (range.rangeEnd !== null && !range.countOnly)
-      return this.#rangeReads.run(read, resultBytes, deadlineMs, options.isWanted);
-    const result = await read();
-    // Check the budget again after the read, because thousands of concurrent reads may each have returned a large
-    // value. If it is exceeded, the result is discarded.
-    this.responseBudget.assertCapacity();
-    return result;
+    return this.#readStore(replica, options, (store) =>
+      range.revision > 0 ? store.range(range, options) : readCompleteCopy(store, () => store.range(range, options)),
+    );
   }
 
   async read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed> {
-    const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    const read = (): Promise<TxnResult | Failed> =>
-      this.#read(replica, options, (store) => readCompleteCopy(store, () => store.read(txn)));
-    return this.#rangeReads.run(read, resultBytes, deadlineMs, options.isWanted);
+    return this.#readStore(replica, options, (store) => readCompleteCopy(store, () => store.read(txn, options)));
   }
 
   async history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory> {
-    const deadlineMs = this.#deadlineOf(options);
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    const read = (): Promise<KeyHistory> =>
-      this.#read(replica, options, (store) => readCompleteCopy(store, () => store.history(key, page)));
-    return this.#rangeReads.run(read, historyBytes, deadlineMs, options.isWanted);
+    return this.#readStore(replica, options, (store) =>
+      readCompleteCopy(store, () => store.history(key, page, options)),
+    );
   }
 
   async erased(): Promise<void> {
@@ -350,39 +336,33 @@ export class LocalMember implements Member {
 
   async timeToLive(
     lease: LeaseId,
-    withKeys: boolean,
     options: RequestOptions,
-  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number; readonly keys: readonly Buffer[] }> {
+  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number }> {
     const replica = this.#serving();
     const { remainingMs } = await this.#callLeader('leaseRemaining', { lease: lease.toString() }, options);
     await replica.reads.barrier(options);
     const store = replica.state.servingStore();
     const found = store.lease(lease);
     if (found === null) throw leaseNotFound(lease);
-    const keys = withKeys ? await this.#read(replica, options, (present) => present.leaseKeys(lease)) : [];
-    return { lease: found, remainingSeconds: Math.max(0, Math.ceil(remainingMs / 1000)), keys };
+    return { lease: found, remainingSeconds: Math.max(0, Math.ceil(remainingMs / 1000)) };
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
     const replica = this.#serving();
     await this.#awaitState(replica, options);
+    await options.request?.pace(0, REFERENCE_BYTES * replica.state.servingStore().stats().leaseCount);
+    options.request?.endTurn();
     return [...replica.state.servingStore().leases()];
   }
 
-  async leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]> {
+  async leaseKeys<Page extends Sized>(
+    lease: LeaseId | null,
+    encode: EncodeKeys<Page>,
+    options: ReadOptions,
+  ): Promise<Page[]> {
     const replica = this.#serving();
-    await replica.reads.barrier(options);
-    // Skip the limit on buffered responses, because lease renewals need this read for their permission check.
-    return this.#readStore(replica, options, (store) => store.leaseKeys(lease));
-  }
-
-  async visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void> {
-    await this.#readStore(this.#serving(), options, (store) =>
-      store.leaseKeyPages(null, (keys) => {
-        visit(keys);
-        return [];
-      }),
-    );
+    await this.#awaitState(replica, options);
+    return this.#readStore(replica, options, (store) => store.leaseKeyPages(lease, encode, options));
   }
 
   async cluster(options: RequestOptions): ReturnType<Member['cluster']> {
@@ -441,9 +421,9 @@ export class LocalMember implements Member {
     return this.replica?.state.store?.overQuota ?? [];
   }
 
-  async hash(revision: number): Promise<StateHash> {
+  async hash(revision: number, request?: ClientRequest): Promise<StateHash> {
     if (!this.#serving().hasCaughtUp) await this.caughtUp(CATCHING_UP);
-    return this.#serving().state.hash(revision);
+    return this.#serving().state.hash(revision, undefined, request);
   }
 
   async quorumHash(revision: number): Promise<string> {
@@ -468,15 +448,6 @@ export class LocalMember implements Member {
   #awaitState(replica: Replica, options: ReadOptions): Promise<void> | undefined {
     if (options.consistency === 'linearizable') return replica.reads.barrier(options);
     return replica.hasCaughtUp ? undefined : this.caughtUp(options);
-  }
-
-  #deadlineOf({ timeoutMs, maxWaitMs = timeoutMs }: RequestOptions): number {
-    return this.#with.clock.nowMs() + maxWaitMs;
-  }
-
-  async #read<T>(replica: Replica, options: RequestOptions, read: (store: Store) => Promise<T>): Promise<T> {
-    this.responseBudget.assertCapacity();
-    return this.#readStore(replica, options, read);
   }
 
   /**

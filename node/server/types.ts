@@ -8,6 +8,7 @@ import type { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import type { AuthState } from '../store/auth/state.ts';
+import type { EncodeItems, EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
 import type { Replication } from '../store/replication/state.ts';
@@ -61,6 +62,8 @@ export type WriteOptions = RequestOptions & {
 
 export type ReadOptions = RequestOptions & {
   readonly consistency: 'linearizable' | 'serializable';
+  /** Lets the store return `encoded` pages instead of items. Required if a client controls the number of items. */
+  readonly encode?: EncodeItems;
 };
 
 /** A member's watch fails with `RequestError` instead of `StoreError`. */
@@ -149,17 +152,11 @@ export interface Member {
   keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }>;
   timeToLive(
     lease: LeaseId,
-    withKeys: boolean,
     options: RequestOptions,
-  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number; readonly keys: readonly Buffer[] }>;
+  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number }>;
   leases(options: ReadOptions): Promise<readonly Lease[]>;
-  /** The keys attached to a lease. Empty if the lease does not exist. */
-  leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]>;
-  /**
-   * Calls `visit` in chunks with all keys that are attached to leases on this member. An exception from `visit` stops
-   * the iteration.
-   */
-  visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void>;
+  /** Encodes the keys attached to a lease, or to any lease if `lease` is null. An unknown lease has no keys. */
+  leaseKeys<Page extends Sized>(lease: LeaseId | null, encode: EncodeKeys<Page>, options: ReadOptions): Promise<Page[]>;
 
   cluster(options: RequestOptions): Promise<{ readonly clusterId: string; readonly membership: ShownMembership }>;
   bootstrap(record: BootstrapRecord): Promise<BootstrapRecord>;
@@ -179,7 +176,7 @@ export interface Member {
   /** The IDs of the members that have the NOSPACE alarm in this member's applied state. See `MarkOverQuota`. */
   membersOverQuota(): readonly number[];
   /** The hash of this member's keys at a revision. 0 means the newest. */
-  hash(revision: number): Promise<StateHash>;
+  hash(revision: number, request?: ClientRequest): Promise<StateHash>;
   /** The hash of all keys at a revision on which a quorum of members agrees. */
   quorumHash(revision: number): Promise<string>;
   /** Opens a consistent snapshot for a backup. The caller must close it. */

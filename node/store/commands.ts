@@ -34,8 +34,6 @@ type Traits<C extends Command> = {
    * prefetches nothing for it, and never delays it for a range delete that is still in progress.
    */
   readonly bytes: 0 | ((command: C) => number);
-  /** Whether the result can be much larger than the command. */
-  readonly hasLargeResult: boolean | ((command: C) => boolean);
 };
 
 /** The format that introduced each membership change and auth change. */
@@ -68,7 +66,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: true,
     bytes: bytesOfPut,
-    hasLargeResult: false,
   },
   DeleteRange: {
     since: 1,
@@ -77,7 +74,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: bytesOfKeys,
-    hasLargeResult: ({ returnPrevious }) => returnPrevious,
   },
   Range: {
     since: 1,
@@ -86,7 +82,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: bytesOfKeys,
-    hasLargeResult: true,
   },
   Txn: {
     since: newestOf,
@@ -95,7 +90,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: anyGrows,
     bytes: bytesOfTxn,
-    hasLargeResult: true,
   },
   Compact: {
     since: 1,
@@ -104,7 +98,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   LeaseGrant: {
     since: 1,
@@ -113,7 +106,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: true,
     bytes: 0,
-    hasLargeResult: false,
   },
   LeaseRevoke: {
     since: 1,
@@ -122,7 +114,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   LeaseExpire: {
     since: 1,
@@ -131,7 +122,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   LeaseCheckpoint: {
     since: 1,
@@ -140,7 +130,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   ChangeMembership: {
     since: ({ change }) => (hasDetails(change) ? MEMBER_DETAILS_FORMAT : CHANGES_SINCE[change.kind]),
@@ -149,7 +138,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   RaiseFormat: {
     since: 1,
@@ -158,7 +146,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   ChangeAuth: {
     since: ({ change }) => CHANGES_SINCE[change.kind],
@@ -167,7 +154,6 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   MarkCorrupt: {
     since: 3,
@@ -176,7 +162,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   MarkOverQuota: {
     since: 6,
@@ -185,7 +170,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   NoteTime: {
     since: 4,
@@ -194,7 +178,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   Replay: {
     since: ({ session }) => (session === undefined ? 5 : REPLICATION_FORMAT),
@@ -203,7 +186,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: ({ events }) => events.some(({ kind }) => kind === 'Put'),
     bytes: bytesOfReplay,
-    hasLargeResult: false,
   },
   Follow: {
     since: 5,
@@ -212,7 +194,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   Replicate: {
     since: REPLICATION_FORMAT,
@@ -221,7 +202,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
   SetLimit: {
     since: 5,
@@ -230,7 +210,6 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    hasLargeResult: false,
   },
 } satisfies { readonly [K in Kind]: Traits<CommandOf<K>> };
 
@@ -277,11 +256,6 @@ export function growsStore(command: Command): boolean {
 export function payloadBytes(command: Command): number {
   const { bytes } = traitsOf(command);
   return bytes === 0 ? 0 : bytes(command);
-}
-
-export function mayHaveLargeResult(command: Command): boolean {
-  const { hasLargeResult } = traitsOf(command);
-  return typeof hasLargeResult === 'boolean' ? hasLargeResult : hasLargeResult(command);
 }
 
 /** TypeScript cannot tell that each function in the table gets a command of its own kind, hence the cast. */

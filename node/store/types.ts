@@ -303,7 +303,13 @@ export type StoreErrorCode =
 
 export type Failed = { readonly kind: 'Failed'; readonly code: StoreErrorCode; readonly message: string };
 
-export type PutResult = { readonly kind: 'Put'; readonly revision: number; readonly previous: KeyValue | null };
+export type PutResult = {
+  readonly kind: 'Put';
+  readonly revision: number;
+  readonly previous: KeyValue | null;
+  /** If present, this page replaces `previous`. */
+  readonly encoded?: EncodedPage;
+};
 /** Consecutive items of a result, in the wire format of the client's API. See reads/encoded-pages.ts. */
 export type EncodedPage = {
   readonly bytes: Buffer;

@@ -199,18 +199,17 @@ export class StoreMember implements Member {
   range: Member['range'] = (range, options) =>
     this.#answer('range', { range, options }, async () => {
       await this.gate;
-      this.responseBudget.assertCapacity();
-      return this.store.range(range);
+      return this.store.range(range, options);
     });
 
   read: Member['read'] = (txn, options) =>
     this.#answer('read', { txn, options }, async () => {
       await this.gate;
-      return this.store.read(txn);
+      return this.store.read(txn, options);
     });
 
   history: Member['history'] = (key, page, options) =>
-    this.#answer('history', { key, page, options }, () => this.store.history(key, page));
+    this.#answer('history', { key, page, options }, () => this.store.history(key, page, options));
 
   revisionAt: Member['revisionAt'] = (wallMs, options) =>
     this.#answer('revisionAt', { wallMs, options }, () => this.store.revisionAt(wallMs));
@@ -244,19 +243,14 @@ export class StoreMember implements Member {
       return { ttlSeconds: this.#leaseOf(lease).ttlSeconds };
     });
 
-  timeToLive: Member['timeToLive'] = (id, withKeys, options) =>
-    this.#answer('timeToLive', { id, withKeys, options }, async () => {
+  timeToLive: Member['timeToLive'] = (id, options) =>
+    this.#answer('timeToLive', { id, options }, async () => {
       const lease = this.#leaseOf(id);
-      return { lease, remainingSeconds: lease.remainingSeconds, keys: withKeys ? await this.store.leaseKeys(id) : [] };
+      return { lease, remainingSeconds: lease.remainingSeconds };
     });
 
   leases: Member['leases'] = (options) => this.#answer('leases', options, () => [...this.store.leases()]);
-  leaseKeys: Member['leaseKeys'] = async (id) => this.store.leaseKeys(id);
-  visitLeaseKeys: Member['visitLeaseKeys'] = async (visit) =>
-    void (await this.store.leaseKeyPages(null, (keys) => {
-      visit(keys);
-      return [];
-    }));
+  leaseKeys: Member['leaseKeys'] = (id, encode, options) => this.store.leaseKeyPages(id, encode, options);
 
   cluster: Member['cluster'] = (options) =>
     this.#answer('cluster', options, () => ({ clusterId, membership: this.#shownMembership() }));

@@ -4,11 +4,13 @@
  *
  *     if (!gateway.serve(request, response)) api.listener(request, response);
  */
+
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { Transfer } from '../../admission/transfer.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
+import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { documentText } from '../../utf8.ts';
 import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
@@ -19,6 +21,7 @@ import { parseTimeout } from '../grpc/timeout.ts';
 import { httpStatusOf } from './http-status.ts';
 import { parseDocuments } from './json-documents.ts';
 import { decodeToJson, encodeJson } from './json-messages.ts';
+import { responseToJson } from './json-response.ts';
 import { type GatewayRoute, gatewayRoutes } from './routes.ts';
 
 export type GatewayOptions = {
@@ -165,14 +168,15 @@ export class Gateway {
     const toJson = (frame: Buffer): object => decodeToJson(route.response, frame.subarray(FRAME_HEAD_BYTES));
     const output = new Http1Output(response, this.#options.etcd.member.admission.memory, call.request.client);
     if (method.kind === 'Unary') {
-      const frame = await method.run(first, call);
+      const chunks = await method.run(first, call);
+      chunks[0] = chunks[0]!.subarray(FRAME_HEAD_BYTES);
+      const body = await responseToJson(route.response, chunks, call.request);
       if (response.destroyed) return;
-      const body = Buffer.from(JSON.stringify(toJson(frame)));
-      call.request.responseBytes = body.length;
+      call.request.responseBytes = totalBytes(body);
       // The response takes over the request's memory.
       call.request.end(codeName(Code.Ok));
       response.writeHead(200, JSON_HEADERS);
-      return void output.end([body]);
+      return void output.end(body);
     }
     this.#open.add(response);
     const { signal } = call;

@@ -22,7 +22,8 @@ export type Send<T> = (message: T, more?: readonly Buffer[]) => Promise<void> | 
 
 /** A method takes messages without the five-byte gRPC prefix, and returns frames that include it. */
 export type Method =
-  | { readonly kind: 'Unary'; readonly run: (message: Buffer, call: Call) => Promise<Buffer> }
+  /** The frame comes in chunks, so that a large response need not be concatenated. */
+  | { readonly kind: 'Unary'; readonly run: (message: Buffer, call: Call) => Promise<Buffer[]> }
   /** Each request message gets one response, possibly out of order. */
   | { readonly kind: 'AnswerEach'; readonly run: (message: Buffer, call: Call) => Promise<Buffer> }
   | {
@@ -50,7 +51,10 @@ export function unary<Request, Response>(
   encode: Encode<Response>,
   handle: (request: Request, call: Call) => Promise<Response>,
 ): Method {
-  return { kind: 'Unary', run: runOf(decode, encode, handle) };
+  return {
+    kind: 'Unary',
+    run: async (message, call) => chunkedFrameOf(encode, await handle(decoded(decode, message), call)),
+  };
 }
 
 /** The call succeeds when the client has half-closed and every message has a response. */
@@ -59,7 +63,10 @@ export function answerEach<Request, Response>(
   encode: Encode<Response>,
   handle: (request: Request, call: Call) => Promise<Response>,
 ): Method {
-  return { kind: 'AnswerEach', run: runOf(decode, encode, handle) };
+  return {
+    kind: 'AnswerEach',
+    run: async (message, call) => frameOf(encode, await handle(decoded(decode, message), call)),
+  };
 }
 
 /** The call succeeds when `handle` resolves. */
@@ -71,7 +78,10 @@ export function serverStream<Request, Response>(
   return {
     kind: 'ServerStream',
     run: async (message, call, send) =>
-      handle(decoded(decode, message), call, (response) => send(frameOf(encode, response))),
+      handle(decoded(decode, message), call, (response) => {
+        const [first, ...more] = chunkedFrameOf(encode, response);
+        return send(first!, more);
+      }),
   };
 }
 
@@ -86,14 +96,6 @@ export function bidi<Request, Response>(
     run: (messages, call, send) =>
       handle(decodedEach(decode, messages), call, (response, more) => send(frameOf(encode, response, more), more)),
   };
-}
-
-function runOf<Request, Response>(
-  decode: Decode<Request>,
-  encode: Encode<Response>,
-  handle: (request: Request, call: Call) => Promise<Response>,
-): (message: Buffer, call: Call) => Promise<Buffer> {
-  return async (message, call) => frameOf(encode, await handle(decoded(decode, message), call));
 }
 
 async function* decodedEach<T>(decode: Decode<T>, messages: AsyncIterable<Buffer>): AsyncGenerator<T, void, undefined> {
@@ -115,6 +117,16 @@ function frameOf<T>(encode: Encode<T>, message: T, more: readonly Buffer[] = [])
   try {
     encode(writer, message);
     return writer.finishFrame(more.reduce((bytes, { length }) => bytes + length, 0));
+  } catch (error) {
+    writer.reset();
+    throw error;
+  }
+}
+
+function chunkedFrameOf<T>(encode: Encode<T>, message: T): Buffer[] {
+  try {
+    encode(writer, message);
+    return writer.finishChunks();
   } catch (error) {
     writer.reset();
     throw error;

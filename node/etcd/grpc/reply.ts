@@ -15,10 +15,10 @@ const OK_HEADERS = encodeHeaders(HEADERS);
 const OK_TRAILERS = encodeHeaders(trailersOf(Code.Ok, ''));
 
 /** Sends a successful response with one message. */
-export function replyOnce(stream: Stream, frame: Buffer): void {
+export function replyOnce(stream: Stream, chunks: readonly Buffer[]): void {
   if (stream.destroyed) return;
   stream.sendHeaders(OK_HEADERS);
-  void stream.send(frame);
+  for (const chunk of chunks) void stream.send(chunk);
   stream.finish(OK_TRAILERS);
 }
 

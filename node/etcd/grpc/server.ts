@@ -12,6 +12,7 @@ import { Transfer } from '../../admission/transfer.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
+import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { Call } from './call.ts';
 import { HttpRefusal } from './http-refusal.ts';
 import { MessageReader } from './message-reader.ts';
@@ -158,10 +159,10 @@ export class GrpcServer implements Http2Service {
 
   #runUnary(stream: Stream, call: Call, method: Unary, message: Buffer): void {
     method.run(message, call).then(
-      (frame) => {
-        call.request.responseBytes = frame.length;
+      (chunks) => {
+        call.request.responseBytes = totalBytes(chunks);
         this.#end(call, Code.Ok);
-        replyOnce(stream, frame);
+        replyOnce(stream, chunks);
       },
       (error: unknown) => this.#fail(stream, call, this.#options.errorOf(error, call)),
     );

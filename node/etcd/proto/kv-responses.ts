@@ -1,4 +1,5 @@
 /** Encodes `etcdserverpb.KV` responses directly from the store's results. */
+import { chunksOf } from '../../store/reads/encoded-pages.ts';
 import type { DeleteRangeResult, PutResult, RangeResult, TxnResult } from '../../store/types.ts';
 import { encodeHeader, type Header } from './header.ts';
 import { encodeKeyValue, encodeKeyValues } from './key-value-codec.ts';
@@ -10,29 +11,35 @@ export type Answer<Result> = { readonly header: Header | number; readonly result
 export function encodeRangeResponse(writer: ProtoWriter, { header, result }: Answer<RangeResult>): void {
   writer.integer(4, result.count);
   writer.bool(3, result.more);
-  encodeKeyValues(writer, 2, result.items);
+  if (result.encoded) writer.attach(chunksOf(result.encoded));
+  else encodeKeyValues(writer, 2, result.items);
   encodeAnyHeader(writer, header);
 }
 
 /** One part of a streamed range. Only the last part has the header and the totals. */
-export type RangePart = Pick<RangeResult, 'items' | 'more' | 'count'> & { readonly header: Header | null };
+export type RangePart = Pick<RangeResult, 'more' | 'count'> & {
+  readonly header: Header | null;
+  readonly encodedItems: readonly Buffer[];
+};
 
-export function encodeRangePart(writer: ProtoWriter, { header, items, more, count }: RangePart): void {
+export function encodeRangePart(writer: ProtoWriter, { header, encodedItems, more, count }: RangePart): void {
   const end = writer.position;
   writer.integer(4, count);
   writer.bool(3, more);
-  encodeKeyValues(writer, 2, items);
+  writer.attach(encodedItems);
   if (header !== null) encodeHeader(writer, header);
   writer.message(1, end);
 }
 
 export function encodePutResponse(writer: ProtoWriter, { header, result }: Answer<PutResult>): void {
-  if (result.previous !== null) encodeKeyValue(writer, 2, result.previous);
+  if (result.encoded) writer.attach([result.encoded.bytes]);
+  else if (result.previous !== null) encodeKeyValue(writer, 2, result.previous);
   encodeAnyHeader(writer, header);
 }
 
 export function encodeDeleteRangeResponse(writer: ProtoWriter, { header, result }: Answer<DeleteRangeResult>): void {
-  encodeKeyValues(writer, 3, result.previous);
+  if (result.encoded) writer.attach(chunksOf(result.encoded));
+  else encodeKeyValues(writer, 3, result.previous);
   writer.integer(2, result.deleted);
   encodeAnyHeader(writer, header);
 }

@@ -25,15 +25,24 @@ const LENGTH_DELIMITED = 2;
 
 export class ProtoWriter {
   /** The reusable buffer for most messages. A larger message gets a new buffer, which is handed to the caller. */
-  readonly #own = Buffer.allocUnsafeSlow(INITIAL_BYTES);
-  #buffer: Buffer = this.#own;
-  #start: number = INITIAL_BYTES;
+  readonly #own: Buffer;
+  #buffer: Buffer;
+  #start: number;
+  /** The chunks that are not copied, last first, each with the number of written bytes that follow it. */
+  #attached: { readonly chunk: Buffer; readonly followingBytes: number }[] = [];
+  #attachedBytes = 0;
   /** The size of the last message that outgrew the reusable buffer. Used to size the next large buffer in one step. */
   #largeBytes = 0;
 
+  constructor(reusableBytes: number = INITIAL_BYTES) {
+    this.#own = Buffer.allocUnsafeSlow(reusableBytes);
+    this.#buffer = this.#own;
+    this.#start = reusableBytes;
+  }
+
   /** The current position, measured from the end of the message. Pass it to `message` or `copySince`. */
   get position(): number {
-    return this.#buffer.length - this.#start;
+    return this.#buffer.length - this.#start + this.#attachedBytes;
   }
 
   /** Finishes a nested message. `end` is the value of `position` before its fields were written. */
@@ -90,6 +99,30 @@ export class ProtoWriter {
     this.#buffer.set(bytes, this.#start);
   }
 
+  /** Adds already encoded fields without copying them. The message must be finished with `finishChunks`. */
+  attach(chunks: readonly Buffer[]): void {
+    const followingBytes = this.#buffer.length - this.#start;
+    for (const chunk of chunks.toReversed()) {
+      this.#attached.push({ chunk, followingBytes });
+      this.#attachedBytes += chunk.length;
+    }
+  }
+
+  /** Like `finishFrame`, for a message that may have attached chunks. Only nested messages span chunks. */
+  finishChunks(): Buffer[] {
+    const attached = this.#attached;
+    const written = this.finishFrame();
+    if (attached.length === 0) return [written];
+    const chunks: Buffer[] = [];
+    let from = 0;
+    for (const { chunk, followingBytes } of attached.reverse()) {
+      const to = written.length - followingBytes;
+      chunks.push(written.subarray(from, to), chunk);
+      from = to;
+    }
+    return [...chunks, written.subarray(from)].filter(({ length }) => length > 0);
+  }
+
   /** Copies everything written since `end`, an earlier value of `position`. */
   copySince(end: number): Buffer {
     return Buffer.from(this.#buffer.subarray(this.#start, this.#buffer.length - end));
@@ -126,7 +159,9 @@ export class ProtoWriter {
   /** Discards the partial output of a failed encoder. */
   reset(): void {
     this.#buffer = this.#own;
-    this.#start = INITIAL_BYTES;
+    this.#start = this.#own.length;
+    if (this.#attached.length > 0) this.#attached = [];
+    this.#attachedBytes = 0;
   }
 
   #varint(value: number): void {

@@ -1,5 +1,6 @@
 /** `etcdserverpb.KV`. */
 
+import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import type { ReadOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import { validate } from '../../store/execute/validate.ts';
@@ -29,6 +30,7 @@ import {
   encodeRangeResponse,
   encodeTxnResponse,
 } from '../proto/kv-responses.ts';
+import { encodeItems } from '../proto/page-encoders.ts';
 import { isSerializable, toCompact, toDeleteRange, toPut, toRange, toTxn } from './kv-commands.ts';
 import { rangeStream } from './range-stream.ts';
 import { write } from './write.ts';
@@ -49,7 +51,9 @@ export function kvMethods(etcd: EtcdContext): Methods {
       decodeDeleteRangeRequest,
       encodeDeleteRangeResponse,
       async (request, call) => {
-        const result = await write(etcd, checked(etcd, toDeleteRange(request)), 'DeleteRange', call);
+        const command = checked(etcd, toDeleteRange(request));
+        const written = await write(etcd, command, 'DeleteRange', call);
+        const result = await encodeWriteResult(written, command, call.request, encodeItems);
         return { header: etcd.header(result.revision), result };
       },
     ),
@@ -79,15 +83,14 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
   const isRead = isReadOnly(command);
   const consistency = isRead && isSerializable(request) ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
-  if (!isRead) return write(etcd, command, 'Txn', call);
+  if (!isRead) return encodeWriteResult(await write(etcd, command, 'Txn', call), command, call.request, encodeItems);
   const result = await etcd.memberOf(call).read(command, readOptions(call, consistency));
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   return result;
 }
 
-function readOptions(call: Call, consistency: ReadOptions['consistency']): ReadOptions {
-  const { timeoutMs, maxWaitMs } = call;
-  return { timeoutMs, maxWaitMs, consistency, isWanted: () => !call.isOver };
+function readOptions({ timeoutMs, request }: Call, consistency: ReadOptions['consistency']): ReadOptions {
+  return { timeoutMs, request, consistency, encode: encodeItems };
 }
 
 async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call): Promise<Header> {

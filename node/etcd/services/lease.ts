@@ -1,13 +1,15 @@
 /** `etcdserverpb.Lease`. */
+import { encodeLeases } from '../../server/reads/paced-encoding.ts';
 import { RequestError } from '../../server/request-error.ts';
 import { MAX_LEASE_TTL_SECONDS } from '../../store/execute/validate.ts';
 import type { EtcdContext } from '../context.ts';
 import { etcdError } from '../errors.ts';
 import type { Call } from '../grpc/call.ts';
-import { answerEach, type Methods, unary } from '../grpc/method.ts';
+import { answerEach, type Encode, type Methods, unary } from '../grpc/method.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../proto/header.ts';
 import { decodeKeepAliveRequest, encodeKeepAliveResponse, type KeepAliveResponse } from '../proto/keep-alive-codec.ts';
+import { encodeLeaseIds, encodeLeaseKeys } from '../proto/page-encoders.ts';
 import { reflected } from '../proto/reflected.ts';
 import { write } from './write.ts';
 
@@ -18,17 +20,17 @@ const revokeResponse = reflected<{ header: HeaderMessage }>('etcdserverpb.LeaseR
 const timeToLiveRequest = reflected<{ ID: bigint; keys: boolean }>('etcdserverpb.LeaseTimeToLiveRequest');
 const timeToLiveResponse = reflected<TimeToLive>('etcdserverpb.LeaseTimeToLiveResponse');
 const leasesRequest = reflected<object>('etcdserverpb.LeaseLeasesRequest');
-const leasesResponse = reflected<{ header: HeaderMessage; leases: { ID: bigint }[] }>(
-  'etcdserverpb.LeaseLeasesResponse',
-);
+const leasesResponse = reflected<{ header: HeaderMessage }>('etcdserverpb.LeaseLeasesResponse');
 
 type TimeToLive = {
   readonly header: HeaderMessage;
   readonly ID: bigint;
   readonly TTL: number;
   readonly grantedTTL?: number;
-  readonly keys?: readonly Buffer[];
 };
+
+/** A response whose last field is a list in encoded pages. */
+type Paged<T> = T & { readonly pages: readonly Buffer[] };
 
 export function leaseMethods(etcd: EtcdContext): Methods {
   return {
@@ -52,13 +54,18 @@ export function leaseMethods(etcd: EtcdContext): Methods {
     ),
     '/etcdserverpb.Lease/LeaseTimeToLive': unary(
       timeToLiveRequest.decode,
-      timeToLiveResponse.encode,
+      withPages(timeToLiveResponse.encode),
       ({ ID, keys }, call) => timeToLive(etcd, ID, keys, call),
     ),
-    '/etcdserverpb.Lease/LeaseLeases': unary(leasesRequest.decode, leasesResponse.encode, async (_request, call) => {
-      const leases = await etcd.memberOf(call).leases({ timeoutMs: call.timeoutMs, consistency: 'linearizable' });
-      return { header: headerMessage(etcd.header()), leases: leases.map(({ id }) => ({ ID: id })) };
-    }),
+    '/etcdserverpb.Lease/LeaseLeases': unary(
+      leasesRequest.decode,
+      withPages(leasesResponse.encode),
+      async (_request, call) => {
+        const { timeoutMs, request } = call;
+        const leases = await etcd.memberOf(call).leases({ timeoutMs, request, consistency: 'linearizable' });
+        return { header: headerMessage(etcd.header()), pages: await encodeLeases(leases, request, encodeLeaseIds) };
+      },
+    ),
   };
 }
 
@@ -77,32 +84,40 @@ async function keepAlive(etcd: EtcdContext, id: bigint, call: Call): Promise<Kee
   const header = etcd.header();
   let ttlSeconds = 0;
   try {
-    ({ ttlSeconds } = await etcd.memberOf(call).keepAlive(id, { timeoutMs: call.timeoutMs }));
+    ({ ttlSeconds } = await etcd.memberOf(call).keepAlive(id, { timeoutMs: call.timeoutMs, request: call.request }));
   } catch (error) {
     if (!isGone(error)) throw error;
   }
   return { header, id, ttlSeconds };
 }
 
-async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call: Call): Promise<TimeToLive> {
+async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call: Call): Promise<Paged<TimeToLive>> {
   try {
-    const { lease, remainingSeconds, keys } = await etcd.memberOf(call).timeToLive(id, withKeys, {
-      timeoutMs: call.timeoutMs,
-    });
+    const member = etcd.memberOf(call);
+    // `timeToLive` has waited for the quorum when the keys are read.
+    const options = { timeoutMs: call.timeoutMs, request: call.request, consistency: 'serializable' } as const;
+    const { lease, remainingSeconds } = await member.timeToLive(id, options);
     return {
       header: headerMessage(etcd.header()),
       ID: id,
       TTL: remainingSeconds,
       grantedTTL: lease.ttlSeconds,
-      keys,
+      pages: withKeys ? await member.leaseKeys(id, encodeLeaseKeys, options) : [],
     };
   } catch (error) {
     if (!isGone(error)) throw error;
-    return { header: headerMessage(etcd.header()), ID: id, TTL: -1 };
+    return { header: headerMessage(etcd.header()), ID: id, TTL: -1, pages: [] };
   }
 }
 
 /** Whether the lease no longer exists. etcd's API reports that through the response's TTL, not as an error. */
 function isGone(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'lease_not_found';
+}
+
+function withPages<T>(encode: Encode<T>): Encode<Paged<T>> {
+  return (writer, response) => {
+    writer.attach(response.pages);
+    encode(writer, response);
+  };
 }

@@ -1,5 +1,9 @@
 /** `KV.RangeStream`: streams a range in parts at one revision, so that neither side holds all of it in memory. */
+import protobuf from 'protobufjs';
+import type { ReadOptions } from '../../server/types.ts';
 import { rangeAfter } from '../../store/key-range.ts';
+import { chunksOf, extentOf } from '../../store/reads/encoded-pages.ts';
+import { resultBytes } from '../../store/reads/result-bytes.ts';
 import type { Range, RangeResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import type { Call } from '../grpc/call.ts';
@@ -7,6 +11,7 @@ import type { Send } from '../grpc/method.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import type { RangeRequest } from '../proto/kv-requests.ts';
 import type { RangePart } from '../proto/kv-responses.ts';
+import { encodeItems } from '../proto/page-encoders.ts';
 import { toRange } from './kv-commands.ts';
 
 const FIRST_PART_KEYS = 10;
@@ -25,39 +30,73 @@ export async function rangeStream(
   }
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
-  const options = { timeoutMs: call.timeoutMs, consistency } as const;
-  if (range.sort !== null) return sendInParts(etcd, await etcd.memberOf(call).range(range, options), call, send);
-  const first = await etcd.memberOf(call).range({ ...range, limit: lowerLimit(FIRST_PART_KEYS, range.limit) }, options);
-  const revision = range.revision === 0 ? first.revision : range.revision;
-  let part = first;
-  let sent = 0;
-  let partKeys = FIRST_PART_KEYS;
-  for (;;) {
-    sent += part.items.length;
-    const isLast = !part.more || sent === range.limit || call.isOver;
-    if (isLast) break;
-    await send({ header: null, items: part.items, more: false, count: 0 });
-    partKeys = nextPartKeys(partKeys, part, etcd.limits.maxRequestBytes);
-    const left = range.limit === null ? null : range.limit - sent;
-    const rest = rangeAfter(range, part.items.at(-1)!.key);
-    const next = { ...range, ...rest, revision, limit: lowerLimit(partKeys, left) };
-    part = await etcd.memberOf(call).range(next, { ...options, consistency: 'serializable' });
-  }
-  await send({ header: etcd.header(first.revision), items: part.items, more: part.more, count: first.count });
+  const options: ReadOptions = { timeoutMs: call.timeoutMs, request: call.request, consistency, encode: encodeItems };
+  if (range.sort !== null) return sendInParts(etcd, await read(etcd, range, options, call), send);
+  return streamParts(etcd, range, options, call, send);
 }
 
-/** Sorting needs the whole range, so a sorted range is read at once, as in `KV.Range`, and only sent in parts. */
-async function sendInParts(etcd: EtcdContext, whole: RangeResult, call: Call, send: Send<RangePart>): Promise<void> {
-  let from = 0;
-  for (let partKeys = FIRST_PART_KEYS; from + partKeys < whole.items.length; ) {
-    if (call.isOver) return;
-    const items = whole.items.slice(from, from + partKeys);
-    await send({ header: null, items, more: false, count: 0 });
-    from += partKeys;
-    partKeys = nextPartKeys(partKeys, { ...whole, items }, etcd.limits.maxRequestBytes);
+/** The connection accounts for the result from the time it is sent. */
+function read(etcd: EtcdContext, range: Range, options: ReadOptions, call: Call): Promise<RangeResult> {
+  return call.request.releaseAfter(() => etcd.memberOf(call).range(range, options));
+}
+
+async function streamParts(
+  etcd: EtcdContext,
+  range: Range,
+  options: ReadOptions,
+  call: Call,
+  send: Send<RangePart>,
+): Promise<void> {
+  // The key limit adapts too late if small values are followed by large ones.
+  const maxBytes = 2 * etcd.limits.maxRequestBytes;
+  let partKeys = FIRST_PART_KEYS;
+  let part = await read(etcd, { ...range, maxBytes, limit: lowerLimit(partKeys, range.limit) }, options, call);
+  const { revision: storeRevision, count } = part;
+  const revision = range.revision === 0 ? storeRevision : range.revision;
+  for (let sent = 0; ; ) {
+    const { itemCount, lastKey } = extentOf(part);
+    sent += itemCount;
+    if (!part.more || sent === range.limit || call.isOver) break;
+    partKeys = nextPartKeys(partKeys, resultBytes(part), etcd.limits.maxRequestBytes);
+    const drained = send({ header: null, encodedItems: encodedItemsOf(part), more: false, count: 0 });
+    // The next read may have to wait for memory, and must not keep these items meanwhile.
+    part = { ...part, items: [], encoded: [] };
+    await drained;
+    const limit = lowerLimit(partKeys, range.limit === null ? null : range.limit - sent);
+    const next = { ...range, ...rangeAfter(range, lastKey!), revision, maxBytes, limit };
+    part = await read(etcd, next, { ...options, consistency: 'serializable' }, call);
   }
+  await send({ header: etcd.header(storeRevision), encodedItems: encodedItemsOf(part), more: part.more, count });
+}
+
+/**
+ * Sorting needs the whole range, so a sorted range is read at once, as in `KV.Range`, and only sent in parts. All parts
+ * are queued immediately, so that the connection frees them if the client stalls.
+ */
+function sendInParts(etcd: EtcdContext, whole: RangeResult, send: Send<RangePart>): Promise<void> | undefined {
+  const parts: Buffer[] = [];
+  let partKeys = FIRST_PART_KEYS;
+  for (const page of encodedItemsOf(whole)) {
+    for (let rest = page; rest.length > 0; partKeys *= 2) {
+      const partBytes = bytesOfFirstItems(rest, partKeys);
+      parts.push(rest.subarray(0, partBytes));
+      rest = rest.subarray(partBytes);
+    }
+  }
+  for (const part of parts.slice(0, -1)) void send({ header: null, encodedItems: [part], more: false, count: 0 });
   const { revision, more, count } = whole;
-  await send({ header: etcd.header(revision), items: whole.items.slice(from), more, count });
+  return send({ header: etcd.header(revision), encodedItems: parts.slice(-1), more, count });
+}
+
+function bytesOfFirstItems(page: Buffer, itemCount: number): number {
+  if (itemCount >= page.length) return page.length;
+  const reader = protobuf.Reader.create(page);
+  for (let n = 0; n < itemCount && reader.pos < reader.len; n += 1) reader.skipType(reader.uint32() & 7);
+  return reader.pos;
+}
+
+function encodedItemsOf({ items, encoded }: RangeResult): Buffer[] {
+  return encoded === undefined ? [encodeItems(items, 'KeyValues')] : chunksOf(encoded);
 }
 
 function hasBounds(range: Range): boolean {
@@ -72,9 +111,7 @@ function lowerLimit(keys: number, limit: number | null): number {
 /**
  * The key limit for the next part: halved if the last part exceeded `maxBytes`, and doubled if it used at most half.
  */
-function nextPartKeys(keys: number, { items }: RangeResult, maxBytes: number): number {
-  let bytes = 0;
-  for (const { key, value } of items) bytes += key.length + value.length;
+function nextPartKeys(keys: number, bytes: number, maxBytes: number): number {
   if (bytes > maxBytes) return Math.max(1, Math.floor(keys / 2));
   return bytes * 2 <= maxBytes ? keys * 2 : keys;
 }

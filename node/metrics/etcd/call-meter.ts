@@ -1,6 +1,8 @@
 /** Counts etcd API calls and their bytes, over gRPC and the JSON gateway. */
+
 import type { CallMeter, Method, Methods, Send } from '../../etcd/grpc/method.ts';
 import { Code, codeName } from '../../etcd/grpc/status.ts';
+import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import type { CountSeries } from '../fast-counter.ts';
 import type { TimingSeries } from '../fast-histogram.ts';
 import type { EtcdSeries } from './metrics.ts';
@@ -70,6 +72,10 @@ export class EtcdCallMeter implements CallMeter {
   #countingBytes(method: Method): Method {
     switch (method.kind) {
       case 'Unary':
+        return {
+          kind: method.kind,
+          run: (message, call) => method.run(this.#countReceived(message), call).then(this.#countSentChunks),
+        };
       case 'AnswerEach':
         return {
           kind: method.kind,
@@ -100,6 +106,11 @@ export class EtcdCallMeter implements CallMeter {
   readonly #countSent = (frame: Buffer): Buffer => {
     this.#sent.value += frame.length - FRAME_HEAD_BYTES;
     return frame;
+  };
+
+  readonly #countSentChunks = (chunks: Buffer[]): Buffer[] => {
+    this.#sent.value += totalBytes(chunks) - FRAME_HEAD_BYTES;
+    return chunks;
   };
 
   #countingSend(send: Send<Buffer>): Send<Buffer> {

@@ -10,9 +10,11 @@
 
 import type { ApiReadiness } from '../../../client/types.ts';
 import type { Admission } from '../../admission/admission.ts';
+import type { ClientRequest } from '../../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
 import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
+import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
 import type { RevisionAt } from '../../store/reads/revision-at.ts';
 import type { Replication } from '../../store/replication/state.ts';
@@ -208,33 +210,28 @@ export class AuthorizedMember implements Member {
 
   async timeToLive(
     lease: LeaseId,
-    withKeys: boolean,
     options: RequestOptions,
-  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number; readonly keys: readonly Buffer[] }> {
-    this.#check(userNeeds);
-    const found = await this.#inner.timeToLive(lease, withKeys, options);
-    this.#checkAttached(found.keys, 'Read', lease);
-    return found;
+  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number }> {
+    return this.#read(userNeeds, () => this.#inner.timeToLive(lease, options));
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
     const leases = await this.#read(userNeeds, () => this.#inner.leases(options));
     // As in etcd, list all leases or none, because a filtered list would look complete.
-    if (!this.#mayDoAll) await this.visitLeaseKeys(() => {}, options);
+    if (!this.#mayDoAll) await this.leaseKeys(null, () => [], { ...options, consistency: 'serializable' });
     return leases;
   }
 
-  async leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]> {
-    const keys = await this.#inner.leaseKeys(lease, options);
-    this.#checkAttached(keys, 'Read', lease);
-    return keys;
-  }
-
-  async visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void> {
-    await this.#inner.visitLeaseKeys((keys) => {
-      this.#checkAttached(keys, 'Read', null);
-      visit(keys);
-    }, options);
+  async leaseKeys<Page extends Sized>(
+    lease: LeaseId | null,
+    encode: EncodeKeys<Page>,
+    options: ReadOptions,
+  ): Promise<Page[]> {
+    const checkAndEncode = (keys: readonly Buffer[]): Page => {
+      this.#checkAttached(keys, 'Read', lease);
+      return encode(keys);
+    };
+    return this.#read(userNeeds, () => this.#inner.leaseKeys(lease, checkAndEncode, options));
   }
 
   async cluster(options: RequestOptions): ReturnType<Member['cluster']> {
@@ -282,8 +279,8 @@ export class AuthorizedMember implements Member {
     return this.#inner.membersOverQuota();
   }
 
-  async hash(revision: number): Promise<StateHash> {
-    return this.#read(rootNeeds, () => this.#inner.hash(revision));
+  async hash(revision: number, request?: ClientRequest): Promise<StateHash> {
+    return this.#read(rootNeeds, () => this.#inner.hash(revision, request));
   }
 
   async quorumHash(revision: number): Promise<string> {
@@ -345,8 +342,11 @@ export class AuthorizedMember implements Member {
    */
   async #checkLease(lease: LeaseId, options: RequestOptions): Promise<void> {
     if (this.#mayDoAll) return;
-    const keys = await this.#inner.leaseKeys(lease, options);
-    this.#checkAttached(keys, 'Write', lease);
+    const check = (keys: readonly Buffer[]): Sized => {
+      this.#checkAttached(keys, 'Write', lease);
+      return [];
+    };
+    await this.#inner.leaseKeys(lease, check, { ...options, consistency: 'linearizable' });
   }
 
   get #mayDoAll(): boolean {

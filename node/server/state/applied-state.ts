@@ -2,6 +2,7 @@
  * A running member's applied state: its store and current membership. Log entries update both, and a snapshot replaces
  * both. "The engine" is the store's RocksDB database.
  */
+import type { Pacer } from '../../admission/pacer.ts';
 import type { Entry, HardState, MemberId } from '../../raft/types.ts';
 import type {
   ClusterId,
@@ -139,8 +140,8 @@ export class AppliedState {
   }
 
   /** See `Store.hash`. @throws RequestError */
-  hash(revision: number, pause?: () => Promise<void>): Promise<StateHash> {
-    return this.#readWhole((store) => asRequestErrors(() => store.hash(revision, pause)));
+  hash(revision: number, pause?: () => Promise<void>, request?: Pacer): Promise<StateHash> {
+    return this.#readWhole((store) => asRequestErrors(() => store.hash(revision, pause, { request })));
   }
 
   /**

@@ -3,13 +3,15 @@
  * them at once would block the event loop.
  */
 import type { Pacer } from '../../admission/pacer.ts';
-import type { EncodedPage, KeyValue } from '../types.ts';
+import type { EncodedPage, KeyValue, RangeResult } from '../types.ts';
 import { itemBytes } from './result-bytes.ts';
 
 const PAGE_ITEMS = 500;
 const PAGE_BYTES = 256 << 10;
 
-export type EncodeItems = (items: readonly KeyValue[], keysOnly: boolean) => Buffer;
+/** What the items are: the result of a read with or without values, or the previous versions of deleted keys. */
+export type ItemList = 'KeyValues' | 'Keys' | 'Deleted';
+export type EncodeItems = (items: readonly KeyValue[], list: ItemList) => Buffer;
 
 /** Encoded data, with its size in bytes. */
 export type Sized = { readonly length: number };
@@ -28,9 +30,9 @@ export function* pagesOf<T>(items: readonly T[], bytesOf: (item: T) => number): 
   }
 }
 
-export function encodePage(items: readonly KeyValue[], keysOnly: boolean, encode: EncodeItems): EncodedPage {
+export function encodePage(items: readonly KeyValue[], list: ItemList, encode: EncodeItems): EncodedPage {
   return {
-    bytes: encode(items, keysOnly),
+    bytes: encode(items, list),
     itemCount: items.length,
     payloadBytes: items.reduce((bytes, item) => bytes + itemBytes(item), 0),
     // The key may be a view that would keep its whole row in memory.
@@ -40,4 +42,14 @@ export function encodePage(items: readonly KeyValue[], keysOnly: boolean, encode
 
 export function totalBytes(pages: readonly Sized[]): number {
   return pages.reduce((bytes, { length }) => bytes + length, 0);
+}
+
+export function chunksOf(pages: readonly EncodedPage[]): Buffer[] {
+  return pages.map(({ bytes }) => bytes);
+}
+
+/** Describes the items of a result, whether or not they are encoded. */
+export function extentOf({ items, encoded }: RangeResult): { itemCount: number; lastKey: Buffer | undefined } {
+  if (encoded === undefined) return { itemCount: items.length, lastKey: items.at(-1)?.key };
+  return { itemCount: encoded.reduce((count, page) => count + page.itemCount, 0), lastKey: encoded.at(-1)?.lastKey };
 }

@@ -16,7 +16,7 @@ const SLICE_BYTES = 512 << 10;
 /** A round trip to the engine costs about as much as this many rows. */
 const ROWS_PER_TRIP = 4;
 /** The memory for the page in progress and the rows that the engine has prefetched. */
-export const WORKING_BYTES: number = 2 << 20;
+const WORKING_BYTES = 2 << 20;
 
 export type WrapReader = (reader: EngineReader) => EngineReader;
 

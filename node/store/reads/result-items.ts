@@ -30,7 +30,7 @@ export class ResultItems {
       if (this.#encode === undefined) {
         this.#items.push(...items);
       } else {
-        const encoded = encodePage(items, keysOnly, this.#encode);
+        const encoded = encodePage(items, keysOnly ? 'Keys' : 'KeyValues', this.#encode);
         this.#encoded.push(encoded);
         this.#reader.retain?.(encoded.bytes.length + encoded.lastKey.length);
       }

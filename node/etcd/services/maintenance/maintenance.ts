@@ -39,7 +39,7 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
       return headerOnly();
     }),
     '/etcdserverpb.Maintenance/Hash': unary(empty.decode, hashResponse.encode, async (_request, call) => {
-      const { hash, revision } = await etcd.memberOf(call).hash(0);
+      const { hash, revision } = await etcd.memberOf(call).hash(0, call.request);
       return { header: headerMessage(etcd.header(revision)), hash: firstBytes(hash) };
     }),
     '/etcdserverpb.Maintenance/HashKV': unary(hashKvRequest.decode, hashKvResponse.encode, ({ revision }, call) =>
@@ -69,7 +69,7 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
 
 async function hashKv(etcd: EtcdContext, revision: bigint, call: Call): Promise<HashKv> {
   const wanted = revision <= 0n ? 0 : Number(revision);
-  const found = await etcd.memberOf(call).hash(Math.min(wanted, Number.MAX_SAFE_INTEGER));
+  const found = await etcd.memberOf(call).hash(Math.min(wanted, Number.MAX_SAFE_INTEGER), call.request);
   return {
     header: headerMessage(etcd.header(found.revision)),
     hash: firstBytes(found.hash),

@@ -2,7 +2,9 @@
  * `Maintenance.Snapshot`: streams a snapshot in etcd's format, for use with etcd's tools
  * (../../snapshot-file/to-etcd.ts).
  */
+
 import { openBackupSnapshot } from '../../../server/backup-snapshot.ts';
+import { pacedChunks } from '../../../server/reads/paced-encoding.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
 import type { Send } from '../../grpc/method.ts';
@@ -24,12 +26,16 @@ type SnapshotResponse = {
 /** Maximum snapshot bytes per message. Clients accept at most 4 MiB by default, and a single value can be larger. */
 const MAX_BLOB_BYTES = 1 << 20;
 
-export async function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
+export function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
+  return call.request.runIn(etcd.member.admission.snapshots, () => sendSnapshot(etcd, call, send));
+}
+
+async function sendSnapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
   const source = await openBackupSnapshot(etcd.memberOf(call));
   try {
     const header = headerMessage(etcd.header(source.header.revision));
     const common = { header, version: etcd.version };
-    for await (const piece of etcdSnapshotOf(source.rows)) {
+    for await (const piece of pacedChunks(etcdSnapshotOf(source.rows), call.request)) {
       if (call.isOver) return;
       for (let at = 0; at < piece.length; at += MAX_BLOB_BYTES) {
         if (call.isOver) return;

@@ -119,7 +119,10 @@ function oldestOrNewest(
     sort: { target: 'Create', descending },
     maxCreateRevision,
   };
-  return etcd.memberOf(call).range(range, { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
+  const { timeoutMs, request } = call;
+  return request.releaseAfter(() =>
+    etcd.memberOf(call).range(range, { timeoutMs, request, consistency: 'linearizable' }),
+  );
 }
 
 async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, call: Call): Promise<void> {

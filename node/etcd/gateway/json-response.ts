@@ -1,0 +1,94 @@
+/** Converts a unary response to JSON. A large one is converted in slices, without building its objects. */
+import protobuf from 'protobufjs';
+import type { Pacer } from '../../admission/pacer.ts';
+import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
+import { totalBytes } from '../../store/reads/encoded-pages.ts';
+import { protoRoot } from '../proto/reflected.ts';
+import { decodeToJson } from './json-messages.ts';
+
+/** The protobuf bytes that one slice converts. A single value is never split. */
+const SLICE_BYTES = 64 << 10;
+
+/** @param chunks the message, as split by `ProtoWriter.finishChunks`. It is emptied, to free each converted chunk. */
+export async function responseToJson(typeName: string, chunks: Buffer[], pacer: Pacer): Promise<Buffer[]> {
+  const messageBytes = totalBytes(chunks);
+  if (messageBytes <= LARGE_RESPONSE_BYTES)
+    return [Buffer.from(JSON.stringify(decodeToJson(typeName, Buffer.concat(chunks))))];
+  const converter = new JsonConverter(protoRoot().lookupType(typeName), messageBytes);
+  const json = [Buffer.from('{')];
+  let addedBytes = 0;
+  let sliceBytes = SLICE_BYTES;
+  for (let chunk = chunks.shift(); chunk !== undefined; chunk = chunks.shift()) {
+    const reader = protobuf.Reader.create(chunk);
+    while (reader.pos < reader.len) {
+      if (sliceBytes >= SLICE_BYTES) {
+        await pacer.pace(0, Math.max(0, addedBytes));
+        addedBytes = sliceBytes = 0;
+      }
+      const from = reader.pos;
+      let text = '';
+      while (reader.pos < Math.min(reader.len, from + SLICE_BYTES)) text += converter.nextField(reader);
+      json.push(Buffer.from(text));
+      sliceBytes += reader.pos - from;
+      addedBytes += text.length - (reader.pos - from);
+    }
+  }
+  pacer.endTurn();
+  return json;
+}
+
+type OpenMessage = { readonly type: protobuf.Type; readonly endOffset: number; lastField: protobuf.Field | null };
+
+/** Relies on the member's own encoders: the elements of a repeated field are adjacent, and never packed. */
+class JsonConverter {
+  readonly #open: OpenMessage[];
+  #offset = 0;
+
+  constructor(type: protobuf.Type, messageBytes: number) {
+    this.#open = [{ type, endOffset: messageBytes, lastField: null }];
+  }
+
+  /** Converts a scalar field or the start of a nested message, and closes the messages that end there. */
+  nextField(reader: protobuf.Reader): string {
+    const chunkOffset = this.#offset - reader.pos;
+    const message = this.#open.at(-1)!;
+    const field = message.type.fieldsById[reader.uint32() >>> 3]!;
+    let text = separator(message.lastField, field);
+    message.lastField = field;
+    if (field.resolvedType instanceof protobuf.Type) {
+      const length = reader.uint32();
+      this.#open.push({ type: field.resolvedType, endOffset: chunkOffset + reader.pos + length, lastField: null });
+      text += '{';
+    } else {
+      text += scalarToJson(field, reader);
+    }
+    this.#offset = chunkOffset + reader.pos;
+    while (this.#open.at(-1)?.endOffset === this.#offset) text += this.#open.pop()!.lastField?.repeated ? ']}' : '}';
+    return text;
+  }
+}
+
+function separator(previous: protobuf.Field | null, field: protobuf.Field): string {
+  if (previous === field) return ',';
+  const name = `"${field.name}":${field.repeated ? '[' : ''}`;
+  return previous === null ? name : `${previous.repeated ? ']' : ''},${name}`;
+}
+
+function scalarToJson({ type, resolvedType, name }: protobuf.Field, reader: protobuf.Reader): string {
+  if (resolvedType instanceof protobuf.Enum) return `"${resolvedType.valuesById[reader.int32()]}"`;
+  switch (type) {
+    case 'bytes':
+      return `"${(reader.bytes() as Buffer).toString('base64')}"`;
+    case 'int64':
+    case 'uint64': {
+      const integer = reader[type]();
+      return `"${integer.high === 0 ? integer.low >>> 0 : integer}"`;
+    }
+    case 'bool':
+    case 'string':
+    case 'uint32':
+      return JSON.stringify(reader[type]());
+    default:
+      throw new Error(`cannot convert ${name} to JSON: type ${type} is not supported`);
+  }
+}
