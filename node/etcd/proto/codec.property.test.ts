@@ -1,4 +1,5 @@
 /** Compares the handwritten codecs with protobufjs and the .proto files, on random messages. */
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
@@ -21,6 +22,7 @@ import {
   encodeRangeResponse,
   encodeTxnResponse,
 } from './kv-responses.ts';
+import { encodeItems } from './page-encoders.ts';
 import { ProtoReader } from './reader.ts';
 import { protoRoot, reflected } from './reflected.ts';
 import { decodeWatchRequest, encodeWatchResponse } from './watch-codec.ts';
@@ -270,7 +272,7 @@ const { txnResult } = fc.letrec<{ txnResult: TxnResult; result: TxnResult['resul
 function received(type: string, encode: (writer: ProtoWriter) => void): Message {
   const writer = new ProtoWriter();
   encode(writer);
-  return reflected<Message>(`etcdserverpb.${type}`).decode(writer.finish());
+  return reflected<Message>(`etcdserverpb.${type}`).decode(Buffer.concat(writer.finishChunks()).subarray(5));
 }
 
 function inProto(item: KeyValue): Message {
@@ -344,7 +346,13 @@ test('protobufjs decodes KV responses correctly', () => {
       }
       const whole = received('RangeResponse', (writer) => encodeRangeResponse(writer, { header: of, result: range }));
       assert.deepEqual(whole, rangeIn(range, headerIn(of)));
-      const part = received('RangeStreamResponse', (writer) => encodeRangePart(writer, { header: of, ...range }));
+      const part = received('RangeStreamResponse', (writer) =>
+        encodeRangePart(writer, {
+          header: of,
+          ...range,
+          encodedItems: range.items.map((one) => encodeItems([one], 'KeyValues')),
+        }),
+      );
       assert.deepEqual(part, { range_response: rangeIn(range, headerIn(of)) });
       const compaction = received('CompactionResponse', (writer) => encodeHeader(writer, of));
       assert.deepEqual(compaction, { header: headerIn(of) });

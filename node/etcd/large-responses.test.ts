@@ -1,0 +1,109 @@
+/** Tests responses that span many encoded pages, over gRPC, the JSON gateway and the HTTP API. */
+import assert from 'node:assert/strict';
+import test, { type TestContext } from 'node:test';
+import { put } from '../store/testing/store-under-test.ts';
+import type { Command } from '../store/types.ts';
+import { protoRoot } from './proto/reflected.ts';
+import type { Message } from './testing/grpc-client.ts';
+import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
+
+const LEASE = 2n ** 62n + 1n;
+const KEYS = Array.from({ length: 1200 }, (_, n) => `k"é${1000 + n}`);
+const PAIRS = KEYS.map((key, n) => [key, `${n}\n`.repeat(n % 3 === 0 ? 600 : 1)] as const);
+const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
+const REWRITE = {
+  success: [
+    { request_range: { ...ALL, keys_only: true } },
+    { request_put: { key: Buffer.from('z'), prev_kv: true } },
+    { request_txn: { success: [{ request_delete_range: { ...ALL, prev_kv: true } }] } },
+  ],
+};
+
+async function filled(t: TestContext): Promise<TestEtcd> {
+  const etcd = await startTestEtcd(t);
+  const propose = (command: Command): Promise<unknown> => etcd.member.propose(command, { timeoutMs: 5000 });
+  await propose({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 });
+  await propose(put('z', 'old'));
+  for (let from = 0; from < PAIRS.length; from += 100) {
+    const success = PAIRS.slice(from, from + 100).map(([key, value]) => put(key, value, { lease: LEASE }));
+    await propose({ kind: 'Txn', compares: [], success, failure: [] });
+  }
+  return etcd;
+}
+
+function pairsOf(items: readonly Message[]): string[][] {
+  return items.map(({ key, value }) => [String(key), String(value)]);
+}
+
+/** The reference conversion, by protobufjs. */
+function toJson(typeName: string, message: Message): object {
+  const type = protoRoot().lookupType(`etcdserverpb.${typeName}`);
+  return type.toObject(type.decode(type.encode(type.fromObject(message)).finish()), { longs: String, bytes: String });
+}
+
+async function bodyOf(response: Promise<Response>): Promise<Message> {
+  return (await (await response).json()) as Message;
+}
+
+test('gRPC and the gateway return the same complete results', async (t) => {
+  const [grpc, gateway] = [await filled(t), await filled(t)];
+  const ask = async (service: string, name: string, request: Message): Promise<Message> => {
+    const response = await grpc.call(`${service}/${name}`, `${name}Request`, request);
+    const route = `/v3/${service}/${name.replace(service, '')}`.toLowerCase();
+    assert.deepEqual(
+      await bodyOf(gateway.post(route, toJson(`${name}Request`, request))),
+      toJson(`${name}Response`, response),
+    );
+    return response;
+  };
+  const page = await ask('KV', 'Range', { ...ALL, limit: 1100 });
+  assert.deepEqual([pairsOf(page['kvs']), page['count'], page['more']], [PAIRS.slice(0, 1100), 1200n, true]);
+  const reads = await ask('KV', 'Txn', {
+    success: [{ request_range: ALL }, { request_range: { ...ALL, sort_order: 2 } }],
+  });
+  assert.deepEqual(
+    reads['responses'].map(({ response_range }: Message) => pairsOf(response_range.kvs)),
+    [PAIRS, PAIRS.toReversed()],
+  );
+  assert.deepEqual((await ask('Lease', 'LeaseTimeToLive', { ID: LEASE, keys: true }))['keys'].map(String), KEYS);
+  const [listed, replaced, nested] = (await ask('KV', 'Txn', REWRITE))['responses'];
+  assert.deepEqual(
+    pairsOf(listed.response_range.kvs),
+    KEYS.map((key) => [key, '']),
+  );
+  assert.deepEqual(pairsOf([replaced.response_put.prev_kv]), [['z', 'old']]);
+  assert.deepEqual(pairsOf(nested.response_txn.responses[0].response_delete_range.prev_kvs), PAIRS);
+});
+
+test('the HTTP API returns complete results', async (t) => {
+  const { request, post } = await filled(t);
+  const first = await bodyOf(request('/v1/kv?prefix=k&limit=1100'));
+  const second = await bodyOf(request(`/v1/kv?cursor=${first['cursor']}`));
+  assert.deepEqual([pairsOf([...first['items'], ...second['items']]), second['count']], [PAIRS, 1200]);
+  assert.deepEqual((await bodyOf(request(`/v1/leases/${LEASE}?keys=true`)))['keys'], KEYS);
+  const success = [
+    { get: { prefix: 'k', keys_only: true } },
+    { put: { key: 'z', value: '', prev: true } },
+    { delete: { prefix: 'k', prev: true } },
+  ];
+  const [listed, replaced, deleted] = (await bodyOf(post('/v1/txn', { success })))['results'];
+  assert.deepEqual(
+    listed.get.items.map(({ key, value }: Message) => [key, value]),
+    KEYS.map((key) => [key, undefined]),
+  );
+  assert.deepEqual(pairsOf([replaced.put.previous, ...deleted.delete.previous]), [['z', 'old'], ...PAIRS]);
+});
+
+test('a long list of leases is complete', async (t) => {
+  const { member, call, request } = await startTestEtcd(t);
+  const ids = Array.from({ length: 1001 }, (_, n) => BigInt(n + 1));
+  for (const id of ids) await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 60 }, { timeoutMs: 5000 });
+  assert.deepEqual(
+    (await call('Lease/LeaseLeases', 'LeaseLeasesRequest', {}))['leases'],
+    ids.map((ID) => ({ ID })),
+  );
+  assert.deepEqual(
+    (await bodyOf(request('/v1/leases')))['leases'],
+    ids.map((id) => ({ id: String(id), ttl_seconds: 60 })),
+  );
+});
