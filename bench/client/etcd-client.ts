@@ -87,6 +87,12 @@ export class EtcdClient {
     return this.#call(RANGE, asked, LONG_TIMEOUT_MS);
   }
 
+  /** Lists a prefix without a limit, and resolves with the size of the response. */
+  async listBytes(prefix: string): Promise<number> {
+    const request = { key: Buffer.from(prefix), range_end: endOf(prefix) };
+    return (await this.connection.callUndecoded(RANGE, request, ...deadline(LONG_TIMEOUT_MS))).length;
+  }
+
   async count(prefix: string, isSerializable: boolean = false): Promise<number> {
     const request = { range_end: endOf(prefix), count_only: true, serializable: isSerializable };
     return Number((await this.range(prefix, request)).count);

@@ -57,7 +57,7 @@ export function table(ours: Rounds, theirs: Rounds): string {
  * Formats one cell. A dash means that there is nothing to compare: the load has a fixed rate, or the time is too short
  * to measure.
  */
-function cell(
+export function cell(
   ours: readonly (number | null)[],
   theirs: readonly (number | null)[],
   digits: number,

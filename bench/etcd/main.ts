@@ -3,6 +3,7 @@
  * systems take turns on the same disk and fsync every write. The output is the ratio of the medians; above 1, Quorate
  * is better. `etcd` and `benchmark` must be on PATH. The load generator shares the machine with the members.
  */
+
 import { mkdtemp } from 'node:fs/promises';
 import { availableParallelism, cpus, release, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,9 +15,10 @@ import { cleanUpOnExit } from '../clean-up-on-exit.ts';
 import { waitUntilIdle } from '../large/members.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { Acknowledged, sequentialKey } from './acknowledged.ts';
-import { type Rounds, table } from './comparison.ts';
+import { cell, type Rounds, table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { etcd } from './etcd.ts';
+import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, type Setting, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
 import { quorate } from './quorate.ts';
@@ -52,26 +54,31 @@ console.log(`etcd ${etcdVersion()}`);
 const rounds = options.rounds ?? (options.quick ? 1 : 3);
 const isSelected = (name: string): boolean => options.only.split(',').some((prefix) => name.startsWith(prefix));
 const loads = loadsOf(options.quick).filter(({ name }) => isSelected(name));
-if (loads.length === 0 && !isSelected(CONTROL_PLANE)) {
-  const names = new Set([...loadsOf(false).map(({ name }) => name), CONTROL_PLANE]);
+if (loads.length === 0 && !isSelected(CONTROL_PLANE) && !isSelected(LARGE_LISTS)) {
+  const names = new Set([...loadsOf(false).map(({ name }) => name), CONTROL_PLANE, LARGE_LISTS]);
   console.error(`bench:etcd: no workload matches --only '${options.only}'. Choose from: ${[...names].join('; ')}`);
   process.exit(2);
 }
 
-type Recorded = { readonly costs: Map<string, Cost[]>; readonly gapsMs: number[] };
-const recorded = new Map<System, Recorded>([quorate, etcd].map((system) => [system, { costs: new Map(), gapsMs: [] }]));
+type Recorded = { readonly costs: Map<string, Cost[]>; readonly gapsMs: number[]; readonly readGapsMs: number[] };
+const recorded = new Map<System, Recorded>(
+  [quorate, etcd].map((system) => [system, { costs: new Map(), gapsMs: [], readGapsMs: [] }]),
+);
 await alternate(async (system, title) => {
   for (const setting of ['few keys', 'TLS', 'many keys'] as const) {
     if (loads.some((load) => load.setting === setting)) await runSetting(system, setting, title);
   }
 });
 if (isSelected(CONTROL_PLANE)) await compareControlPlanes();
+if (isSelected(LARGE_LISTS)) await alternate(runLargeLists);
 
 console.log(
   `\netcd ${etcdVersion()}, Node ${process.version}, Linux ${release()}, ${availableParallelism()} cores (${cpus()[0]?.model ?? 'unknown'}), ` +
     `${rounds} rounds, medians\n\nQuorate / etcd **ratio**: above 1, Quorate is better\n`,
 );
 console.log(table(recorded.get(quorate) as Rounds, recorded.get(etcd) as Rounds));
+if (isSelected(LARGE_LISTS))
+  console.log(`\n${READ_GAP}: ${cell(recorded.get(quorate)!.readGapsMs, recorded.get(etcd)!.readGapsMs, 0, false)}`);
 const threads = threadTable(recorded.get(quorate)!.costs);
 if (threads !== null) console.log(`\nQuorate’s CPU µs/request, by thread type\n\n${threads}`);
 
@@ -103,6 +110,17 @@ async function compareControlPlanes(): Promise<void> {
     await alternate(async (system, title) => record(system, title, CONTROL_PLANE, await runners.get(system)!()));
   } finally {
     for (const cluster of clusters) await cluster.stop();
+  }
+}
+
+async function runLargeLists(system: System, title: string): Promise<void> {
+  const cluster = await system.start();
+  try {
+    const { cost, readGapMs } = await measureLargeLists(cluster, options.quick ? QUICK_SHARE : 1);
+    record(system, title, LARGE_LISTS, cost);
+    recorded.get(system)!.readGapsMs.push(readGapMs);
+  } finally {
+    await cluster.stop();
   }
 }
 
