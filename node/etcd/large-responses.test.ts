@@ -82,11 +82,11 @@ test('the HTTP API returns complete results', async (t) => {
   assert.deepEqual([pairsOf([...first['items'], ...second['items']]), second['count']], [PAIRS, 1200]);
   assert.deepEqual((await bodyOf(request(`/v1/leases/${LEASE}?keys=true`)))['keys'], KEYS);
   const success = [
-    { get: { prefix: 'k', keys_only: true } },
+    { get: { key: 'k', prefix: true, keys_only: true } },
     { put: { key: 'z', value: '', prev: true } },
-    { delete: { prefix: 'k', prev: true } },
+    { delete: { key: 'k', prefix: true, prev: true } },
   ];
-  const [listed, replaced, deleted] = (await bodyOf(post('/v1/txn', { success })))['results'];
+  const [listed, replaced, deleted] = (await bodyOf(post('/v1/txn', { then: success })))['results'];
   assert.deepEqual(
     listed.get.items.map(({ key, value }: Message) => [key, value]),
     KEYS.map((key) => [key, undefined]),
