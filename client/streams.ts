@@ -14,6 +14,8 @@ export type Snapshot = {
 
 export type LogStream = {
   readonly clusterId: string;
+  /** Opaque text that identifies the member's history. Members before release 0.3.0 do not send it. */
+  readonly lineage?: string;
   /**
    * Committed entries in the format of `GET /v1/log`. The iteration ends when the member stops. It throws
    * `QuorateError` `unreachable` if the stream breaks, or the signal's reason if it is aborted.
@@ -39,7 +41,12 @@ export async function readLog(
 ): Promise<LogStream> {
   const clusterId = response.headers.get(apiHeaders.clusterId);
   if (clusterId === null) throw new Error('the log response has no cluster ID header');
-  return { clusterId, chunks: chunksOf(bodyOf(response), response.url, isAlive, signal) };
+  const lineage = response.headers.get(apiHeaders.lineage);
+  return {
+    clusterId,
+    ...(lineage === null ? {} : { lineage }),
+    chunks: chunksOf(bodyOf(response), response.url, isAlive, signal),
+  };
 }
 
 function bodyOf({ body }: Response): ReadableStreamDefaultReader<Uint8Array> {

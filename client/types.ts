@@ -33,6 +33,7 @@ export const apiHeaders = {
   /** Absent when the key has no lease. */
   lease: 'x-quorate-lease',
   clusterId: 'x-quorate-cluster-id',
+  lineage: 'x-quorate-lineage',
 } as const;
 
 export type ApiKeyValue = {

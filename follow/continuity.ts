@@ -1,11 +1,12 @@
 /**
- * Checks that the source cluster was not restored from a backup, when the source has compacted the standby's revision
- * and the two histories cannot be compared. A key that exists only on the standby is then ambiguous: the source may
- * have deleted it, or lost it in a restore.
+ * Decides whether the source cluster continues the standby's history, or was restored from a backup.
  *
  * Revisions, Raft terms and Raft indexes cannot rule out a restore: `etcdutl snapshot restore --bump-revision` raises
  * the revision, and the term and index of a restored cluster eventually pass their old values.
  */
+import type { ApiFollowed } from '../client/types.ts';
+import { type Continuity, continuity } from '../node/store/lineage.ts';
+import { replicationOf } from './cluster.ts';
 import { HistoriesDiffer } from './error.ts';
 import { type KeyPair, keyAfter, quoted } from './key-pairs.ts';
 import type { Session } from './session.ts';
@@ -21,6 +22,19 @@ export async function processOf(connection: SourceConnection, clusterId: string)
 }
 
 /**
+ * Applies the rule of node/store/lineage.ts to revisions. etcd's API shows only one writer of the source's history, the
+ * process that serves it, so the result after a restart is `Unknown`.
+ */
+export function sourceContinuity(standby: ApiFollowed, process: string | null, revision: number): Continuity {
+  const marks = process === null ? [] : [{ index: revision, writer: process }];
+  const lineage = { index: revision, completeAfter: revision, marks };
+  return continuity(lineage, standby.revision, replicationOf(standby).source_process ?? null);
+}
+
+/**
+ * The last evidence when the source has compacted the standby's revision, and the keys cannot be compared. A key that
+ * exists only on the standby is then ambiguous: the source may have deleted it, or lost it in a restore.
+ *
  * Looks for the standby's most recently written key on the source. If the source still has that write, it also had all
  * earlier writes. Any other difference then comes from a later delete or put on the source, not from a restore.
  */

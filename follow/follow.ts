@@ -3,10 +3,12 @@
  * to the standby. All state is stored in the standby (node/store/replication/), so the process can be stopped and
  * restarted at any time.
  */
+
 import type { ApiFollowed } from '../client/types.ts';
+import type { Continuity } from '../node/store/lineage.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';
-import { processOf } from './continuity.ts';
+import { processOf, sourceContinuity } from './continuity.ts';
 import { copy } from './copy.ts';
 import {
   ConsentRequired,
@@ -110,10 +112,14 @@ class Follower {
     const connection = await this.#options.source.connect();
     this.#hasConnected = true;
     try {
-      const { clusterId } = await connection.position();
+      const { clusterId, revision } = await connection.position();
       this.#assertCanFollow(before, clusterId);
       const sourceProcess = await processOf(connection, clusterId);
-      if (this.#unproven?.revision === before.revision && !mayOverwrite(before, sourceProcess)) throw this.#unproven;
+      if (
+        this.#unproven?.revision === before.revision &&
+        !mayOverwrite(before, sourceContinuity(before, sourceProcess, revision))
+      )
+        throw this.#unproven;
       this.#unproven = null;
       // This call fails on an etcd older than 3.5. Make it now, before the target cluster becomes a standby.
       await connection.authStatus();
@@ -227,10 +233,11 @@ class Follower {
       return true;
     }
     const current = (await connection.position()).revision;
-    if (current < revision)
+    const verdict = sourceContinuity(session.initial, session.sourceProcess, current);
+    if (verdict === 'Forked')
       throw new HistoriesDiffer(`the source is at revision ${current}, behind the standby's ${revision}`);
     try {
-      await verifyHistory(session);
+      await verifyHistory(session, verdict);
       await session.trustProcess();
       await session.change({ kind: 'Resume' });
       return true;
@@ -244,7 +251,7 @@ class Follower {
       await session.trustProcess();
       await session.change({ kind: 'Resume' });
     }
-    await copy(session, state === 'Fenced' || mayOverwrite(session.initial, session.sourceProcess));
+    await copy(session, state === 'Fenced' || mayOverwrite(session.initial, verdict));
     return false;
   }
 
@@ -263,9 +270,8 @@ class Follower {
 }
 
 /** Whether a copy may overwrite the standby's keys without further proof that the source has not been restored. */
-function mayOverwrite(standby: ApiFollowed, sourceProcess: string | null): boolean {
-  const { may_recopy: hasConsent = false, source_process: verifiedProcess } = replicationOf(standby);
-  return hasConsent || verifiedProcess === sourceProcess;
+function mayOverwrite(standby: ApiFollowed, verdict: Continuity): boolean {
+  return verdict === 'Continues' || replicationOf(standby).may_recopy === true;
 }
 
 function divergence(reason: string): FollowError {

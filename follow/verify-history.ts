@@ -2,8 +2,10 @@
  * Verifies that the standby's history is a prefix of the source's. Comparing cluster IDs is not enough: etcd keeps its
  * cluster ID when it is restored from a snapshot, and so does any cluster whose volumes are rolled back.
  */
+
 import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
+import type { Continuity } from '../node/store/lineage.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import { replicationOf } from './cluster.ts';
 import { compareAt } from './compare.ts';
@@ -16,16 +18,17 @@ const RECENT_KEYS = 64;
 const RECENT_TIMEOUT_MS = 10_000;
 
 /**
- * Compares the most recent writes if the source still has them, which is cheap for a store of any size. Otherwise
- * compares all keys.
+ * Compares all keys, unless the source is known to continue the standby's history. In that case it compares only the
+ * most recent writes, which is cheap, and guards against a process that was restored with its memory.
  *
  * @throws HistoriesDiffer, SourceCompacted
  */
-export async function verifyHistory(session: Session): Promise<void> {
+export async function verifyHistory(session: Session, verdict: Continuity): Promise<void> {
   const { revision } = session;
   // Comparing only recent writes is enough for a standby that was verified before. Any other standby may hold a mix of
   // histories, so all of its keys are compared.
-  const recent = replicationOf(session.initial).state === 'Following' ? await recentPuts(session) : [];
+  const isTrusted = verdict === 'Continues' && replicationOf(session.initial).state === 'Following';
+  const recent = isTrusted ? await recentPuts(session) : [];
   // The shortcut needs a put at the standby's latest revision. Otherwise the last revisions contain only deletes, and a
   // restored source may have deleted different keys in them.
   if (!recent.some(({ modRevision }) => modRevision === revision)) return compareAt(session, revision);

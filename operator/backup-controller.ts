@@ -5,10 +5,12 @@
 import { type Fence, fenceOf } from './actions/fence.ts';
 import { isRefusal } from './actions/refusal.ts';
 import { writeStatus } from './actions/write-status.ts';
-import { labels } from './api/names.ts';
+import { encodeBackupResult } from './api/backup-result.ts';
+import { annotations, labels } from './api/names.ts';
 import { sentence } from './api/sentence.ts';
 import { stableMessage } from './api/stable-message.ts';
 import type { BackupStatus, RaftCluster, RaftClusterStatus } from './api/types.ts';
+import { timelineEvent, withArchive } from './backups/archive-summary.ts';
 import { type BackupEvent, type BackupStep, decideBackups, decideOrphans } from './backups/decide-backups.ts';
 import { isOver } from './backups/run-status.ts';
 import type { BackupCaches } from './caches.ts';
@@ -112,8 +114,10 @@ export class BackupController {
     const backupStatus =
       summary === undefined
         ? undefined
-        : withLog(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
+        : withArchive(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
     await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, fence);
+    const forked = timelineEvent(cluster.status.backup, backupStatus);
+    if (forked !== null) this.#record(cluster, forked);
     const isRefused = ({ uid, refused }: BackupRun): boolean =>
       refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
     if (runs.some(isRefused)) return { againAfterMs: STALE_VIEW_MS };
@@ -176,6 +180,12 @@ export class BackupController {
           name: cluster.metadata.name,
           outcome: step.status.id === undefined ? 'Failed' : 'Proved',
         });
+        return;
+      }
+      case 'RecordResult': {
+        const { uid, resourceVersion } = step.run;
+        const metadata = { annotations: { [annotations.backupResult]: encodeBackupResult(step.run) } };
+        await api.patch(raftBackupKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
         return;
       }
       case 'GiveUp':
@@ -244,10 +254,6 @@ export class BackupController {
   #record(cluster: RaftCluster, event: ActionEvent): void {
     this.#parts.events.record(clusterEventSubject(cluster.metadata), { ...event, action: 'Backup' });
   }
-}
-
-function withLog({ log: _, ...others }: BackupStatus, log: BackupStatus['log'] | null): BackupStatus {
-  return log == null ? others : { ...others, log };
 }
 
 function withBackup({ status }: RaftCluster, backup: BackupStatus | undefined): RaftClusterStatus {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftCluster } from './api/types.ts';
+import { timelineEvent, withArchive } from './backups/archive-summary.ts';
 import type { Pod } from './kube/kinds.ts';
 import type { KubeApi } from './kube/types.ts';
-import { logArchiveStatus } from './log-archive-status.ts';
+import { type LogArchiveStatusParts, logArchiveStatus } from './log-archive-status.ts';
 import type { Warned } from './observe/warning-events.ts';
 import { clusterOf } from './status/testing/healthy.ts';
 
@@ -58,4 +59,24 @@ test("the ReplicaSet's warning is reported for a rejected archiver pod", async (
   assert.equal(message, quota);
   assert.deepEqual(asked, ['ReplicaSets']);
   assert.equal((await told({ pods: [] })).message, 'the archiver pod does not exist yet');
+});
+
+test('a fork is reported once, and the log counts as archived only after the new base backup', async () => {
+  const before = { timeline: 1, everyRevisionSince: '2026-03-01T00:00:00.000Z' };
+  const statusWith = async (every_revision_since: string | null) => {
+    const parts = {
+      api: { list: async () => ({ items: [podOf({ podIP: '127.0.0.1' })] }) },
+      deployments: { get: () => ({ status: { availableReplicas: 1 } }) },
+      fetch: async () => Response.json({ checks: [], timeline: { number: 2, every_revision_since } }),
+    } as unknown as LogArchiveStatusParts;
+    return withArchive(before, await logArchiveStatus(cluster, parts, async () => []));
+  };
+  const forked = await statusWith(null);
+  assert.deepEqual(forked.log, { archived: false, message: 'the base backup of timeline 2 is not complete yet' });
+  assert.equal(timelineEvent(before, forked)?.reason, 'TimelineChanged');
+  const everyRevisionSince = '2026-03-05T00:00:00.000Z';
+  const complete = await statusWith(everyRevisionSince);
+  assert.deepEqual(complete, { timeline: 2, everyRevisionSince, log: { archived: true } });
+  assert.equal(timelineEvent(forked, complete), null);
+  assert.equal(timelineEvent(undefined, before), null);
 });

@@ -21,19 +21,26 @@ const MAX_HEADER_BYTES = 4096;
 const headerSchema = z.object({
   quorate_archive: z.number().int(),
   encryption: encryptionSchema.exactOptional(),
+  /** In a log object: the writer of the entry before its first one (node/store/lineage.ts). */
+  previous_writer: z.int().exactOptional(),
 });
 type Header = z.infer<typeof headerSchema>;
+type Metadata = Pick<Header, 'previous_writer'>;
 
 /** Compresses the content into an object. If there are keys, the first one encrypts it. */
-export async function* pack(content: AsyncIterable<Uint8Array>, keys: ArchiveKeys): AsyncGenerator<Uint8Array, void> {
+export async function* pack(
+  content: AsyncIterable<Uint8Array>,
+  keys: ArchiveKeys,
+  metadata: Metadata = {},
+): AsyncGenerator<Uint8Array, void> {
   const compressed = through(createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } }), content);
   const key = keys[0];
   if (key === undefined) {
-    yield frameOf({ quorate_archive: FORMAT });
+    yield frameOf({ quorate_archive: FORMAT, ...metadata });
     yield* compressed;
   } else {
     const encryption = newEncryption(key);
-    const frame = frameOf({ quorate_archive: FORMAT, encryption });
+    const frame = frameOf({ quorate_archive: FORMAT, encryption, ...metadata });
     yield frame;
     yield* encrypt(compressed, key, encryption, frame);
   }
@@ -42,11 +49,15 @@ export async function* pack(content: AsyncIterable<Uint8Array>, keys: ArchiveKey
 /**
  * @throws BackupError if the object is corrupt, was not written by Quorate, has a newer format, or needs a missing key
  */
-export async function* unpack(object: AsyncIterable<Uint8Array>, keys: ArchiveKeys): AsyncGenerator<Uint8Array, void> {
+export async function* unpack(
+  object: AsyncIterable<Uint8Array>,
+  keys: ArchiveKeys,
+  onMetadata: (metadata: Metadata) => void = () => {},
+): AsyncGenerator<Uint8Array, void> {
   const pieces = object[Symbol.asyncIterator]();
   let compressed: AsyncIterable<Uint8Array>;
   try {
-    compressed = await readHeader(pieces, keys);
+    compressed = await readHeader(pieces, keys, onMetadata);
   } catch (error) {
     // Close the source: an unread connection would keep the process alive.
     await pieces.return?.();
@@ -64,6 +75,7 @@ export async function* unpack(object: AsyncIterable<Uint8Array>, keys: ArchiveKe
 async function readHeader(
   pieces: AsyncIterator<Uint8Array>,
   keys: ArchiveKeys,
+  onMetadata: (metadata: Metadata) => void,
 ): Promise<AsyncGenerator<Uint8Array, void>> {
   const [head, afterHead] = await splitAfter(FRAME_HEAD_BYTES, pieces);
   const headerBytes = head.length === FRAME_HEAD_BYTES ? head.readUInt32LE(4) : 0;
@@ -71,7 +83,8 @@ async function readHeader(
     throw new BackupError('the object was not created by quorate backup');
   }
   const [text, stored] = await splitAfter(headerBytes, afterHead);
-  const { encryption } = parseHeader(text);
+  const { encryption, ...metadata } = parseHeader(text);
+  onMetadata(metadata);
   if (encryption === undefined) return stored;
   return decrypt(stored, keyFor(encryption, keys), encryption, Buffer.concat([head, text]));
 }

@@ -1,7 +1,7 @@
 /**
- * The backups of one cluster at a destination. Each backup consists of two objects:
- * - `CLUSTER_ID/snapshots/ID.snapshot`: the snapshot, compressed and optionally encrypted (see archive/)
- * - `CLUSTER_ID/snapshots/ID.json`: the backup record, which holds the metadata and is written after verification
+ * The backups of one timeline of a cluster. Each backup consists of two objects in the timeline's directory:
+ * - `snapshots/ID.snapshot`: the snapshot, compressed and optionally encrypted (see archive/)
+ * - `snapshots/ID.json`: the backup record, which holds the metadata and is written after verification
  * A snapshot without a record is not a backup: it is in progress or was interrupted.
  */
 import { Readable } from 'node:stream';
@@ -25,11 +25,22 @@ export class Catalog {
   readonly clusterId: string;
   /** The encryption keys; empty if objects are not encrypted. */
   readonly keys: ArchiveKeys;
+  readonly timeline: number;
 
-  constructor(destination: Destination, clusterId: string, keys: ArchiveKeys = []) {
+  constructor(destination: Destination, clusterId: string, keys: ArchiveKeys = [], timeline = 1) {
     this.destination = destination;
     this.clusterId = clusterId;
     this.keys = keys;
+    this.timeline = timeline;
+  }
+
+  /** The first timeline is in the cluster's own directory, where releases without timelines read and write. */
+  get directory(): string {
+    return this.timeline === 1 ? this.clusterId : `${this.clusterId}/timelines/${this.timeline}`;
+  }
+
+  onTimeline(timeline: number): Catalog {
+    return new Catalog(this.destination, this.clusterId, this.keys, timeline);
   }
 
   /** The object name of the snapshot with this ID. */
@@ -38,7 +49,7 @@ export class Catalog {
   }
 
   /**
-   * All backups, ordered by revision and time.
+   * All backups, ordered by revision, log index and time.
    * @param onUnreadable a callback for each unreadable record; the other backups remain usable
    */
   async records(onUnreadable: (error: RecordUnreadable) => void = () => {}): Promise<readonly BackupRecord[]> {
@@ -51,7 +62,7 @@ export class Catalog {
         else if (record !== null) records.push(record);
       }
     }
-    return records.sort((a, b) => a.revision - b.revision || a.taken_at.localeCompare(b.taken_at));
+    return records.sort((a, b) => a.revision - b.revision || a.index - b.index || a.taken_at.localeCompare(b.taken_at));
   }
 
   async add(record: BackupRecord): Promise<void> {
@@ -88,7 +99,7 @@ export class Catalog {
   }
 
   get #directory(): string {
-    return `${this.clusterId}/snapshots`;
+    return `${this.directory}/snapshots`;
   }
 
   #recordName(id: string): string {

@@ -1,4 +1,4 @@
-/** Pure functions that select among a cluster's backups. `records` must be ordered by revision and time. */
+/** Pure functions that select among a cluster's backups. `records` must be ordered from oldest to newest. */
 import { BackupError } from '../error.ts';
 import type { BackupRecord } from './record.ts';
 
@@ -20,7 +20,7 @@ export function takenBefore(records: readonly BackupRecord[], time: Date): reado
 }
 
 export function withId(records: readonly BackupRecord[], id: string): BackupRecord {
-  const found = records.find((record) => record.id === id);
+  const found = records.findLast((record) => record.id === id);
   if (found === undefined)
     throw new BackupError(`backup ${id} not found: list the available backups with quorate backup list`);
   return found;

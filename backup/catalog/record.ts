@@ -1,5 +1,8 @@
 /** The metadata of a verified backup. It is stored as JSON next to the snapshot, and printed unchanged. */
+
 import * as z from 'zod';
+import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import { type Lineage, unknownLineage } from '../../node/store/lineage.ts';
 import { BackupError } from '../error.ts';
 
 /** The newest record format. This build reads it and all earlier ones. */
@@ -15,6 +18,9 @@ const proofSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('read back'), reason: z.string() }),
 ]);
 
+/** An encoded lineage. Parsing throws if it cannot be decoded. */
+export const lineageSchema = z.string().refine(decodeLineage);
+
 const recordSchema = z.object({
   format: z.number().int().min(1),
   id: z.string(),
@@ -29,6 +35,10 @@ const recordSchema = z.object({
   stored_bytes: z.number().int().positive(),
   stored_sha256: z.string().regex(/^[0-9a-f]{64}$/),
   proof: proofSchema,
+  /** See timelines/timelines.ts. Releases before 0.3.0 do not write these fields. */
+  timeline: z.int().min(1).default(1),
+  sequence: z.int().exactOptional(),
+  lineage: lineageSchema.exactOptional(),
 });
 
 export type Proof = z.infer<typeof proofSchema>;
@@ -46,4 +56,8 @@ export function parseRecord(name: string, text: string): BackupRecord {
     throw new RecordUnreadable(`${name} is corrupt or is not a backup record: remove it`, { cause: error });
   }
   throw new RecordUnreadable(`${name} was written by a newer version of Quorate: use that version`);
+}
+
+export function lineageOf({ lineage, index }: BackupRecord): Lineage {
+  return lineage === undefined ? unknownLineage(index) : decodeLineage(lineage);
 }

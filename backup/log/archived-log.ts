@@ -1,14 +1,18 @@
 /**
- * The archived log of one cluster at a destination. The object `CLUSTER_ID/log/FIRST-LAST.entries` holds the entries
+ * The archived log of one timeline. The object `log/FIRST-LAST.entries` holds the entries
  * from index FIRST to LAST, compressed and optionally encrypted (see archive/).
  * Committed entries are the same on every member, so it is safe for concurrent archivers to write overlapping objects.
+ * Each object names the writer of the preceding entry, so a reader never joins entries of two histories.
  */
-import type { Entry } from '../../node/raft/types.ts';
+
+import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { encodeLogChunk, readLogChunks } from '../../node/storage/log/chunk-codec.ts';
+import { originOf } from '../../node/store/codec/codec.ts';
+import { writerOf } from '../../node/store/lineage.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { type Destination, ObjectExists } from '../destination/types.ts';
+import { type Destination, ObjectExists, StoreUnavailable } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import { chainAfter, firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
 
@@ -18,15 +22,21 @@ const CHUNK_BYTES = 256 * 1024;
 const REMOVALS_AT_ONCE = 32;
 const NAME = /^(\d{16})-(\d{16})\.entries$/;
 
+/** An entry and its writer (node/store/lineage.ts), which is null if it is unknown. */
+type ArchivedEntry = { readonly entry: Entry; readonly writer: number | null };
+
+/** Consecutive entries, and the writer of the entry before them. */
+type Batch = { readonly entries: readonly Entry[]; readonly previousWriter: number | null };
+
 export class ArchivedLog {
   readonly #destination: Destination;
   readonly #keys: ArchiveKeys;
   readonly #directory: string;
 
-  constructor({ destination, clusterId, keys }: Catalog) {
+  constructor({ destination, directory, keys }: Catalog) {
     this.#destination = destination;
     this.#keys = keys;
-    this.#directory = `${clusterId}/log`;
+    this.#directory = `${directory}/log`;
   }
 
   /** The index range of each object, unordered. This is slow if the archive covers weeks. */
@@ -63,34 +73,95 @@ export class ArchivedLog {
     return lastAfter(spans, index) < lastOf(spans);
   }
 
-  /** Adds one or more consecutive entries. */
-  async add(entries: readonly Entry[]): Promise<void> {
-    const name = this.#nameOf({ first: entries[0]!.index, last: entries.at(-1)!.index });
+  /**
+   * Adds one or more consecutive entries.
+   * @returns false if an object with the same indexes holds the entries of another history
+   */
+  async add(entries: readonly Entry[], previousWriter: number | null = null): Promise<boolean> {
+    const span = { first: entries[0]!.index, last: entries.at(-1)!.index };
+    const metadata = previousWriter === null ? {} : { previous_writer: previousWriter };
     try {
-      await this.#destination.create(name, pack(chunksOf(entries), this.#keys));
+      await this.#destination.create(this.#nameOf(span), pack(chunksOf(entries), this.#keys, metadata));
+      return true;
     } catch (error) {
       if (!(error instanceof ObjectExists)) throw error;
+      const stored = await this.#find(span, span.last);
+      if (stored === null) return true;
+      return (
+        isSameEntry(stored.entry, entries.at(-1)!) && mayMatch(stored.writer, writerAfter(entries, previousWriter))
+      );
     }
   }
 
-  /** The entries after an index, up to the first gap. @throws BackupError */
-  async *entriesAfter(index: number): AsyncGenerator<readonly Entry[], void> {
-    let last = index;
-    for (const span of chainAfter(await this.spans(), index)) {
-      const name = this.#nameOf(span);
-      try {
-        for await (const entries of readLogChunks(unpack(this.#destination.read(name), this.#keys))) {
-          const fresh = entries.filter((entry) => entry.index > last);
-          if (fresh.length === 0) continue;
-          if (fresh[0]!.index !== last + 1) break;
-          yield fresh;
-          last = fresh.at(-1)!.index;
-        }
-      } catch (error) {
-        throw new BackupError(`cannot read ${name}: ${(error as Error).message}`, { cause: error });
+  /** The last entry at or before an index; null if there is none, or if its object is unreadable. */
+  async newestThrough(index: number, spans?: readonly Span[]): Promise<ArchivedEntry | null> {
+    const earlier = (spans ?? (await this.spans())).filter(({ first }) => first <= index);
+    const found = Math.min(index, lastOf(earlier));
+    const span = earlier.find(({ last }) => last >= found);
+    return span === undefined ? null : this.#find(span, found);
+  }
+
+  /**
+   * The entries that continue a state, up to the first gap.
+   * @param writer the writer of the entry at `index`
+   * @throws BackupError
+   */
+  async *entriesAfter(index: number, writer: number | null = null): AsyncGenerator<readonly Entry[], void> {
+    const reached = { index, writer };
+    const usable = new Set(await this.spans());
+    for (let chain = chainAfter([...usable], index).toReversed(); chain.length > 0; ) {
+      const span = chain.pop()!;
+      if (yield* this.#readAfter(span, reached)) continue;
+      usable.delete(span);
+      chain = chainAfter([...usable], reached.index).toReversed();
+    }
+  }
+
+  /** Yields an object's entries after `reached`, and advances it. Returns false if the object is of another history. */
+  async *#readAfter(
+    span: Span,
+    reached: { index: number; writer: number | null },
+  ): AsyncGenerator<readonly Entry[], boolean> {
+    const name = this.#nameOf(span);
+    try {
+      for await (const { entries, previousWriter } of this.#read(span)) {
+        const from = entries.findIndex(({ index }) => index > reached.index);
+        if (from === -1) continue;
+        if (entries[from]!.index !== reached.index + 1) break;
+        if (!mayMatch(reached.writer, writerAfter(entries.slice(0, from), previousWriter))) return false;
+        const fresh = entries.slice(from);
+        yield fresh;
+        reached.index = fresh.at(-1)!.index;
+        reached.writer = writerAfter(fresh, reached.writer);
       }
-      if (last !== span.last)
-        throw new BackupError(`cannot use ${name}: its entries do not match the index range in its name`);
+    } catch (error) {
+      throw new BackupError(`cannot read ${name}: ${(error as Error).message}`, { cause: error });
+    }
+    if (reached.index === span.last) return true;
+    throw new BackupError(`cannot use ${name}: its entries do not match the index range in its name`);
+  }
+
+  async #find(span: Span, index: number): Promise<ArchivedEntry | null> {
+    try {
+      for await (const { entries, previousWriter } of this.#read(span)) {
+        const at = entries.findIndex((entry) => entry.index === index);
+        if (at !== -1) return { entry: entries[at]!, writer: writerAfter(entries.slice(0, at + 1), previousWriter) };
+      }
+    } catch (error) {
+      // A corrupt object or a retired encryption key must not prevent new backups.
+      if (error instanceof StoreUnavailable) throw error;
+    }
+    return null;
+  }
+
+  async *#read(span: Span): AsyncGenerator<Batch, void> {
+    let previousWriter: number | null = null;
+    const content = unpack(this.#destination.read(this.#nameOf(span)), this.#keys, (metadata) => {
+      previousWriter = metadata.previous_writer ?? null;
+    });
+    for await (const entries of readLogChunks(content)) {
+      yield { entries, previousWriter };
+      previousWriter = writerAfter(entries, previousWriter);
     }
   }
 
@@ -107,6 +178,25 @@ export class ArchivedLog {
     const [from, through] = [first, last].map((index) => String(index).padStart(16, '0'));
     return `${this.#directory}/${from}-${through}.entries`;
   }
+}
+
+/** The writer of the last of these consecutive entries. */
+export function writerAfter(entries: readonly Entry[], previousWriter: number | null): number | null {
+  const lastProposal = entries.findLastIndex(({ data }) => data.length > 0);
+  return entries.slice(Math.max(0, lastProposal)).reduce((previous, { index, term, kind, data }) => {
+    const origin = originOf(data);
+    const isConfiguration = kind === EntryKind.Configuration;
+    return writerOf({ index, term, isConfiguration, proposal: origin === null ? null : { origin } }, previous);
+  }, previousWriter);
+}
+
+export function isSameEntry(a: Entry, b: Entry): boolean {
+  return a.term === b.term && a.kind === b.kind && Buffer.compare(a.data, b.data) === 0;
+}
+
+/** Releases before 0.3.0 record no writers, and their archives must stay restorable. */
+function mayMatch(a: number | null, b: number | null): boolean {
+  return a === null || b === null || a === b;
 }
 
 async function* chunksOf(entries: readonly Entry[]): AsyncGenerator<Uint8Array, void> {

@@ -131,7 +131,7 @@ test('starts with a base backup, and resumes from any member that has the next e
   await archive.add([entry(4), entry(5)]);
   members.b.last = 9;
   await followUntil(async () => (await archive.lastAfter(3)) === 10);
-  assert.deepEqual(asked.slice(0, 3), ['a from 6', 'b from 6', 'a from 10']);
+  assert.deepEqual(asked.slice(0, 4), ['a from 6', 'b from 6', 'b from 5', 'a from 10']);
   assert.deepEqual(await indexesAfter(archive, 3), [4, 5, 6, 7, 8, 9, 10]);
   assert.equal((await catalog.records()).length, 1);
 });
@@ -185,10 +185,11 @@ test('a store failure at any step only delays archiving', async (t) => {
     failures.shift();
     throw new Error(`cannot ${call}: connection refused`);
   };
-  await followUntil(async () => (await archive.last()) === 3 && asked.length === 2);
+  await followUntil(async () => (await archive.last()) === 3 && asked.length === 3);
   assert.deepEqual(await indexesAfter(archive, 0), [1, 2, 3]);
   // Received entries were not requested again. Under load they would already be truncated.
-  assert.deepEqual(asked, ['a from 1', 'a from 4']);
+  // The last request only compares the end of the archive with the member's log.
+  assert.deepEqual(asked, ['a from 1', 'a from 4', 'a from 3']);
   const since = /since \S+Z/.exec(messages[0]!)![0];
   const failing = `log archiving has been failing ${since}: cannot`;
   assert.deepEqual(messages.slice(0, 4), [

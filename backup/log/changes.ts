@@ -23,7 +23,7 @@ const PAGE_BYTES = 4 << 20;
 
 export type ChangesOptions = {
   readonly catalog: Catalog;
-  /** All backups of the cluster. */
+  /** All backups of the catalog's timeline. */
   readonly records: readonly BackupRecord[];
   readonly isWanted: (key: Buffer) => boolean;
   readonly since: Date;

@@ -2,11 +2,13 @@
  * Replays archived entries into an offline store, which reproduces the members' states exactly. The store has no
  * timers, so only a log entry can expire a lease.
  */
+
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { NewerFormat } from '../../node/storage/errors.ts';
 import { decodeProposal } from '../../node/store/codec/codec.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { NEWEST_FORMAT } from '../../node/store/formats.ts';
+import { type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import type { ArchivedLog } from './archived-log.ts';
@@ -29,7 +31,7 @@ export async function replay(
   const { revision: last = Number.POSITIVE_INFINITY, position } = until;
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
   // Read entries only if needed, so that a corrupt log does not prevent restoring the backup itself.
-  const following = store.revision < last ? committedEntriesAfter(store.appliedIndex, archive) : [];
+  const following = store.revision < last ? committedEntriesAfter(store.lineage, archive) : [];
   for await (const entries of following) {
     const end = entries.findIndex(
       (entry) => (position !== undefined && isAfter(entry, position)) || leadsBeyond(entry, last),
@@ -72,10 +74,10 @@ function mayLeap({ proposal }: CommittedEntry): boolean {
 }
 
 export async function* committedEntriesAfter(
-  index: number,
+  state: Lineage,
   archive: Pick<ArchivedLog, 'entriesAfter'>,
 ): AsyncGenerator<readonly CommittedEntry[], void> {
-  for await (const entries of archive.entriesAfter(index)) yield entries.map(decodeEntry);
+  for await (const entries of archive.entriesAfter(state.index, lastWriter(state))) yield entries.map(decodeEntry);
 }
 
 function decodeEntry({ index, term, kind, data }: Entry): CommittedEntry {

@@ -8,7 +8,7 @@ import { readMeta } from '../../node/store/rows/meta.ts';
 import { newestRecordedTime } from '../../node/store/rows/revision-times.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { newestUpTo, takenBefore } from '../catalog/choose.ts';
-import type { BackupRecord } from '../catalog/record.ts';
+import { type BackupRecord, lineageOf } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
 import { readBackup } from '../snapshots/read-snapshot.ts';
 import { restoreSnapshotFile, writeSnapshotFile } from '../snapshots/restore.ts';
@@ -19,7 +19,7 @@ import { committedEntriesAfter, replay } from './replay.ts';
 
 export type RestoreOptions = {
   readonly catalog: Catalog;
-  /** All backups of the cluster. */
+  /** All backups of the catalog's timeline. */
   readonly records: readonly BackupRecord[];
   /** The target: a time, the last revision to restore, or infinity for the latest state. */
   readonly to: number | Date;
@@ -63,8 +63,8 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
     const chunks = readBackup(catalog, record);
     const restored = await withStore(join(scratchDirectory, record.id), chunks, async (engine) => {
       const reached = isOfTime
-        ? await replayToTime(engine, archive, to, records)
-        : await replayToRevision(engine, archive, to);
+        ? await replayToTime(engine, archive, to, record, records)
+        : await replayToRevision(engine, archive, to, last);
       if (reached === null) return null;
       if (isIncomplete((await readMeta(engine)).replication)) {
         throw new BackupError(
@@ -85,11 +85,11 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
   throw new BackupError(`no backup was taken before that time: the oldest was taken at ${records[0]!.taken_at}`);
 }
 
-async function replayToRevision(engine: Engine, archive: ArchivedLog, to: number): Promise<Reached> {
-  const { applied } = await readMeta(engine);
+/** @param last the highest archived index */
+async function replayToRevision(engine: Engine, archive: ArchivedLog, to: number, last: number): Promise<Reached> {
   const revision = await replay(engine, archive, { revision: to });
   if (Number.isFinite(to)) return { revision, isTarget: revision === to };
-  return { revision, isTarget: !(await archive.hasGapAfter(applied.index)) };
+  return { revision, isTarget: (await readMeta(engine)).applied.index >= last };
 }
 
 /**
@@ -101,13 +101,14 @@ async function replayToTime(
   engine: Engine,
   archive: ArchivedLog,
   to: Date,
+  base: BackupRecord,
   records: readonly BackupRecord[],
 ): Promise<Reached | null> {
   const wallMs = to.getTime();
   if (((await newestWallMs(engine)) ?? 0) >= wallMs) return null;
   const { applied } = await readMeta(engine);
   const next = records.find(({ taken_at }) => Date.parse(taken_at) >= wallMs)?.index ?? Number.POSITIVE_INFINITY;
-  const entries = committedEntriesAfter(applied.index, archive);
+  const entries = committedEntriesAfter(lineageOf(base), archive);
   const { positions, isReached } = await findPositions(entries, wallMs, await newestRecordedTime(engine), next);
   const revisions: number[] = [];
   for (const position of positions) revisions.push(await replay(engine, archive, { position }));

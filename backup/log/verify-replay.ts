@@ -39,5 +39,7 @@ export async function verifyReplay(
     return stateOf(engine);
   });
   if (replayed.revision === record.revision && replayed.keysHash === keysHash) return earlier;
-  throw new BackupError(`replaying the archived log onto ${earlier.id} produces different keys than ${record.id}`);
+  throw new BackupError(
+    `replaying the archived log onto ${earlier.id} produces different keys than ${record.id}: the archive is damaged or mixes two histories. Do not restore to a point between these backups`,
+  );
 }

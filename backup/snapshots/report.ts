@@ -2,12 +2,14 @@
  * The result of a backup, as written to `--report-file`. It must fit into a container's termination message, which
  * holds 4 KiB.
  */
+
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { ArchivedLog } from '../log/archived-log.ts';
+import { allRecords, readTimelines } from '../timelines/timelines.ts';
 
 export type BackupReport = {
-  readonly backup: BackupRecord;
+  readonly backup: Omit<BackupRecord, 'lineage'>;
   /** The time of the oldest remaining backup. */
   readonly oldest_taken_at: string;
   /** The start of the point-in-time recovery window: the oldest backup after which the archived log has no gap. */
@@ -20,15 +22,17 @@ const MAX_PROBLEM_LENGTH = 500;
 
 /** @param pruneProblem why pruning failed; null if it succeeded */
 export async function reportOf(
-  catalog: Catalog,
-  backup: BackupRecord,
+  cluster: Catalog,
+  { lineage: _, ...backup }: BackupRecord,
   pruneProblem: string | null,
 ): Promise<BackupReport> {
-  const records = await catalog.records().catch(() => []);
+  const catalog = cluster.onTimeline(backup.timeline);
+  const all = await readTimelines(cluster).then(allRecords, () => []);
+  const records = all.filter(({ timeline }) => timeline === backup.timeline);
   const contiguousAfter = await new ArchivedLog(catalog).contiguousAfter(backup.index).catch(() => backup.index);
   return {
     backup,
-    oldest_taken_at: (records[0] ?? backup).taken_at,
+    oldest_taken_at: [backup, ...all].map(({ taken_at }) => taken_at).sort()[0]!,
     every_revision_since: (records.find(({ index }) => index >= contiguousAfter) ?? backup).taken_at,
     ...(pruneProblem === null ? {} : { prune_problem: pruneProblem.slice(0, MAX_PROBLEM_LENGTH) }),
   };

@@ -2,6 +2,7 @@
  * Takes a backup. A backup is recorded only after it has been read back from the destination and, when possible,
  * compared with a quorum of the members.
  */
+
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,6 +10,9 @@ import { pipeline } from 'node:stream/promises';
 import type { Client } from '../../client/client.ts';
 import type { SnapshotHeader } from '../../node/storage/types.ts';
 import { type VerifiedChunk, verifiedChunks } from '../../node/storage/verified-chunks.ts';
+import { encodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import type { Lineage } from '../../node/store/lineage.ts';
+import { LINEAGE_ROW, lineageInRow } from '../../node/store/rows/lineage-row.ts';
 import { pack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import { backupId } from '../catalog/backup-id.ts';
@@ -16,6 +20,8 @@ import { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, RECORD_FORMAT } from '../catalog/record.ts';
 import type { Destination } from '../destination/types.ts';
 import { ifDiskIsFull } from '../full-disk.ts';
+import { assignTimeline } from '../timelines/assign.ts';
+import { allRecords, nextSequence, readTimelines, type Timeline } from '../timelines/timelines.ts';
 import { askMembers, cooldownEnd, type MembersHash, proofOf } from './comparison.ts';
 import { readBack } from './read-back.ts';
 import { readSnapshot } from './read-snapshot.ts';
@@ -33,6 +39,9 @@ export type TakeOptions = {
 /** A snapshot that has been downloaded and packed (compressed and optionally encrypted) into a local file. */
 type Received = {
   readonly header: SnapshotHeader;
+  readonly lineage: Lineage;
+  /** The timelines when the snapshot began. A slow backup must not count as newer than a later fork. */
+  readonly timelines: readonly Timeline[];
   readonly takenAt: Date;
   readonly packedFile: string;
   readonly membersHash: Promise<MembersHash>;
@@ -40,14 +49,14 @@ type Received = {
 
 /** @throws BackupError, client errors and disk errors; in each case, no backup is recorded */
 export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
-  const { destination, keys, scratchDirectory, onStep } = options;
+  const { destination, scratchDirectory, onStep } = options;
   // When this function returns, cancel any snapshot or hash that is still running on a member.
   const end = new AbortController();
   try {
     onStep('receiving a snapshot');
     const received = await receive(options, end.signal);
-    const { header, takenAt, packedFile } = received;
-    const catalog = new Catalog(destination, header.clusterId, keys);
+    const { header, lineage, timelines, takenAt, packedFile } = received;
+    const { catalog } = await assignTimeline(timelines, { lineage });
     const id = backupId(header.revision, takenAt);
     onStep(`uploading revision ${header.revision}`);
     const packed = createReadStream(packedFile, { highWaterMark: 1 << 20 });
@@ -74,9 +83,9 @@ async function receive(
   signal: AbortSignal,
 ): Promise<Received> {
   const takenAt = new Date();
-  const { header, bytes } = await withHeader(verifiedChunks((await client.snapshot({ signal })).chunks));
-  const earlier = await new Catalog(destination, header.clusterId).records();
-  const nextComparison = cooldownEnd(earlier, takenAt);
+  const { header, bytes, lineage } = await withHeader(verifiedChunks((await client.snapshot({ signal })).chunks));
+  const timelines = await readTimelines(new Catalog(destination, header.clusterId, keys));
+  const nextComparison = cooldownEnd(allRecords(timelines), takenAt);
   // Request the hash during the download, because the revision may be compacted later.
   const membersHash =
     nextComparison === null
@@ -91,14 +100,14 @@ async function receive(
   } catch (error) {
     throw ifDiskIsFull(error, noRoomIn(scratchDirectory));
   }
-  return { header, takenAt, packedFile, membersHash };
+  return { header, lineage: lineage(), timelines, takenAt, packedFile, membersHash };
 }
 
 /** Reads the stored snapshot back, compares its keys with the members', and returns its record. */
 async function verify(
   catalog: Catalog,
   id: string,
-  { takenAt, membersHash }: Received,
+  { takenAt, membersHash, lineage, timelines }: Received,
   scratchDirectory: string,
 ): Promise<BackupRecord> {
   const { snapshot, storedBytes, storedSha256, keysHash } = await readBack(readSnapshot(catalog, id), scratchDirectory);
@@ -114,20 +123,31 @@ async function verify(
     stored_bytes: storedBytes,
     stored_sha256: storedSha256,
     proof: proofOf(keysHash, await membersHash),
+    timeline: catalog.timeline,
+    sequence: nextSequence(timelines),
+    lineage: encodeLineage(lineage),
   };
 }
 
-/** Reads the header from the first chunk. `bytes` includes that chunk. */
-async function withHeader(
-  chunks: AsyncGenerator<VerifiedChunk, unknown, undefined>,
-): Promise<{ readonly header: SnapshotHeader; readonly bytes: AsyncIterable<Uint8Array> }> {
+/** Reads the header from the first chunk. `bytes` includes that chunk. Call `lineage` after reading all bytes. */
+async function withHeader(chunks: AsyncGenerator<VerifiedChunk, unknown, undefined>): Promise<{
+  readonly header: SnapshotHeader;
+  readonly bytes: AsyncIterable<Uint8Array>;
+  readonly lineage: () => Lineage;
+}> {
   const first = await chunks.next();
   if (first.done === true || first.value.content.kind !== 'Header')
     throw new Error('a snapshot must start with its header');
   const { content, bytes } = first.value;
+  const { header } = content;
+  let row: Buffer | null = null;
   const all = async function* (): AsyncGenerator<Uint8Array, void> {
     yield bytes;
-    for await (const chunk of chunks) yield chunk.bytes;
+    for await (const chunk of chunks) {
+      if (chunk.content.kind === 'Rows')
+        row ??= chunk.content.rows.find(({ key }) => key.equals(LINEAGE_ROW))?.value ?? null;
+      yield chunk.bytes;
+    }
   };
-  return { header: content.header, bytes: all() };
+  return { header, bytes: all(), lineage: () => lineageInRow(row, header.clusterId, header.index) };
 }

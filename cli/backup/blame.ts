@@ -1,21 +1,22 @@
 /** `quorate backup blame` */
+
 import { visitChanges } from '../../backup/log/changes.ts';
+import { selectTimeline } from '../../backup/timelines/select.ts';
 import type { KeyChange } from '../../client/history.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
-import { onlyCatalog, warn } from './catalogs.ts';
-import type { StoredOptions } from './options.ts';
+import { timelinesOf } from './catalogs.ts';
+import type { TimelineOptions } from './options.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
-export type BlameOptions = StoredOptions & { prefix?: true; since?: Date };
+export type BlameOptions = TimelineOptions & { prefix?: true; since?: Date };
 
 export async function blame(name: string, options: BlameOptions): Promise<void> {
   const wanted = Buffer.from(name);
   const isWanted = (key: Buffer): boolean =>
     options.prefix ? key.subarray(0, wanted.length).equals(wanted) : key.equals(wanted);
-  const catalog = await onlyCatalog(options);
-  const records = await catalog.records(warn);
+  const { catalog, records } = selectTimeline(await timelinesOf(options), options);
   await inScratchDirectory((scratchDirectory) =>
     visitChanges({
       catalog,

@@ -1,6 +1,8 @@
 /** Opens the catalogs of the clusters at a destination. */
+
 import { Catalog, clustersAt } from '../../backup/catalog/catalog.ts';
 import { openDestination } from '../../backup/destination/open.ts';
+import { readTimelines, type Timeline, timelineNumbers } from '../../backup/timelines/timelines.ts';
 import { UserError } from '../user-error.ts';
 import { readKeys, type StoredOptions } from './options.ts';
 import { retryForTenMinutes } from './retry-policies.ts';
@@ -27,15 +29,26 @@ export async function onlyCatalog(options: StoredOptions): Promise<Catalog> {
   );
 }
 
+export async function timelinesOf(options: StoredOptions): Promise<readonly Timeline[]> {
+  return readTimelines(await onlyCatalog(options), warn);
+}
+
 /** Lists each cluster with the time of its last backup, newest first, to help the user choose after a restore. */
 async function describe(clusters: readonly Catalog[]): Promise<string> {
   const found = await Promise.all(
-    clusters.map(async (catalog) => ({ id: catalog.clusterId, lastMs: (await catalog.lastTakenAt())?.getTime() ?? 0 })),
+    clusters.map(async (catalog) => ({ id: catalog.clusterId, lastMs: await lastBackupMs(catalog) })),
   );
   return found
     .sort((a, b) => b.lastMs - a.lastMs)
     .map(({ id, lastMs }) => `${id} (${lastMs === 0 ? 'no backup' : `last backup ${new Date(lastMs).toISOString()}`})`)
     .join(', ');
+}
+
+async function lastBackupMs(cluster: Catalog): Promise<number> {
+  const times = await Promise.all(
+    (await timelineNumbers(cluster)).map((number) => cluster.onTimeline(number).lastTakenAt()),
+  );
+  return Math.max(...times.map((time) => time?.getTime() ?? 0));
 }
 
 /** Reports an unreadable record on standard error, because a program may be reading standard output. */

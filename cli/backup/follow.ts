@@ -25,6 +25,7 @@ export async function follow(options: FollowOptions): Promise<void> {
     takeBackup: () => take(() => {}),
     onMessage: (message) => (options.json ? printJson({ message }) : printLines([message])),
     onProgress: () => readiness.noteProgress(performance.now()),
+    onTimeline: (status) => readiness.noteTimeline(status),
     onProblem: (task, problem) => readiness.noteProblem(task, problem),
     signal,
   }).finally(() => {

@@ -1,16 +1,25 @@
 /** `quorate backup list` */
+
 import type { BackupRecord } from '../../backup/catalog/record.ts';
+import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
 import { printJson, printLines } from '../output.ts';
 import { formatBytes, renderTable } from '../table.ts';
 import { catalogs, warn } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
 
 export async function list(options: StoredOptions): Promise<void> {
-  const records = (await Promise.all((await catalogs(options)).map((catalog) => catalog.records(warn)))).flat();
+  const clusters = await Promise.all((await catalogs(options)).map((catalog) => readTimelines(catalog, warn)));
+  const records = clusters.flatMap(allRecords);
   if (options.json) return printJson(records);
   if (records.length === 0) return printLines([`no backups found in ${options.from}`]);
   const headers = ['CLUSTER ID', 'ID', 'REVISION', 'TAKEN AT', 'SIZE', 'STORED', 'PROOF'];
-  printLines(renderTable(headers, records.map(rowOf)));
+  if (clusters.every(({ length }) => length === 1)) return printLines(renderTable(headers, records.map(rowOf)));
+  const live = new Set(clusters.flatMap((timelines) => timelines.at(-1)!.records));
+  const rows = records.map((record) => [
+    ...rowOf(record),
+    `${record.timeline} (${live.has(record) ? 'live' : 'abandoned'})`,
+  ]);
+  printLines(renderTable([...headers, 'TIMELINE'], rows));
 }
 
 function rowOf(record: BackupRecord): (string | number)[] {

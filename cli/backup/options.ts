@@ -14,6 +14,8 @@ type KeyOptions = { encryptionKeyFile?: string };
 export type BackupOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string };
 /** Options of the commands that read backups. */
 export type StoredOptions = DestinationOptions & KeyOptions & { from: string; clusterId?: string; json?: true };
+/** Options of the commands that read one timeline. */
+export type TimelineOptions = StoredOptions & { timeline?: number };
 
 const ADDRESS = 'backup location: a directory, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX';
 const S3_ENDPOINT = ['--s3-endpoint <URL>', 'endpoint of an S3-compatible object store other than AWS'] as const;

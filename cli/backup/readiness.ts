@@ -1,6 +1,8 @@
 /** The `/readyz` endpoint of `quorate backup follow`: whether the log is being archived, and if not, why. */
+
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
+import type { TimelineStatus } from '../../backup/log/archive-sessions.ts';
 import type { ArchiverTask } from '../../backup/log/archiver.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 
@@ -12,6 +14,7 @@ const PROGRESS_WITHIN_MS = 30_000;
 
 export class FollowReadiness {
   #progressAtMs = Number.NEGATIVE_INFINITY;
+  #timeline: TimelineStatus | null = null;
   readonly #problems = new Map<ArchiverTask, string | null>([
     ['log', null],
     ['backup', null],
@@ -21,18 +24,26 @@ export class FollowReadiness {
     this.#progressAtMs = nowMs;
   }
 
+  noteTimeline(status: TimelineStatus): void {
+    this.#timeline = status;
+  }
+
   noteProblem(task: ArchiverTask, problem: string | null): void {
     this.#problems.set(task, problem);
   }
 
-  /** The readiness, in the same format as a member's. */
-  at(nowMs: number): ApiReadiness {
+  /** The readiness, in the same format as a member's, and the timeline that is being archived. */
+  at(nowMs: number): ApiReadiness & { readonly timeline?: TimelineStatus } {
     const isArchiving = nowMs - this.#progressAtMs < PROGRESS_WITHIN_MS;
     const checks = [...this.#problems].map(([name, problem]) => {
       const message = problem ?? (name === 'log' && !isArchiving ? 'no archiving progress in the last 30 s' : null);
       return message === null ? { name, ok: true } : { name, ok: false, message };
     });
-    return { ready: checks.every(({ ok }) => ok), checks };
+    return {
+      ready: checks.every(({ ok }) => ok),
+      checks,
+      ...(this.#timeline === null ? {} : { timeline: this.#timeline }),
+    };
   }
 }
 

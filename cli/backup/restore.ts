@@ -1,20 +1,22 @@
 /** `quorate backup restore` */
+
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { restore as restoreTo } from '../../backup/log/restore.ts';
 import { serveSnapshot } from '../../backup/snapshots/snapshot-server.ts';
+import { selectTimeline } from '../../backup/timelines/select.ts';
 import { createAtomically } from '../atomic-files.ts';
 import { readToken } from '../connection.ts';
 import { interruption } from '../interruption.ts';
 import type { Moment } from '../moment.ts';
 import { printJson, printLines } from '../output.ts';
 import { UserError } from '../user-error.ts';
-import { onlyCatalog, warn } from './catalogs.ts';
-import type { StoredOptions } from './options.ts';
+import { timelinesOf } from './catalogs.ts';
+import type { TimelineOptions } from './options.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
-export type RestoreOptions = StoredOptions & {
+export type RestoreOptions = TimelineOptions & {
   to: Moment | 'latest';
   out: string;
   serve?: number;
@@ -34,8 +36,9 @@ type Restored = {
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { out } = options;
   if (existsSync(out)) throw new UserError(`${out} already exists: remove it, or choose another --out`);
-  const catalog = await onlyCatalog(options);
-  const records = await catalog.records(warn);
+  const timelines = await timelinesOf(options);
+  const { catalog, records } = selectTimeline(timelines, options);
+  const live = timelines.at(-1)!.catalog.timeline;
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
   const { record, revision, isTarget, writtenAt } = await createAtomically(out, async (file) => {
     const restored = await inScratchDirectory((scratchDirectory) =>
@@ -50,11 +53,12 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     }
     return restored;
   });
-  const { id, taken_at } = record;
-  if (options.json) printJson({ file: out, id, revision, taken_at, written_at: writtenAt });
+  const { id, taken_at, timeline } = record;
+  if (options.json) printJson({ file: out, id, revision, taken_at, written_at: writtenAt, timeline });
   else {
     printLines([
       `${out} contains revision ${revision}${writtenAt === null ? '' : `, as of ${writtenAt.toISOString()}`}`,
+      ...(timeline === live ? [] : [`this state is from timeline ${timeline}; the live timeline is ${live}`]),
       ...(isTarget ? [] : [notTarget(options.to)]),
       `create a new cluster from it with: quorate snapshot restore ${out} --data-dir DIR`,
     ]);

@@ -1,20 +1,21 @@
 /** `quorate backup verify` */
+
 import { join } from 'node:path';
 import { newestUpTo, withId } from '../../backup/catalog/choose.ts';
 import { verifyReplay } from '../../backup/log/verify-replay.ts';
 import { readBack } from '../../backup/snapshots/read-back.ts';
 import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
+import { selectTimeline } from '../../backup/timelines/select.ts';
 import { printJson, printLines } from '../output.ts';
-import { onlyCatalog, warn } from './catalogs.ts';
-import type { StoredOptions } from './options.ts';
+import { timelinesOf } from './catalogs.ts';
+import type { TimelineOptions } from './options.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
-export type VerifyOptions = StoredOptions & { replay?: true };
+export type VerifyOptions = TimelineOptions & { replay?: true };
 
 /** @param id the ID of the backup to verify; undefined for the newest backup */
 export async function verify(id: string | undefined, options: VerifyOptions): Promise<void> {
-  const catalog = await onlyCatalog(options);
-  const records = await catalog.records(warn);
+  const { catalog, records } = selectTimeline(await timelinesOf(options), { ...options, id });
   const record = id === undefined ? newestUpTo(records) : withId(records, id);
   const { snapshot, earlier } = await inScratchDirectory(async (directory) => {
     const { snapshot, keysHash } = await readBack(readBackup(catalog, record), join(directory, 'store'));

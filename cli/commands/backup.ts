@@ -9,6 +9,12 @@ import type { VerifyOptions } from '../backup/verify.ts';
 import { type Moment, parseMoment, parseSince } from '../moment.ts';
 import { parsePositive } from '../values.ts';
 
+const TIMELINE = [
+  '--timeline <N>',
+  'timeline to read, as shown by quorate backup list (default: the live timeline)',
+  parsePositive,
+] as const;
+
 export function define(command: Command): void {
   command.addHelpText(
     'after',
@@ -61,6 +67,7 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
         '--replay',
         'also verify the archived log: replay it onto the previous backup, which must reproduce this backup',
       )
+      .option(...TIMELINE)
       .option(...KEY_FILE)
       .action(async (id: string | undefined, options: VerifyOptions) =>
         (await import('../backup/verify.ts')).verify(id, options),
@@ -82,6 +89,7 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
       .argument('<KEY>')
       .option('--prefix', 'include all keys that start with KEY')
       .option('--since <TIME>', 'start time: 2026-12-01, 14:05 (today), or 2026-12-18T14:05:00Z', parseSince)
+      .option(...TIMELINE)
       .option(...KEY_FILE)
       .addHelpText(
         'after',
@@ -101,6 +109,7 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
         'latest',
       )
       .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist, unless you use --serve')
+      .option(...TIMELINE)
       .option(...KEY_FILE)
       .option(
         '--serve <PORT>',

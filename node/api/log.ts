@@ -1,5 +1,7 @@
 /** `GET /v1/log`: streams committed log entries, for continuous archiving. */
+
 import { apiHeaders } from '../../client/types.ts';
+import { encodeLineage } from '../store/codec/lineage-codec.ts';
 import { sendBytes } from './byte-stream.ts';
 import { ClientGone, invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
@@ -36,6 +38,8 @@ export async function log(exchange: Exchange): Promise<void> {
       'nosniff',
       apiHeaders.clusterId,
       exchange.member.position().clusterId,
+      apiHeaders.lineage,
+      encodeLineage(exchange.member.lineage()),
     ]);
     if (request.method === 'HEAD') response.end();
     else await sendBytes(response, pieces, ended.signal, api.limits.maxStallMs);

@@ -12,6 +12,7 @@ import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
 import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
+import type { Lineage } from '../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
@@ -433,6 +434,10 @@ export class LocalMember implements Member {
   async openSnapshot(): Promise<SnapshotSource> {
     if (!this.#serving().hasCaughtUp) await this.caughtUp(CATCHING_UP);
     return this.#serving().state.openSnapshot(BACKUP_FORMAT);
+  }
+
+  lineage(): Lineage {
+    return this.#serving().state.store.lineage;
   }
 
   async readLog(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {

@@ -8,6 +8,7 @@ import type { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import type { AuthState } from '../store/auth/state.ts';
+import type { Lineage } from '../store/lineage.ts';
 import type { EncodeItems, EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
@@ -181,6 +182,8 @@ export interface Member {
   quorumHash(revision: number): Promise<string>;
   /** Opens a consistent snapshot for a backup. The caller must close it. */
   openSnapshot(): Promise<SnapshotSource>;
+  /** Identifies the history of the applied state. */
+  lineage(): Lineage;
   /**
    * Streams the committed entries from an index on, encoded by storage/log/chunk-codec.ts. The stream follows the
    * reader's pace until this member stops or the signal is aborted. It fails with `entries_gone`, at the start or

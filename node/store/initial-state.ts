@@ -13,6 +13,7 @@ import { renewAllLeases } from './leases/stored-leases.ts';
 import { putReplication } from './replication/rows.ts';
 import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
 import { amongMembers, putAlarm } from './rows/alarms.ts';
+import { LINEAGE_ROW } from './rows/lineage-row.ts';
 import { type Applied, type Cluster, putApplied, putCluster, readMeta } from './rows/meta.ts';
 import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
@@ -91,6 +92,7 @@ export async function restoredRows(
   return [
     putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
+    { kind: 'Delete', key: LINEAGE_ROW },
     putCluster({ clusterId, format: formatFor(membership, cluster.format), membership }),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),

@@ -19,6 +19,7 @@ import { executeEntry } from './execute/execute.ts';
 import { readTxn } from './execute/execute-txn.ts';
 import { RESULT_LIMITS } from './execute/idempotency.ts';
 import { loadLeases } from './leases/stored-leases.ts';
+import { type Lineage, LineageRecorder } from './lineage.ts';
 import { Mutex } from './mutex.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
 import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
@@ -37,6 +38,7 @@ import { BlockSplitter } from './rows/block-splitter.ts';
 import { Compaction, type CompactionChecksum, readCompactionProgress } from './rows/compaction.ts';
 import { History } from './rows/history.ts';
 import type { BlockSizes } from './rows/key-blocks.ts';
+import { LINEAGE_ROW, lineageInRow, putLineage } from './rows/lineage-row.ts';
 import { type Applied, type Meta, readMeta } from './rows/meta.ts';
 import { prefetch, prefetchCommand } from './rows/prefetch.ts';
 import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
@@ -140,12 +142,14 @@ export class Store {
   readonly #tombstones: RangeTombstones;
   readonly #hub: WatchHub;
   readonly #options: StoreOptions;
+  readonly #lineage: LineageRecorder;
   #meta: Meta;
   #isApplying = false;
 
   private constructor(
     engine: Engine,
     meta: Meta,
+    lineage: LineageRecorder,
     leases: Map<LeaseId, Lease>,
     writeBuffer: WriteBuffer,
     storedBlocks: StoredBlocks,
@@ -157,6 +161,7 @@ export class Store {
     this.#options = options;
     this.#engine = engine;
     this.#meta = meta;
+    this.#lineage = lineage;
     this.usage = new PrefixUsage(meta.limits, meta.applied.timeMs);
     this.#leases = leases;
     this.#writeBuffer = writeBuffer;
@@ -195,11 +200,16 @@ export class Store {
     );
     const writes = new Mutex();
     const storedBlocks = await StoredBlocks.open(engine, meta.applied, options.blockSizes);
-    const writeBuffer = new WriteBuffer(engine, writes, meta.applied, (applied) => storedBlocks.operations(applied));
+    const { clusterId } = meta.cluster;
+    const lineage = new LineageRecorder(lineageInRow(await engine.get(LINEAGE_ROW), clusterId, meta.applied.index));
+    const writeBuffer = new WriteBuffer(engine, writes, meta.applied, (applied) => [
+      ...storedBlocks.operations(applied),
+      putLineage(clusterId, lineage.lineage),
+    ]);
     const size = options.tracksSize === true ? new RetainedSize(engine, meta.applied.revision) : null;
     const compaction = new Compaction(engine, writeBuffer.reader, writes, await readCompactionProgress(engine), size);
     const tombstones = await RangeTombstones.load(engine, writeBuffer);
-    return new Store(engine, meta, leases, writeBuffer, storedBlocks, tombstones, compaction, size, options);
+    return new Store(engine, meta, lineage, leases, writeBuffer, storedBlocks, tombstones, compaction, size, options);
   }
 
   get appliedIndex(): number {
@@ -208,6 +218,10 @@ export class Store {
 
   get appliedTerm(): number {
     return this.#meta.applied.term;
+  }
+
+  get lineage(): Lineage {
+    return this.#lineage.lineage;
   }
 
   get revision(): number {
@@ -319,6 +333,7 @@ export class Store {
       const { cluster, auth, corrupt, overQuota, replication, noted, limits } = draft;
       if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
       this.#meta = { applied, cluster, auth, corrupt, overQuota, replication, noted, limits };
+      for (let at = 0; at < results.length; at++) this.#lineage.add(entries[at]!);
       blocks.change(draft.events);
       this.#size?.applied(draft.events);
       const isLarge = draft.tombstoned.length > 0 || draft.prewrittenDeletes !== null;

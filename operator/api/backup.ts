@@ -84,6 +84,7 @@ export const raftBackupStatus = z.object({
     .string()
     .optional()
     .describe('ID of the cluster that was backed up. Also the name of its directory at the destination.'),
+  timeline: z.int().min(1).optional().describe('Timeline of the backup.'),
   revision: z.int().min(0).optional().describe('Store revision of the backup.'),
   takenAt: time.optional().describe("Time of the backup's snapshot (RFC 3339)."),
   storedBytes: z.int().min(0).optional().describe('Size of the backup at its destination, in bytes.'),

@@ -58,6 +58,8 @@ export const annotations = {
   snapshot: 'quorate.dev/snapshot',
   /** On RaftBackups: their scheduled time. */
   backupDue: 'quorate.dev/backup-due',
+  /** On finished RaftBackups: their result. See backup-result.ts. */
+  backupResult: 'quorate.dev/backup-result',
   /** On pod templates and pods: the time of the last `kubectl rollout restart`. */
   kubectlRestartedAt: 'kubectl.kubernetes.io/restartedAt',
   /** On pods: the value of `spec.restartedAt`. A change to that field makes the pods outdated. */

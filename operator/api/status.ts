@@ -80,6 +80,13 @@ const backupStatus = z.object({
     .describe(
       'Start of the point-in-time recovery window (RFC 3339). Any revision between this time and restorableUntil can be restored; before it, only individual backups.',
     ),
+  timeline: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(
+      "Timeline that receives the backups and the log. It changes after the cluster's volumes are rolled back.",
+    ),
   lastProved: z
     .object({
       name: z.string().describe('Name of the RaftBackup.'),

@@ -5,6 +5,7 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import type { BackupJob, BackupRun } from '../observe/types.ts';
 import { clusterOf } from '../status/testing/healthy.ts';
 import { type BackupPlan, decideBackups, decideOrphans } from './decide-backups.ts';
+import { isOver } from './run-status.ts';
 
 const at = (time: string): number => Date.parse(`2026-03-${time}Z`);
 const nowMs = at('10T12:00:00');
@@ -19,6 +20,8 @@ const runOf = (name: string, change: Partial<BackupRun> = {}): BackupRun => ({
   isOwned: true,
   isTerminating: false,
   status: {},
+  result: isOver(change.status ?? {}) ? change.status! : null,
+  isRestored: false,
   job: null,
   refused: null,
   ...change,
@@ -251,4 +254,34 @@ test('an invalid schedule or one that never fires creates no backup', () => {
   for (const schedule of ['0 3 31 2 *', '0 3 * * XYZ']) {
     assert.deepEqual(kinds(decide([], nowMs, { backup: { ...backup, schedule } })), []);
   }
+});
+
+test('the result of a finished run is recorded, also if an earlier release ran it', () => {
+  assert.deepEqual(kinds(decide([runOf('a', { ...proved(nowMs), result: null })])), ['RecordResult a']);
+});
+
+test('a restored run gets its status back, does not run again, and does not count as the latest backup', () => {
+  const saved = runOf('a', proved(nowMs - 60_000));
+  const plan = decide([{ ...saved, status: {}, isRestored: true }]);
+  assert.deepEqual(kinds(plan), ['UpdateStatus a', 'Schedule db-20260310-1200']);
+  assert.partialDeepStrictEqual(plan.steps[0], { status: saved.status, event: null });
+  assert.deepEqual(plan.summary, {});
+});
+
+test('of the runs that were restored without a result, only the last scheduled one runs', () => {
+  const scheduled = ['08', '09', '10'].map((day) => runOf(day, { dueMs: at(`${day}T03:00:00`) }));
+  const plan = decide([runOf('manual', { dueMs: null, isRestored: true }), ...scheduled]);
+  assert.deepEqual(kinds(plan), ['UpdateStatus manual', 'UpdateStatus 08', 'UpdateStatus 09', 'Start 10']);
+  assert.ok(plan.steps.every((step) => step.kind !== 'UpdateStatus' || isOver(step.status)));
+});
+
+test('a run reports that its backup was pruned, and the last scheduled run is kept for its time', () => {
+  const manual = (name: string): BackupRun => {
+    const status = { ...proved(nowMs).status, oldestTakenAt: new Date(nowMs).toISOString() };
+    return runOf(name, { dueMs: null, status });
+  };
+  const plan = decide([runOf('scheduled', proved(nowMs - 60_000)), manual('a'), manual('b')]);
+  assert.deepEqual(kinds(plan), ['UpdateStatus scheduled']);
+  const conditions = [{ message: 'The backup was verified, but is no longer at the destination.' }];
+  assert.partialDeepStrictEqual(plan.steps[0], { status: { conditions }, event: null });
 });

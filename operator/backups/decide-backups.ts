@@ -11,7 +11,7 @@ import { nextTime } from '../api/schedule.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
-import { type EvaluatedRun, isOver, nextStatus } from './run-status.ts';
+import { type EvaluatedRun, isOver, nextStatus, notingRemoval, oldestFirst } from './run-status.ts';
 import { summaryOf } from './summary.ts';
 
 export type BackupStep =
@@ -20,6 +20,8 @@ export type BackupStep =
   /** Creates the Job of a run. */
   | { readonly kind: 'Start'; readonly run: BackupRun }
   | BackupEvent
+  /** Copies the status of a finished run to an annotation, which survives a restore of the object. */
+  | { readonly kind: 'RecordResult'; readonly run: BackupRun }
   /** Deletes the Job of a finished run if the Job never started or a sidecar keeps its pod running. */
   | { readonly kind: 'GiveUp'; readonly run: BackupRun }
   /** Deletes the RaftBackup of a finished run. The stored backup is not affected. */
@@ -51,19 +53,28 @@ const LONGEST_WAIT_MS = 60_000;
 /** @param runs the runs that refer to this RaftCluster */
 export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], nowMs: number): BackupPlan {
   const blocker = blockerOf(cluster);
-  const updated = runs
-    .filter(({ isTerminating }) => !isTerminating)
-    .map((run) => ({ ...run, next: nextStatus(run, blocker, nowMs) }));
+  const updated = evaluate(runs, blocker, nowMs);
+  // Restored runs say nothing about the present: their backups may have been pruned, and the data rolled back.
+  const current = updated.filter(({ isRestored }) => !isRestored);
   const open = updated.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
   const isBusy = open.some(({ job }) => job !== null);
   const next = blocker === null && !isBusy ? open.find((run) => mayStart(run, nowMs)) : undefined;
-  const dueMs = blocker === null ? dueTimeMs(cluster, runs, nowMs) : null;
-  const isDue = dueMs !== null && dueMs <= nowMs && open.every((run) => run.dueMs === null);
+  const dueMs =
+    blocker === null
+      ? dueTimeMs(
+          cluster,
+          runs.filter(({ isRestored }) => !isRestored),
+          nowMs,
+        )
+      : null;
+  const isDue =
+    dueMs !== null &&
+    dueMs <= nowMs &&
+    open.every((run) => run.dueMs === null) &&
+    !runs.some(({ name }) => name === nameOf(cluster, dueMs));
   const steps: BackupStep[] = [
     ...updated.flatMap((run): BackupStep[] => [
-      ...(isSame(run.status, run.next) || run === next
-        ? []
-        : [{ kind: 'UpdateStatus' as const, run, status: run.next, event: eventOf(run.name, run.next) }]),
+      ...(run === next ? [] : statusSteps(run)),
       ...(isOver(run.next) && run.job?.isActive ? [{ kind: 'GiveUp' as const, run }] : []),
     ]),
     ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next }]),
@@ -72,11 +83,33 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
   ];
   return {
     steps,
-    summary: cluster.spec.backup === undefined ? undefined : summaryOf(updated, cluster.status.backup ?? {}, nowMs),
+    summary: cluster.spec.backup === undefined ? undefined : summaryOf(current, cluster.status.backup ?? {}, nowMs),
     againAfterMs: open.some(({ job, refused }) => job !== null || refused !== null)
       ? RUNNING_MS
       : Math.min(Math.max((dueMs ?? nowMs + LONGEST_WAIT_MS) - nowMs, 1000), LONGEST_WAIT_MS),
   };
+}
+
+function evaluate(runs: readonly BackupRun[], blocker: string | null, nowMs: number): readonly EvaluatedRun[] {
+  const lastDueMs = Math.max(...runs.flatMap(({ dueMs }) => (dueMs !== null && dueMs <= nowMs ? [dueMs] : [])));
+  const evaluated = runs
+    .filter(({ isTerminating }) => !isTerminating)
+    .map((run) => {
+      // A run is scheduled only after the previous one has finished. An unfinished earlier run has lost its status.
+      const hasLostStatus = run.dueMs !== null && run.dueMs < lastDueMs && run.job === null && !isOver(run.status);
+      const known = { ...run, isRestored: run.isRestored || hasLostStatus };
+      return { ...known, next: nextStatus(known, blocker, nowMs) };
+    });
+  const latest = evaluated.toSorted(oldestFirst).findLast(({ next }) => next.id !== undefined)?.next;
+  return evaluated.map((run) => ({ ...run, next: notingRemoval(run.next, latest) }));
+}
+
+function statusSteps(run: EvaluatedRun): BackupStep[] {
+  const { name, status, next, result, isRestored } = run;
+  if (isSame(status, next)) return isOver(status) && result === null ? [{ kind: 'RecordResult', run }] : [];
+  return [
+    { kind: 'UpdateStatus', run, status: next, event: isRestored || isOver(status) ? null : eventOf(name, next) },
+  ];
 }
 
 /**
@@ -153,8 +186,12 @@ const FAILED_KEPT = 5;
 /** Finished scheduled runs whose backups no longer exist. Runs that users created are never deleted. */
 function expiredRuns(runs: readonly EvaluatedRun[], { spec }: RaftCluster): readonly BackupRun[] {
   if (spec.paused || spec.backup === undefined) return [];
-  const over = runs.filter(({ next }) => isOver(next)).sort((a, b) => b.createdMs - a.createdMs);
+  const over = runs.filter(({ next }) => isOver(next)).sort((a, b) => oldestFirst(b, a));
+  // The last scheduled run determines the next scheduled time.
+  const last = over.find(({ dueMs }) => dueMs !== null);
   const proved = over.filter(({ next }) => next.id !== undefined);
   const failed = over.filter(({ next }) => next.id === undefined);
-  return [...proved.slice(spec.backup.keep), ...failed.slice(FAILED_KEPT)].filter(({ dueMs }) => dueMs !== null);
+  return [...proved.slice(spec.backup.keep), ...failed.slice(FAILED_KEPT)].filter(
+    (run) => run.dueMs !== null && run !== last,
+  );
 }

@@ -18,10 +18,11 @@ type Reason = 'Waiting' | 'Running' | 'Proved' | 'Failed';
  * @param blocker the reason why no backup of the run's RaftCluster can start; null if one can
  */
 export function nextStatus(
-  { status, job, refused }: BackupRun,
+  { status, result, isRestored, job, refused }: BackupRun,
   blocker: string | null,
   nowMs: number,
 ): RaftBackupStatus {
+  if (result !== null) return result;
   if (isOver(status)) return status;
   const say = (reason: Reason, message: string, more: Partial<RaftBackupStatus> = {}): RaftBackupStatus => {
     const is = reason === 'Proved' ? 'True' : 'False';
@@ -33,6 +34,7 @@ export function nextStatus(
     };
   };
   if (job === null) {
+    if (isRestored) return say('Failed', 'this RaftBackup was restored without its result, and does not run again');
     if (refused === null || blocker !== null) return say('Waiting', blocker ?? 'queued: backups run one at a time');
     const cannotStart = refused.isNameTaken || nowMs - refused.sinceMs > START_LIMIT_MS;
     return say(cannotStart ? 'Failed' : 'Waiting', `the Job cannot be created: ${refused.words}`);
@@ -61,6 +63,7 @@ export function nextStatus(
     return say('Proved', remarks.join('; '), {
       id: backup.id,
       clusterID: backup.cluster_id,
+      ...(backup.timeline === undefined ? {} : { timeline: backup.timeline }),
       revision: backup.revision,
       takenAt: backup.taken_at,
       storedBytes: backup.stored_bytes,
@@ -87,7 +90,21 @@ export function problemOf(
   return terminationMessage === null ? null : `retrying after: ${terminationMessage}`;
 }
 
+/** Reports that a run's backup is gone, if the latest run found no backup as old as it. */
+export function notingRemoval(status: RaftBackupStatus, latest: RaftBackupStatus | undefined): RaftBackupStatus {
+  const { takenAt, clusterID, conditions = [] } = status;
+  if (takenAt === undefined || clusterID !== latest?.clusterID || takenAt >= (latest?.oldestTakenAt ?? ''))
+    return status;
+  const message = 'The backup was verified, but is no longer at the destination.';
+  return { ...status, conditions: conditions.map((condition) => ({ ...condition, message })) };
+}
+
 /** Whether a run has succeeded or failed. */
 export function isOver(status: RaftBackupStatus): boolean {
   return ['Proved', 'Failed'].includes(status.conditions?.[0]?.reason ?? '');
+}
+
+/** Orders runs by creation time. Objects that were restored together can have the same one. */
+export function oldestFirst(a: BackupRun, b: BackupRun): number {
+  return a.createdMs - b.createdMs || (a.dueMs === null || b.dueMs === null ? 0 : a.dueMs - b.dueMs);
 }

@@ -4,7 +4,7 @@
  */
 import type { BackupStatus } from '../api/types.ts';
 import type { BackupRun } from '../observe/types.ts';
-import { type EvaluatedRun, isOver, problemOf } from './run-status.ts';
+import { type EvaluatedRun, isOver, oldestFirst, problemOf } from './run-status.ts';
 
 /**
  * How long a run may have a problem before the RaftCluster reports it. Brief problems, such as a new claim that is not
@@ -15,13 +15,17 @@ const TIMEOUT_MS = 60_000;
 /** @param before the previous summary. It is returned unchanged if no RaftBackup exists. */
 export function summaryOf(runs: readonly EvaluatedRun[], before: BackupStatus, nowMs: number): BackupStatus {
   if (runs.length === 0) return before;
-  const oldestFirst = runs.toSorted((a, b) => a.createdMs - b.createdMs);
-  const last = oldestFirst.findLast((run) => isOver(run.next) || isStuck(run, nowMs));
-  const proved = oldestFirst.findLast(({ next }) => next.id !== undefined);
+  const sorted = runs.toSorted(oldestFirst);
+  const last = sorted.findLast((run) => isOver(run.next) || isStuck(run, nowMs));
+  const proved = sorted.findLast(({ next }) => next.id !== undefined);
   const { failure: _, ...kept } = before;
   return {
     ...kept,
     ...(proved === undefined ? {} : provedIn(proved)),
+    // Take the timeline from each backup only once, because the log archiver may report a later fork.
+    ...(proved?.next.timeline === undefined || proved.next.takenAt === before.lastProved?.takenAt
+      ? {}
+      : { timeline: proved.next.timeline }),
     ...(last === undefined || last.next.id !== undefined
       ? {}
       : { failure: { name: last.name, message: last.next.conditions?.[0]?.message ?? '' } }),

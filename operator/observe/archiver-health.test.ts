@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { archiverProblem } from './archiver-health.ts';
+import { archiverHealth } from './archiver-health.ts';
 
 const answering = (body: string) => async (url: string) => {
   assert.equal(url, 'http://[fd00::7]:8080/readyz');
@@ -13,10 +13,10 @@ test("the archiver's own message explains why the log is not being archived", as
     { name: 'backup', ok: false, message: 'connect ECONNREFUSED' },
   ];
   const answer = JSON.stringify({ ready: false, checks });
-  assert.equal(await archiverProblem('fd00::7', 8080, answering(answer)), 'connect ECONNREFUSED');
+  assert.equal((await archiverHealth('fd00::7', 8080, answering(answer)))?.problem, 'connect ECONNREFUSED');
 });
 
 test('an archiver that gives no reason or no response causes no error', async () => {
-  assert.equal(await archiverProblem('fd00::7', 8080, answering('')), null);
-  assert.equal(await archiverProblem('10.0.0.7', 8080, () => Promise.reject(new Error('no route'))), null);
+  assert.equal(await archiverHealth('fd00::7', 8080, answering('')), null);
+  assert.equal(await archiverHealth('10.0.0.7', 8080, () => Promise.reject(new Error('no route'))), null);
 });

@@ -5,6 +5,7 @@ const schema = z.object({
   backup: z.object({
     id: z.string(),
     cluster_id: z.string(),
+    timeline: z.number().optional(),
     revision: z.number(),
     taken_at: z.string(),
     stored_bytes: z.number(),

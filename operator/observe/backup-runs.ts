@@ -1,6 +1,7 @@
 /** Reads RaftBackups and the progress of their Jobs. */
 
 import { backupKindName, backupPlural, type RaftBackupStatus } from '../api/backup.ts';
+import { parseBackupResult } from '../api/backup-result.ts';
 import { annotations, commandContainer } from '../api/names.ts';
 import { apiVersion } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
@@ -21,6 +22,9 @@ export const raftBackupKind: Kind<RaftBackupObject> = {
   namespaced: true,
 };
 
+/** Velero labels every object that it restores, including RaftBackups that were saved without a result. */
+const VELERO_LABEL = 'velero.io/restore-name';
+
 /** @param pods the Job's pods */
 export function backupRun(
   { metadata, status = {} }: Stored<RaftBackupObject>,
@@ -30,15 +34,20 @@ export function backupRun(
 ): BackupRun {
   const { name, uid, resourceVersion, creationTimestamp = '', deletionTimestamp } = metadata;
   const due = metadata.annotations?.[annotations.backupDue];
+  const result = parseBackupResult(metadata.annotations?.[annotations.backupResult], name);
   return {
     name,
     uid,
     resourceVersion,
-    createdMs: Date.parse(creationTimestamp),
+    createdMs: result?.createdMs ?? Date.parse(creationTimestamp),
     dueMs: due === undefined ? null : Date.parse(due),
     isOwned: controllerOf(metadata) !== undefined,
     isTerminating: deletionTimestamp !== undefined,
     status,
+    result: result?.status ?? null,
+    // A scheduled run may have inherited the label from its RaftCluster.
+    isRestored:
+      (result !== null && result.uid !== uid) || (due === undefined && VELERO_LABEL in (metadata.labels ?? {})),
     job: job === null ? null : backupJob(job, pods),
     refused,
   };

@@ -291,6 +291,10 @@ export type BackupRun = {
   readonly isOwned: boolean;
   readonly isTerminating: boolean;
   readonly status: RaftBackupStatus;
+  /** The final status, as recorded in an annotation; null if there is none. */
+  readonly result: RaftBackupStatus | null;
+  /** Whether the object was created again from a saved copy. */
+  readonly isRestored: boolean;
   readonly job: BackupJob | null;
   /** Set if the API server refused to create the Job. */
   readonly refused: RefusedJob | null;

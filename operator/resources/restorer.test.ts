@@ -26,6 +26,7 @@ test('the restore command reflects the spec', () => {
     '--token-file=/etc/quorate/admin/token',
   ]);
   assert.ok(argsOf({ destination, revision: 4711 }).includes('--to=4711'));
+  assert.ok(argsOf({ destination, timeline: 2 }).includes('--timeline=2'));
   assert.ok(argsOf({ destination }).includes('--to=latest'));
 });
 

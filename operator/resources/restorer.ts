@@ -27,6 +27,7 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     args: [
       ...['backup', 'restore', `--from=${location.address}`, ...location.storeArguments, ...location.keyArguments],
       ...(archive.clusterId === undefined ? [] : [`--cluster-id=${archive.clusterId}`]),
+      ...(archive.timeline === undefined ? [] : [`--timeline=${archive.timeline}`]),
       `--to=${targetOf(archive)}`,
       `--out=${restoreDirectory}/restored`,
       // Use the peer port, so that any policy that allows peer traffic also allows fetching the snapshot.

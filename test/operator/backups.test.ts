@@ -230,3 +230,26 @@ test('an unrelated Job with the name of a RaftBackup fails only that backup, wit
   const message = world.backups()[0]?.status?.conditions?.[0]?.message;
   assert.match(message ?? '', /Job nightly exists but does not belong to this RaftBackup: delete it/);
 });
+
+test('RaftBackups that are restored without UID and status do not run again', async () => {
+  const original = new World();
+  const { apiVersion, kind } = raftBackupKind;
+  const spec = { clusterName: NAME };
+  original.store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name: 'manual' }, spec });
+  await original.settle();
+  const restored = new World();
+  restored.nowMs = 5 * MINUTE_MS;
+  for (const { metadata } of original.backups().toReversed()) {
+    const { name = '', annotations = {} } = metadata!;
+    restored.store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name, annotations }, spec });
+  }
+  await restored.settle();
+  assert.deepEqual(
+    restored.store.list('Job').map(({ metadata }) => metadata.name),
+    [`${NAME}-20260310-1205`],
+  );
+  assert.deepEqual(
+    restored.backups().map(({ status }) => status?.conditions?.[0]?.reason),
+    ['Proved', 'Proved', 'Proved'],
+  );
+});

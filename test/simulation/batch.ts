@@ -8,6 +8,7 @@ import type { Outcome } from './serve-seeds.ts';
 const workers = {
   Members: 'test/simulation/worker.ts',
   Operator: 'test/operator/simulation/worker.ts',
+  Backups: 'test/backups/worker.ts',
   Standby: 'test/standby/worker.ts',
 } as const;
 export type Subject = keyof typeof workers;

@@ -1,8 +1,10 @@
 /** `npm run sim`: runs many seeds, or one of them with its trace (sim-arguments.ts). */
+
 import { writeSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { simulateBackups } from '../backups/simulate.ts';
 import { SimulationFailure, simulate as simulateOperator } from '../operator/simulation/run.ts';
-import { simulateStandby } from '../standby/simulate.ts';
+import { type StandbyRun, simulateStandby } from '../standby/simulate.ts';
 import { runBatch, type Subject } from './batch.ts';
 import { replayCommand } from './replay-command.ts';
 import { readSimArguments, type SimArguments, usage } from './sim-arguments.ts';
@@ -12,7 +14,8 @@ const asked = read();
 if (asked === null) process.exitCode = 2;
 else if (asked.kind === 'Many') await many(asked.subject, asked.from, asked.count);
 else if (asked.subject === 'Operator') await singleOfOperator(Number(asked.seed), asked.withTrace);
-else if (asked.subject === 'Standby') await singleOfStandby(asked.seed, asked.withTrace);
+else if (asked.subject === 'Standby') print(await simulateStandby(asked.seed), asked.seed, asked.withTrace);
+else if (asked.subject === 'Backups') print(await simulateBackups(asked.seed), asked.seed, asked.withTrace);
 else await single(asked.seed, asked.withTrace);
 
 /** Parses the arguments. If they are invalid, prints the error and returns null. */
@@ -52,8 +55,7 @@ async function singleOfOperator(seed: number, withTrace: boolean): Promise<void>
   if (failure !== null) process.exitCode = 1;
 }
 
-async function singleOfStandby(seed: string, withTrace: boolean): Promise<void> {
-  const { failure, trace } = await simulateStandby(seed);
+function print({ failure, trace }: StandbyRun, seed: string, withTrace: boolean): void {
   if (withTrace || failure !== null) console.log(trace.slice(withTrace ? 0 : -80).join('\n'));
   console.log(`seed ${seed}: ${failure ?? 'no invariant was violated'}`);
   if (failure !== null) process.exitCode = 1;

@@ -5,7 +5,8 @@ import type { Subject } from './batch.ts';
 export const usage = `npm run sim -- --seeds 10000 [--from 1]    runs many seeds, and prints a replay command for each failure
 npm run sim -- --seed 17 [--trace]         runs one seed; --trace prints every event
 Add --operator to simulate the Kubernetes operator instead of the members.
-Add --standby to simulate two clusters and quorate follow.`;
+Add --standby to simulate two clusters and quorate follow.
+Add --backups to simulate backups and log archiving.`;
 
 export type SimArguments =
   | { readonly kind: 'Many'; readonly subject: Subject; readonly from: number; readonly count: number }
@@ -18,15 +19,17 @@ export function readSimArguments(args: readonly string[]): SimArguments {
     options: {
       operator: { type: 'boolean' },
       standby: { type: 'boolean' },
+      backups: { type: 'boolean' },
       seeds: { type: 'string' },
       from: { type: 'string' },
       seed: { type: 'string' },
       trace: { type: 'boolean' },
     },
   });
-  const { operator, standby, seeds, from, seed, trace } = values;
+  const { operator, standby, backups, seeds, from, seed, trace } = values;
   if (operator && standby) throw new Error('--operator cannot be combined with --standby');
-  const subject = operator ? 'Operator' : standby ? 'Standby' : 'Members';
+  if (backups && (operator || standby)) throw new Error('--backups cannot be combined with --operator or --standby');
+  const subject = operator ? 'Operator' : standby ? 'Standby' : backups ? 'Backups' : 'Members';
   if (seed !== undefined) {
     if (seed === '') throw new Error('--seed is empty; it must be the name of a seed');
     if (seeds !== undefined || from !== undefined) throw new Error('--seed cannot be combined with --seeds or --from');

@@ -130,6 +130,18 @@ test('a restored etcd that wrote the same key at the same revision again has div
     assert.match(await scene.errorOf(commands.allowRecopy(a, b)), /replication state is Diverged/);
   }));
 
+test('a restored source that repeats its most recent writes has diverged', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    const repeated = Array.from({ length: RECENT_REVISIONS + 1 }, (_, at) => `script/${at}`);
+    const backup = await a.backUp();
+    await scene.put(a, 'lost', ...repeated);
+    await scene.sync(a, b);
+    await a.restart(backup);
+    await scene.put(a, 'new', ...repeated, 'new2');
+    assert.match(await scene.errorOf(commands.follow(a, b, 'Follow')), /has diverged.*key "new"/);
+  }));
+
 test('a restored etcd whose only new writes are deletes has diverged', () =>
   scenario('Etcd', async (scene) => {
     const { a, b, commands } = scene;

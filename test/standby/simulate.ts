@@ -44,6 +44,7 @@ class Scenario {
   readonly #commands: Commands;
   readonly #workload: Workload;
   #backup: Backup | null = null;
+  #standbyVolumes: Backup | null = null;
 
   constructor(world: World) {
     const kind = world.random.pick(['Etcd', 'Quorate'] as const);
@@ -76,6 +77,7 @@ class Scenario {
     world.faultChance = random.pick([0, 0.01, 0.04]);
     if (!b.isUpgraded) await this.#followBeforeUpgrade();
     else if (a.kind === 'Etcd' && random.chance(0.25)) await this.#restoreAfterFirstCopy();
+    else if (random.chance(0.1)) await this.#rerunScriptAfterRollback();
     await this.#injectFaults();
     await this.#heal();
     await this.#followRunbook();
@@ -106,6 +108,20 @@ class Scenario {
     await this.#workload.addRole(a);
   }
 
+  /** The recent writes of both histories are identical, down to their revisions. */
+  async #rerunScriptAfterRollback(): Promise<void> {
+    const [a, b] = [this.#a, this.#b];
+    const volumes = await a.backUp();
+    await this.#workload.runScript(a);
+    const run = this.#commands.follow(a, b, 'Follow');
+    while (run.error === undefined && b.state !== 'Following' && !asksForConsent(b)) await this.#world.sleep(5);
+    this.#commands.kill(run);
+    await a.restart(volumes);
+    this.#world.log(`A is rolled back to revision ${a.store.revision}, and the script runs again`);
+    this.#world.count('scripts that ran again after a rollback');
+    await this.#workload.runScript(a);
+  }
+
   async #injectFaults(): Promise<void> {
     const world = this.#world;
     const { random } = world;
@@ -117,6 +133,7 @@ class Scenario {
       [random.pick([0, 2]), () => this.#crash()],
       [random.pick([0, 3]), () => this.#workload.compact(random.pick([this.#a, this.#a, this.#b]))],
       [random.pick([0, 4]), () => this.#backUpOrRestore()],
+      [random.pick([0, 0, 4]), () => this.#saveOrRollBackStandby()],
       [random.pick([0, 1]), () => this.#useWrongAddress()],
       [random.pick([0, 2]), () => this.#consentIfAsked()],
     ];
@@ -200,12 +217,33 @@ class Scenario {
     world.scheduler.after(world.random.between(0, 5000), () => (site.isUp = true));
   }
 
-  /** Only an etcd is restored: a restored Quorate cluster has a new ID, like the unrelated cluster. */
+  /** Rolling back across a promotion is a decision to give up its writes, so it is not simulated. */
+  async #saveOrRollBackStandby(): Promise<void> {
+    const b = this.#b;
+    if (b.state !== 'Following' || !this.#hasOriginalRoles) return;
+    if (this.#standbyVolumes === null) {
+      this.#standbyVolumes = await b.backUp();
+      return;
+    }
+    // The manual requires this, because a rollback reuses the numbers of the sessions.
+    for (const run of this.#commands.running) this.#commands.kill(run);
+    await this.#world.sleep(MAX_DELAY_MS + 100);
+    if (!this.#hasOriginalRoles) return;
+    await b.restart(this.#standbyVolumes);
+    this.#world.log(`B is rolled back to revision ${b.store.revision}`);
+    this.#world.count('rollbacks of the standby');
+  }
+
+  get #hasOriginalRoles(): boolean {
+    return this.#a.state === 'Primary' && this.#a.isWritable && this.#b.state !== 'Promoted';
+  }
+
+  /** Restores an etcd, or replaces the volumes of a Quorate cluster with earlier ones. Both keep the cluster ID. */
   async #backUpOrRestore(): Promise<void> {
     const world = this.#world;
     const a = this.#a;
-    // A restore removes the alarm, so restoring a fenced etcd is a decision to write to it again.
-    if (a.kind !== 'Etcd' || a.alarms.size > 0 || this.#b.state === 'Promoted') return;
+    // A restore removes the fence, so restoring a fenced source is a decision to write to it again.
+    if (!this.#hasOriginalRoles) return;
     if (this.#backup === null || world.random.chance(0.3)) {
       this.#backup = await a.backUp();
       return;

@@ -5,6 +5,7 @@ import type { Site } from './site.ts';
 import type { World } from './world.ts';
 
 const KEYS = 24;
+const SCRIPT_KEYS = 8;
 
 export class Workload {
   readonly #world: World;
@@ -22,6 +23,12 @@ export class Workload {
     if (!isWritable && !site.isWritable && result.kind !== 'Failed') {
       this.#world.fail(`${site.name} accepted a write in state ${site.state}`);
     }
+  }
+
+  /** Writes one new key, and then the same keys and values as every time. */
+  async runScript(site: Site): Promise<void> {
+    await site.apply(put(`run${++this.#sequence}`, 'x'));
+    for (let at = 0; at < SCRIPT_KEYS; at += 1) await site.apply(put(`script${at}`, 'x'));
   }
 
   async addRole(site: Site): Promise<void> {

@@ -18,6 +18,7 @@ const core: Readonly<Record<string, readonly []>> = {
   'node/': [],
   'operator/': [],
   'tools/': [],
+  'test/backups/': [],
   'test/harness/': [],
   'test/operator/': [],
   'test/simulation/': [],
@@ -28,6 +29,7 @@ const core: Readonly<Record<string, readonly []>> = {
 
 const integration: Suite = {
   'backup/destination/s3/s3.test.ts': ['python'],
+  'test/backups/bugs/': [],
   'test/cli/': [],
   'test/cli/backup.test.ts': ['python'],
   'test/cli/forming.test.ts': ['ipv6'],

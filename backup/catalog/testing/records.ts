@@ -15,6 +15,7 @@ export function compared(given: Partial<BackupRecord> = {}): BackupRecord {
     stored_bytes: 50,
     stored_sha256: '0'.repeat(64),
     proof: { kind: 'compared', took_ms: 10 },
+    timeline: 1,
     ...given,
   };
 }

@@ -294,6 +294,8 @@ export class StoreMember implements Member {
       };
     });
 
+  lineage: Member['lineage'] = () => this.store.lineage;
+
   readLog: Member['readLog'] = (from, signal) =>
     this.#answer('readLog', from, () => {
       const pieces = this.logChunks;

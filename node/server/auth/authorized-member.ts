@@ -14,6 +14,7 @@ import type { ClientRequest } from '../../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
 import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
+import type { Lineage } from '../../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
 import type { RevisionAt } from '../../store/reads/revision-at.ts';
@@ -290,6 +291,10 @@ export class AuthorizedMember implements Member {
   async openSnapshot(): Promise<SnapshotSource> {
     this.#check(rootNeeds);
     return this.#inner.openSnapshot();
+  }
+
+  lineage(): Lineage {
+    return this.#inner.lineage();
   }
 
   async readLog(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {

@@ -14,6 +14,8 @@ import { readCommand, writeCommand } from './command-codec.ts';
 const VERSION = 1;
 const TIME_OFFSET = 2;
 const TIME_BYTES = 6;
+const ORIGIN_OFFSET = 8;
+const ORIGIN_BYTES = 6;
 const HAS_IDEMPOTENCY = 1;
 const HAS_AUTH_REVISION = 2;
 /** Requires `AUTHORS_FORMAT`. Members of earlier releases exit when they read an entry with this flag. */
@@ -68,6 +70,11 @@ export function decodeProposal(data: Uint8Array): Proposal {
   const command = readCommand(reader);
   reader.end();
   return { origin, sequence, timeMs, idempotency, ...authRevision, ...user, command };
+}
+
+/** Reads only the origin, so it also works for commands of newer releases. Null if the data holds no proposal. */
+export function originOf(data: Uint8Array): number | null {
+  return data.length < ORIGIN_OFFSET + ORIGIN_BYTES ? null : new ByteReader(data.subarray(ORIGIN_OFFSET)).u48();
 }
 
 /** Sets the timestamp of an encoded proposal in place. The leader does this when it appends the entry. */

@@ -171,6 +171,7 @@ type MetaName =
   | 'follow'
   | 'goes-on'
   | 'limits'
+  | 'lineage'
   | 'over-quota'
   | 'replication';
 

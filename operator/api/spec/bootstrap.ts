@@ -12,6 +12,13 @@ const archive = backupLocation
       .describe(
         'ID of the cluster that was backed up: status.clusterID of the original RaftCluster. Optional if the destination has backups of only one cluster.',
       ),
+    timeline: z
+      .int()
+      .min(1)
+      .optional()
+      .describe(
+        'Timeline to restore from, as shown by quorate backup list. Defaults to the live timeline, or with time, to the one that was live then.',
+      ),
     time: z.iso
       .datetime({ offset: true })
       .max(64)

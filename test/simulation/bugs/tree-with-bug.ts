@@ -5,7 +5,16 @@ import { join, resolve } from 'node:path';
 import type { Bug } from './table.ts';
 
 const TREE = resolve(import.meta.dirname, '../../..');
-const COPIED = ['node', 'client', 'backup', 'follow', 'test/simulation', 'test/standby', 'package.json'];
+const COPIED = [
+  'node',
+  'client',
+  'backup',
+  'follow',
+  'test/backups',
+  'test/simulation',
+  'test/standby',
+  'package.json',
+];
 
 /** @throws when the bug's text is not there exactly once */
 export async function withBug<T>(bug: Bug, use: (root: string) => Promise<T>): Promise<T> {

@@ -3,9 +3,18 @@ import type { Bug } from '../../simulation/bugs/table.ts';
 
 export const bugs: readonly Bug[] = [
   {
+    name: 'takes the most recent writes of a restarted source as proof',
+    file: 'follow/verify-history.ts',
+    find: "verdict === 'Continues' && ",
+    replace: '',
+    finds: /never had these keys|lacks keys/,
+    seeds: 1000,
+    lastFoundBy: 1,
+  },
+  {
     name: 'resumes without verifying the history of a restored source',
     file: 'follow/follow.ts',
-    find: 'await verifyHistory(session);',
+    find: 'await verifyHistory(session, verdict);',
     replace: 'await connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision });',
     finds: /never had these keys|lacks keys/,
     seeds: 500,
@@ -14,9 +23,9 @@ export const bugs: readonly Bug[] = [
   {
     name: 'reports a resumed copy as in sync without comparing it',
     file: 'follow/follow.ts',
-    find: 'await verifyHistory(session);',
+    find: 'await verifyHistory(session, verdict);',
     replace:
-      "await (state === 'Copying' ? connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision }) : verifyHistory(session));",
+      "await (state === 'Copying' ? connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision }) : verifyHistory(session, verdict));",
     finds: /never had these keys|lacks keys/,
     seeds: 2000,
     lastFoundBy: 248,

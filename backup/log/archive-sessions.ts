@@ -1,0 +1,181 @@
+/** A session archives one member's log to the timeline that the member continues, until the stream ends. */
+import { QuorateError } from '../../client/errors.ts';
+import type { Entry } from '../../node/raft/types.ts';
+import { lastWriter } from '../../node/store/lineage.ts';
+import type { ArchiveKeys } from '../archive/encryption.ts';
+import type { Backoff } from '../backoff.ts';
+import { Catalog } from '../catalog/catalog.ts';
+import { type BackupRecord, lineageOf } from '../catalog/record.ts';
+import type { Destination } from '../destination/types.ts';
+import { BackupError } from '../error.ts';
+import { assignTimeline, knownStates } from '../timelines/assign.ts';
+import { readTimelines, startTimeline, type Timeline, timelineNumbers } from '../timelines/timelines.ts';
+import { archiveEntries } from './archive-entries.ts';
+import { ArchivedLog, writerAfter } from './archived-log.ts';
+import type { Wanted } from './base-backup.ts';
+import { type ArchivedCluster, type MemberLog, memberLogs } from './member-logs.ts';
+import { firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
+
+/** How often a session checks whether another process has started a timeline. */
+const CHECK_MS = 60_000;
+
+export type TimelineStatus = {
+  readonly number: number;
+  /** The time of the first backup that the log continues without a gap; null until a base backup is complete. */
+  readonly every_revision_since: string | null;
+};
+
+export type SessionOptions = {
+  readonly client: ArchivedCluster;
+  readonly destination: Destination;
+  readonly keys: ArchiveKeys;
+  readonly backoff: Pick<Backoff, 'until' | 'succeeded'>;
+  readonly beginBackup: (wanted: Wanted) => void;
+  readonly onMessage: (message: string) => void;
+  readonly onProgress?: () => void;
+  readonly onTimeline?: (status: TimelineStatus) => void;
+  readonly signal: AbortSignal;
+};
+
+type Session = {
+  readonly timelines: readonly Timeline[];
+  readonly timeline: Timeline;
+  readonly spans: readonly Span[];
+  readonly log: MemberLog;
+};
+
+export class ArchiveSessions {
+  readonly #options: SessionOptions;
+  /** The entry that the next base backup must contain; null if none is needed. */
+  #wanted: Wanted | null = null;
+  /** Whether the current session must end, because the cluster may belong to another timeline. */
+  #isOutdated = false;
+  /** The directory of a timeline to which a clone of the cluster has written. */
+  #contested: string | null = null;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+  }
+
+  /** Runs one session. */
+  async run(): Promise<void> {
+    const { client, destination, keys, signal } = this.#options;
+    const cluster = new Catalog(destination, (await client.cluster({ signal })).cluster_id, keys);
+    let next = await this.#runOn(cluster, null);
+    while (next !== null) next = await this.#runOn(cluster, next);
+  }
+
+  noteBackup({ timeline, index, taken_at }: BackupRecord): void {
+    if (this.#wanted === null) return;
+    if (timeline !== this.#wanted.timeline) this.#isOutdated = true;
+    else if (index >= this.#wanted.index)
+      this.#options.onTimeline?.({ number: timeline, every_revision_since: taken_at });
+  }
+
+  /**
+   * @param number the timeline to resume; null for the live one
+   * @returns the timeline to try instead; null when the session is over
+   */
+  async #runOn(cluster: Catalog, number: number | null): Promise<number | null> {
+    const { client, signal, onMessage } = this.#options;
+    this.#isOutdated = false;
+    const timelines = await readTimelines(cluster);
+    const timeline = timelines.find(({ catalog }) => catalog.timeline === number) ?? timelines.at(-1)!;
+    const { catalog, records } = timeline;
+    const spans = await new ArchivedLog(catalog).spans();
+    const last = lastOf(spans);
+    const newest = records.at(-1)?.index ?? 0;
+    for await (const log of memberLogs(client, last < newest ? [last, newest] : [last], signal)) {
+      // The endpoints may have been taken over by another cluster since its ID was read.
+      if (log.clusterId !== cluster.clusterId) break;
+      const assigned = await this.#assign(timelines, log);
+      if (assigned !== catalog.timeline) {
+        onMessage(
+          `cluster ${cluster.clusterId} does not continue timeline ${catalog.timeline}, because it was rolled back or cloned: switching to timeline ${assigned}`,
+        );
+        return assigned;
+      }
+      // A member that is behind the timeline's end may only be lagging, but it may also be about to fork.
+      if (log.lineage.index < Math.max(last, ...knownStates(timeline).map(({ index }) => index))) continue;
+      await this.#archive({ timelines, timeline, spans, log });
+      break;
+    }
+    return null;
+  }
+
+  async #assign(timelines: readonly Timeline[], log: MemberLog): Promise<number> {
+    const { catalog } = await assignTimeline(timelines, log);
+    if (catalog.directory !== this.#contested) return catalog.timeline;
+    await startTimeline(timelines, log.lineage);
+    return this.#assign(await readTimelines(catalog), log);
+  }
+
+  async #archive(session: Session): Promise<void> {
+    const { backoff, onMessage, onProgress } = this.#options;
+    const { catalog } = session.timeline;
+    const { log } = session;
+    const archive = new ArchivedLog(catalog);
+    let writer = await writerBefore(session);
+    onMessage(`archiving the log of cluster ${catalog.clusterId} after entry ${log.after}`);
+    this.#ensureBaseBackup(session);
+    await archiveEntries(this.#untilOutdated(session), {
+      add: async (entries) => {
+        // Hold received entries until the store accepts them, because the member may truncate them soon.
+        if (!(await backoff.until(() => archive.add(entries, writer)))) {
+          this.#contested = catalog.directory;
+          throw new BackupError(
+            `a clone of the cluster writes to ${catalog.directory}: give the clone its own destination`,
+          );
+        }
+        writer = writerAfter(entries, writer);
+      },
+      onSilence: (silentMs) =>
+        log.close(new QuorateError('unreachable', `the member has sent no data for ${silentMs / 1000} s`)),
+      onProgress: () => {
+        backoff.succeeded();
+        onProgress?.();
+      },
+    });
+  }
+
+  #ensureBaseBackup({ timelines, timeline, spans, log }: Session): void {
+    const { beginBackup, onMessage, onTimeline } = this.#options;
+    const { catalog, records } = timeline;
+    // The backup only has to reach the end of the gap in the archive. If it had to reach the latest archived entry,
+    // each reconnect during the backup would raise the target and trigger another backup.
+    const wanted = { timeline: catalog.timeline, index: firstBefore(spans, log.after) - 1 };
+    const isLive = timeline === timelines.at(-1);
+    const base = isLive ? records.find(({ index }) => index >= wanted.index) : undefined;
+    onTimeline?.({ number: catalog.timeline, every_revision_since: base?.taken_at ?? null });
+    this.#wanted = base === undefined ? wanted : null;
+    if (base !== undefined) return;
+    onMessage(
+      isLive
+        ? `taking a base backup, because no backup covers the writes after entry ${lastAfter(spans, records.at(-1)?.index ?? 0)}`
+        : `taking a base backup, to make timeline ${catalog.timeline} the live timeline again`,
+    );
+    beginBackup(wanted);
+  }
+
+  async *#untilOutdated({ timelines, timeline, log }: Session): AsyncGenerator<readonly Entry[]> {
+    let checkedMs = performance.now();
+    for await (const entries of log.batches) {
+      yield entries;
+      if (this.#isOutdated) return;
+      // Without a lineage, the next session could not find this timeline again, and would start another.
+      if (lastWriter(log.lineage) === null || performance.now() - checkedMs < CHECK_MS) continue;
+      checkedMs = performance.now();
+      const numbers = await timelineNumbers(timeline.catalog).catch(() => []);
+      if (numbers.length > timelines.length) return;
+    }
+  }
+}
+
+/** The writer of the entry before the session's first one. */
+async function writerBefore({ timeline: { catalog, records }, spans, log }: Session): Promise<number | null> {
+  const state = [log.lineage, ...records.slice(-1).map(lineageOf)].find(({ index }) => index === log.after);
+  const writer = state === undefined ? null : lastWriter(state);
+  if (writer !== null) return writer;
+  const archived = await new ArchivedLog(catalog).newestThrough(log.after, spans);
+  return archived?.entry.index === log.after ? archived.writer : null;
+}

@@ -1,0 +1,57 @@
+/** Assigns a cluster's state to the timeline that it belongs to. Backups and the log archiver both use this. */
+import type { Entry } from '../../node/raft/types.ts';
+import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/lineage.ts';
+import { lineageOf } from '../catalog/record.ts';
+import { ArchivedLog, isSameEntry } from '../log/archived-log.ts';
+import { readTimelines, startTimeline, type Timeline } from './timelines.ts';
+
+export type ClusterState = {
+  readonly lineage: Lineage;
+  /** Reads an entry of the cluster's log; null if it has been truncated. A snapshot has no log. */
+  readonly entryAt?: (index: number) => Promise<Entry | null>;
+};
+
+/** Starts a new timeline if the state belongs to none. */
+export async function assignTimeline(timelines: readonly Timeline[], state: ClusterState): Promise<Timeline> {
+  for (const timeline of timelines.toReversed()) {
+    const verdict = await compareWithTimeline(timeline, state);
+    // Leaving the live timeline requires evidence, and so does returning to an abandoned one.
+    const isLive = timeline === timelines.at(-1);
+    if (isLive ? verdict !== 'Forked' : verdict === 'Continues') return timeline;
+  }
+  await startTimeline(timelines, state.lineage);
+  // Compare again, because another process may have started the timeline with a different state.
+  return assignTimeline(await readTimelines(timelines[0]!.catalog), state);
+}
+
+/** The states that a timeline is known to have passed through: its start and its newest backup. */
+export function knownStates({ start, records }: Timeline): readonly Lineage[] {
+  return [...(start === null ? [] : [decodeLineage(start.lineage)]), ...records.slice(-1).map(lineageOf)];
+}
+
+async function compareWithTimeline(timeline: Timeline, state: ClusterState): Promise<Continuity> {
+  const verdicts = knownStates(timeline).map((known) => compareStates(state.lineage, known));
+  if (!verdicts.includes('Forked')) verdicts.push(await compareWithLog(new ArchivedLog(timeline.catalog), state));
+  if (verdicts.includes('Forked')) return 'Forked';
+  return verdicts.includes('Continues') ? 'Continues' : 'Unknown';
+}
+
+function compareStates(current: Lineage, known: Lineage): Continuity {
+  if (current.index >= known.index) return continuity(current, known.index, lastWriter(known));
+  // The state is older: it comes from a lagging member, or from a cluster that was rolled back.
+  const writer = lastWriter(current);
+  if (writer === null) return 'Unknown';
+  return continuity(known, current.index, writer) === 'Continues' ? 'Continues' : 'Forked';
+}
+
+async function compareWithLog(archive: ArchivedLog, { lineage, entryAt }: ClusterState): Promise<Continuity> {
+  const archived = await archive.newestThrough(lineage.index);
+  if (archived === null) return 'Unknown';
+  const { entry, writer } = archived;
+  const verdict = continuity(lineage, entry.index, writer);
+  if (verdict === 'Forked') return verdict;
+  // Comparing the entry covers members that record no lineage, and processes that were restored with their memory.
+  const own = (await entryAt?.(entry.index)) ?? null;
+  return own === null || isSameEntry(own, entry) ? verdict : 'Forked';
+}

@@ -1,0 +1,36 @@
+/** Selects the timeline that a restore or another reader uses. Pure. */
+import { takenBefore, withId } from '../catalog/choose.ts';
+import { BackupError } from '../error.ts';
+import { allRecords, type Timeline } from './timelines.ts';
+
+export type Selection = {
+  readonly timeline?: number | undefined;
+  /** A backup ID. */
+  readonly id?: string | undefined;
+  readonly to?: number | Date | 'latest';
+};
+
+const ADVICE = 'list the timelines with quorate backup list, and select one with --timeline, or timeline on Kubernetes';
+
+/**
+ * A time selects the timeline that was live then. A revision can exist on several timelines, so it refers to the live
+ * one, as `latest` does.
+ * @throws BackupError instead of falling back to an abandoned timeline
+ */
+export function selectTimeline(timelines: readonly Timeline[], { timeline, id, to }: Selection): Timeline {
+  const all = allRecords(timelines);
+  if (timeline !== undefined) return numbered(timelines, timeline);
+  if (id !== undefined) return numbered(timelines, withId(all, id).timeline);
+  if (to instanceof Date) return numbered(timelines, (takenBefore(all, to)[0] ?? all[0])?.timeline ?? 1);
+  const live = timelines.at(-1)!;
+  const limit = typeof to === 'number' ? to : Number.POSITIVE_INFINITY;
+  if (live.records.length === all.length || live.records.some(({ revision }) => revision <= limit)) return live;
+  const missing = typeof to === 'number' ? `at or before revision ${to}` : 'yet';
+  throw new BackupError(`the live timeline, ${live.catalog.timeline}, has no backup ${missing}: ${ADVICE}`);
+}
+
+function numbered(timelines: readonly Timeline[], number: number): Timeline {
+  const found = timelines.find(({ catalog }) => catalog.timeline === number);
+  if (found === undefined) throw new BackupError(`timeline ${number} does not exist: ${ADVICE}`);
+  return found;
+}

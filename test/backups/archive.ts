@@ -1,0 +1,116 @@
+/** Runs the production backup code against one destination, and checks the invariants. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import { Catalog } from '../../backup/catalog/catalog.ts';
+import type { BackupRecord } from '../../backup/catalog/record.ts';
+import { BackupError } from '../../backup/error.ts';
+import { ArchiveSessions, type TimelineStatus } from '../../backup/log/archive-sessions.ts';
+import { ArchivedLog } from '../../backup/log/archived-log.ts';
+import { replay } from '../../backup/log/replay.ts';
+import { pruneBackups } from '../../backup/snapshots/prune.ts';
+import { stateOf } from '../../backup/snapshots/read-back.ts';
+import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
+import { loadSnapshot } from '../../backup/snapshots/scratch-store.ts';
+import { takeBackup } from '../../backup/snapshots/take.ts';
+import { type Selection, selectTimeline } from '../../backup/timelines/select.ts';
+import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
+import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
+import type { Cluster } from './cluster.ts';
+import { MemoryDestination } from './memory-destination.ts';
+import { CLUSTER, type State, States } from './states.ts';
+
+export class Archive {
+  readonly states = new States();
+  readonly destination = new MemoryDestination();
+  readonly catalog = new Catalog(this.destination, CLUSTER.clusterId);
+  readonly #scratch = mkdtempDisposableSync(join(tmpdir(), 'quorate-backups-'));
+  readonly #onMessage: (message: string) => void;
+
+  constructor(onMessage: (message: string) => void = () => {}) {
+    this.#onMessage = onMessage;
+    mock.timers.enable({ apis: ['Date'], now: 1_700_000_000_000 });
+  }
+
+  [Symbol.dispose](): void {
+    mock.timers.reset();
+    this.#scratch.remove();
+  }
+
+  async records(): Promise<readonly BackupRecord[]> {
+    return allRecords(await readTimelines(this.catalog));
+  }
+
+  /** `quorate backup run` */
+  async backUp(cluster: Cluster, keep = Number.POSITIVE_INFINITY, endpoint = 'leader'): Promise<BackupRecord> {
+    mock.timers.tick(60_000);
+    const before = await this.records();
+    const record = await takeBackup({
+      client: cluster.at(endpoint),
+      destination: this.destination,
+      keys: [],
+      scratchDirectory: this.#scratch.path,
+      onStep: () => {},
+    });
+    await pruneBackups(this.catalog, keep, record);
+    this.#onMessage(`backup ${record.id} at entry ${record.index} on timeline ${record.timeline}`);
+    const after = await this.records();
+    assert.ok(
+      after.some(({ id }) => id === record.id),
+      `the reported backup ${record.id} does not exist`,
+    );
+    assert.ok(after.length >= Math.min(keep, before.length + 1), 'a backup was pruned before it aged out');
+    return record;
+  }
+
+  /** `quorate backup follow`, until it has archived all entries and reports that they can be restored. */
+  async follow(cluster: Cluster): Promise<void> {
+    const reported: TimelineStatus[] = [];
+    let needsBackup = false;
+    const sessions = new ArchiveSessions({
+      client: cluster,
+      destination: this.destination,
+      keys: [],
+      backoff: { until: (attempt) => attempt(), succeeded: () => {} },
+      beginBackup: () => (needsBackup = true),
+      onMessage: this.#onMessage,
+      onTimeline: (status) => reported.push(status),
+      signal: new AbortController().signal,
+    });
+    for (let attempt = 1; !reported.at(-1)?.every_revision_since; attempt++) {
+      assert.ok(attempt <= 3, 'the archiver never reports a restorable log');
+      needsBackup = false;
+      try {
+        await sessions.run();
+        if (needsBackup) sessions.noteBackup(await this.backUp(cluster));
+      } catch (error) {
+        if (!(error instanceof BackupError && error.message.startsWith('a clone'))) throw error;
+        this.#onMessage(error.message);
+        reported.length = 0;
+      }
+    }
+  }
+
+  /** The last state of the selected timeline. */
+  async restore(selection: Selection = {}): Promise<State> {
+    return this.replayOnto(selectTimeline(await readTimelines(this.catalog), selection).records.at(-1)!);
+  }
+
+  /** Replays as much of the log as possible. The result must be a state that really existed. */
+  async replayOnto(record: BackupRecord): Promise<State> {
+    const catalog = this.catalog.onTimeline(record.timeline);
+    const engine = new MemoryEngine();
+    await loadSnapshot(readBackup(catalog, record), engine);
+    await replay(engine, new ArchivedLog(catalog), {});
+    const { index, keysHash } = await stateOf(engine);
+    const state = this.states.all.find((one) => one.index === index && one.keysHash === keysHash);
+    assert.ok(state, `backup ${record.id} and the log through entry ${index} restore a state that never existed`);
+    return state;
+  }
+
+  async checkLatest({ state }: Cluster): Promise<void> {
+    assert.ok((await this.restore()).keysHash === state.keysHash, 'the latest restorable state is not the live one');
+  }
+}

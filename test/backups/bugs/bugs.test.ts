@@ -1,0 +1,5 @@
+import { test } from 'node:test';
+import { assertFound } from '../../simulation/bugs/assert-found.ts';
+import { bugs } from './table.ts';
+
+for (const bug of bugs) test(`the simulation finds backups that ${bug.name}`, () => assertFound('Backups', bug));

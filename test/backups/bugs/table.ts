@@ -1,0 +1,68 @@
+/** Injected bugs that the backup simulation must find. */
+import type { Bug } from '../../simulation/bugs/table.ts';
+
+export const bugs: readonly Bug[] = [
+  {
+    name: 'append to a timeline that the cluster does not continue',
+    file: 'backup/timelines/assign.ts',
+    find: "isLive ? verdict !== 'Forked'",
+    replace: 'isLive ? true',
+    finds: /not the live one|behind the archive/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'identify a history by its index alone',
+    file: 'node/store/lineage.ts',
+    find: 'mark.writer === writer && ',
+    replace: '',
+    finds: /not the live one/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'ignore the archived log when they choose a timeline',
+    file: 'backup/timelines/assign.ts',
+    find: 'if (archived === null) return',
+    replace: 'if (true) return',
+    finds: /not the live one/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'join the log objects of a cluster and its clone',
+    file: 'backup/log/archived-log.ts',
+    find: 'return a === null || b === null || a === b;',
+    replace: 'return true;',
+    finds: /never existed/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'prune themselves',
+    file: 'backup/snapshots/prune.ts',
+    find: 'id !== own?.id',
+    replace: 'true',
+    finds: /reported backup .* does not exist/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'take a lagging member for a fork',
+    file: 'backup/timelines/assign.ts',
+    find: 'if (current.index >= known.index) return',
+    replace: 'if (true) return',
+    finds: /without a fork/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'take the highest timeline for the live one',
+    file: 'backup/timelines/timelines.ts',
+    find: 'lastSequence(a) - lastSequence(b)',
+    replace: '0',
+    finds: /not the live one/,
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+];

@@ -1,0 +1,90 @@
+/** Scripted rollbacks of a simulated cluster. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readTimelines, startTimeline } from '../../backup/timelines/timelines.ts';
+import { Random } from '../simulation/random.ts';
+import { Archive } from './archive.ts';
+import { Cluster } from './cluster.ts';
+
+/** Archives a cluster. Its volumes are saved after the base backup, and before an election and more writes. */
+async function archived(archive: Archive, recordsLineage = true) {
+  const cluster = new Cluster(archive.states, new Random('scenario'), await archive.states.bootstrap());
+  cluster.recordsLineage = recordsLineage;
+  await cluster.start();
+  await archive.follow(cluster);
+  await cluster.write(2);
+  const saved = cluster.state;
+  await cluster.elect();
+  await cluster.write(5);
+  await archive.follow(cluster);
+  return { cluster, saved, lost: cluster.state };
+}
+
+for (const writes of [1, 5, 9]) {
+  for (const kind of ['volumes', 'volumes and an old archive', 'volumes of old members', 'volumes and memory']) {
+    test(`after a rollback of ${kind} and ${writes} writes, both timelines can be restored`, async () => {
+      using archive = new Archive();
+      const { cluster, saved, lost } = await archived(archive, !kind.includes('old'));
+      cluster.recordsLineage = !kind.includes('old members');
+      cluster.state = saved;
+      await (kind.includes('memory') ? cluster.elect() : cluster.start());
+      await cluster.write(writes);
+      assert.equal(cluster.state.term, lost.term);
+      await archive.follow(cluster);
+      await cluster.write(1);
+      await archive.follow(cluster);
+      await archive.checkLatest(cluster);
+      assert.equal(await archive.restore({ timeline: 1 }), lost);
+      assert.deepEqual(
+        (await archive.records()).map(({ timeline }) => timeline),
+        [1, 2],
+      );
+    });
+  }
+}
+
+test('an upgrade continues the first timeline without a new base backup', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive, false);
+  cluster.recordsLineage = true;
+  await cluster.start();
+  await cluster.write(1);
+  await archive.follow(cluster);
+  await archive.checkLatest(cluster);
+  assert.equal((await archive.records()).length, 1);
+});
+
+test('backups with higher revisions age out after a rollback, and take their log with them', async () => {
+  using archive = new Archive();
+  const { cluster, saved, lost } = await archived(archive);
+  await cluster.start(saved);
+  const first = await archive.backUp(cluster, 2);
+  assert.equal(await archive.restore({ to: new Date(first.taken_at) }), lost);
+  await assert.rejects(archive.restore({ to: 1 }), /the live timeline, 2, has no backup at or before revision 1/);
+  await assert.rejects(archive.restore({ timeline: 3 }), /timeline 3 does not exist/);
+  const second = await archive.backUp(cluster, 2);
+  assert.deepEqual(await archive.records(), [first, second]);
+  assert.deepEqual(await archive.destination.list('c1'), ['timelines/']);
+});
+
+test('latest does not fall back to an abandoned timeline while the base backup is missing', async () => {
+  using archive = new Archive();
+  const { cluster, saved } = await archived(archive);
+  await cluster.start(saved);
+  await startTimeline(await readTimelines(archive.catalog), cluster.state.lineage);
+  await assert.rejects(archive.restore(), /the live timeline, 2, has no backup yet/);
+});
+
+test('undoing a rollback makes the first timeline live again', async () => {
+  using archive = new Archive();
+  const { cluster, saved, lost } = await archived(archive);
+  for (const volumes of [saved, lost]) {
+    await cluster.start(volumes);
+    await archive.follow(cluster);
+    await archive.checkLatest(cluster);
+  }
+  assert.deepEqual(
+    (await archive.records()).map(({ timeline }) => timeline),
+    [1, 2, 1],
+  );
+});
