@@ -437,7 +437,7 @@ export class LocalMember implements Member {
   }
 
   lineage(): Lineage {
-    return this.#serving().state.store.lineage;
+    return this.#serving().state.servingStore().lineage;
   }
 
   async readLog(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {

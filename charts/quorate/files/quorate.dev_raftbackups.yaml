@@ -122,6 +122,11 @@ spec:
                 clusterID:
                   description: ID of the cluster that was backed up. Also the name of its directory at the destination.
                   type: string
+                timeline:
+                  description: Timeline of the backup.
+                  type: integer
+                  format: int64
+                  minimum: 1
                 revision:
                   description: Store revision of the backup.
                   type: integer

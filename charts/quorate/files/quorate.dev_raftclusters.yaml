@@ -1355,6 +1355,11 @@ spec:
                               description: "ID of the cluster that was backed up: status.clusterID of the original RaftCluster. Optional if the destination has backups of only one cluster."
                               type: string
                               pattern: ^[0-9a-f]{16}$
+                            timeline:
+                              description: Timeline to restore from, as shown by quorate backup list. Defaults to the live timeline, or with time, to the one that was live then.
+                              type: integer
+                              format: int64
+                              minimum: 1
                             time:
                               description: Point in time to restore to, such as 2026-12-18T14:05:00Z. If neither time nor revision is set, the latest state is restored.
                               maxLength: 64
@@ -2049,6 +2054,11 @@ spec:
                     everyRevisionSince:
                       description: Start of the point-in-time recovery window (RFC 3339). Any revision between this time and restorableUntil can be restored; before it, only individual backups.
                       type: string
+                    timeline:
+                      description: Timeline that receives the backups and the log. It changes after the cluster's volumes are rolled back.
+                      type: integer
+                      format: int64
+                      minimum: 1
                     lastProved:
                       description: The latest verified backup.
                       required:
