@@ -7,6 +7,7 @@ import { ClientRequest } from './client-request.ts';
 import { Clients } from './clients.ts';
 import { FairQueue } from './fair-queue.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import { WatchResources } from './watch-account.ts';
 
 /** Enough to keep the storage engine's threads busy. */
 const CONCURRENT_SMALL_READS = 8;
@@ -21,6 +22,7 @@ export class Admission {
   readonly clock: Clock;
   readonly clients: Clients;
   readonly memory: MemoryBudget;
+  readonly watches: WatchResources;
   readonly smallReads: FairQueue;
   readonly largeReads: FairQueue;
   readonly snapshots: FairQueue;
@@ -34,6 +36,7 @@ export class Admission {
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);
     this.memory = new MemoryBudget(limits, clock);
+    this.watches = new WatchResources(this.memory);
     this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, clock);
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, clock);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);

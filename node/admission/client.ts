@@ -4,7 +4,7 @@
  */
 
 /** The resources that have a `SharedLimit`. */
-export type Resource = 'memory' | 'calls' | 'httpRequests' | 'eventStreams';
+export type Resource = 'memory' | 'watches' | 'calls' | 'httpRequests' | 'eventStreams';
 
 type Usage = Record<Resource, number>;
 
@@ -49,5 +49,5 @@ export class Client {
 }
 
 function noUsage(): Usage {
-  return { memory: 0, calls: 0, httpRequests: 0, eventStreams: 0 };
+  return { memory: 0, watches: 0, calls: 0, httpRequests: 0, eventStreams: 0 };
 }

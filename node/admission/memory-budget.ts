@@ -141,7 +141,8 @@ export class MemoryBudget {
     const { client } = reservation;
     const victims = [...this.#evictable].sort((a, b) => compareUsage(b.client, a.client));
     for (const victim of victims) {
-      if (this.#fits(reservation, bytes)) return;
+      // Watch queues free some extra space. They grow event by event, and each event would otherwise sort them again.
+      if (this.#fits(reservation, bytes + (victim.use === 'watch' ? this.limitBytes / 32 : 0))) return;
       // Requests and responses give way only if they have stalled. Watch queues always do, so spare the smaller ones.
       const isSpared = victim.use === 'watch' && compareUsage(victim.client, client) < 0;
       if (victim !== reservation && victim.bytes > 0 && !isSpared) victim.evict!();

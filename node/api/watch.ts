@@ -1,7 +1,9 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
 import { setImmediate } from 'node:timers/promises';
+import type { WatchAccount } from '../admission/watch-account.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { WatchBatch } from '../server/types.ts';
+import { deliveryCostOf } from '../store/watch/watch-batches.ts';
 import { invalid } from './errors.ts';
 import { EventStream, eventFrame } from './event-stream.ts';
 import type { Exchange } from './exchange.ts';
@@ -22,7 +24,9 @@ export async function watch(exchange: Exchange): Promise<void> {
   if (keys === null)
     throw invalid("specify the keys to watch: 'key', 'prefix' (empty for all keys), or 'from' and 'to'");
   const startRevision = startOf(exchange.request.headers['last-event-id'], query.integer('start_revision', 0));
+  const account = exchange.member.admission.watches.newAccount(exchange.clientRequest.client);
   const options = {
+    account,
     ...keys,
     startRevision,
     returnPrevious: query.flag('prev', false),
@@ -58,6 +62,7 @@ export async function watch(exchange: Exchange): Promise<void> {
     const delivered = startRevision === 0 ? source.revision : startRevision - 1;
     await stream.send(eventFrame('progress', { revision: delivered }, delivered));
     for (let result = await next; result.done !== true && stream.isOpen; result = await next) {
+      await turnFor(result.value, account);
       await stream.send(batchFrame(result.value, stream.isWithinEvent));
       next = batches.next();
     }
@@ -66,6 +71,15 @@ export async function watch(exchange: Exchange): Promise<void> {
   } finally {
     stream.end();
   }
+}
+
+function turnFor(batch: WatchBatch, account: WatchAccount): Promise<void> {
+  return new Promise((resolve) => {
+    account.deliver(() => {
+      resolve();
+      return deliveryCostOf(batch);
+    });
+  });
 }
 
 /**

@@ -183,7 +183,10 @@ function declareMetrics(registry: Registry) {
     ),
     leases: gauge('leases', 'Number of active leases.'),
     watchers: gauge('watchers', 'Number of open watches on this member.'),
-    slowWatchers: gauge('slow_watchers', 'Number of watches that have fallen behind and are served from history.'),
+    slowWatchers: gauge(
+      'slow_watchers',
+      'Number of watches that are served from history, or have had unsent events for a second.',
+    ),
 
     certificateNotAfterSeconds: gauge(
       'certificate_not_after_seconds',

@@ -30,21 +30,33 @@ export class MappedWatch implements Watch {
     this.#inner.close();
   }
 
-  next(): WatchBatch | null | Promise<WatchBatch | null> {
-    const next = this.#inner.next();
-    return next instanceof Promise ? next.then(this.#handOn, this.#fail) : this.#handOn(next);
+  poll(onReady: () => void): ReturnType<Watch['poll']> {
+    const next = this.#inner.poll(onReady);
+    return next && this.#map(next);
+  }
+
+  next(): ReturnType<Watch['next']> {
+    return this.#map(this.#inner.next());
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, undefined> {
     return batchesOf(this);
   }
 
-  readonly #handOn = (batch: WatchBatch | null): WatchBatch | null => {
+  #map(next: ReturnType<Watch['next']>): ReturnType<Watch['next']> {
+    if (!(next instanceof Promise)) return this.#handOn(next);
+    return next.then(
+      (batch) => this.#handOn(batch),
+      (error: unknown) => this.#fail(error),
+    );
+  }
+
+  #handOn(batch: WatchBatch | null): WatchBatch | null {
     if (batch !== null) this.#mapping.beforeBatch?.();
     return batch;
-  };
+  }
 
-  readonly #fail = (error: unknown): never => {
+  #fail(error: unknown): never {
     throw this.#mapping.errorOf?.(error) ?? error;
-  };
+  }
 }

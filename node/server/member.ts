@@ -21,6 +21,7 @@ import type { StateHash, Store, StoreStats } from '../store/store.ts';
 import type {
   Command,
   Failed,
+  LaggingWatch,
   Lease,
   LeaseId,
   Membership,
@@ -320,6 +321,10 @@ export class LocalMember implements Member {
   async watch(options: WatchOptions): Promise<Watch> {
     if (!this.#serving().hasCaughtUp) await this.caughtUp(CATCHING_UP);
     return withRequestErrors(await asRequestErrors(async () => this.#serving().state.watch(options)));
+  }
+
+  laggingWatches(limit: number): readonly LaggingWatch[] {
+    return this.replica?.state.store?.laggingWatches(limit) ?? [];
   }
 
   async keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }> {

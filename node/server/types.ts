@@ -17,6 +17,7 @@ import type { StateHash } from '../store/store.ts';
 import type {
   Command,
   Failed,
+  LaggingWatch,
   Lease,
   LeaseId,
   Membership,
@@ -149,6 +150,8 @@ export interface Member {
   /** Resolves once this member has applied everything that was committed at the time of the call. */
   readBarrier(options: RequestOptions): Promise<void>;
   watch(options: WatchOptions): Promise<Watch>;
+  /** The slow watches on this member that lag most, in descending order. */
+  laggingWatches(limit: number): readonly LaggingWatch[];
 
   keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }>;
   timeToLive(

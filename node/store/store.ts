@@ -54,6 +54,7 @@ import { WriteBuffer } from './rows/write-buffer.ts';
 import type {
   CommittedEntry,
   Failed,
+  LaggingWatch,
   Lease,
   LeaseId,
   Membership,
@@ -77,7 +78,7 @@ export type StoreStats = {
   /** The number of idempotency keys with a stored result. */
   readonly answerCount: number;
   readonly watcherCount: number;
-  /** The number of watchers that are served from history, because they are slow or started at a past revision. */
+  /** The number of watchers that are served from history, or whose consumer does not keep up with their queue. */
   readonly unsyncedWatcherCount: number;
 };
 
@@ -462,6 +463,10 @@ export class Store {
    */
   adoptWatches(replaced: Store): void {
     this.#hub.adopt(replaced.#hub);
+  }
+
+  laggingWatches(limit: number): readonly LaggingWatch[] {
+    return this.#hub.lagging(limit);
   }
 
   /** Ends all watches. */

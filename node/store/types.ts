@@ -4,6 +4,8 @@
  * Commands are stored in log entries, so their encoding (codec/command-codec.ts) is part of the data format.
  * commands.ts defines the other properties of each kind.
  */
+import type { Client } from '../admission/client.ts';
+import type { WatchAccount } from '../admission/watch-account.ts';
 import type { AuthChange, AuthState } from './auth/state.ts';
 import type { ReplicationChange } from './replication/state.ts';
 
@@ -461,6 +463,17 @@ export type WatchOptions = Keys & {
   readonly returnPrevious: boolean;
   readonly skipPuts?: boolean;
   readonly skipDeletes?: boolean;
+  /** Whether a batch may hold several revisions while the watch catches up. Its `revision` is then the last one. */
+  readonly mergesRevisions?: boolean;
+  /** Limits the memory and CPU time of the watch. Every watch of a client needs one. */
+  readonly account?: WatchAccount;
+};
+
+export type LaggingWatch = {
+  readonly client: Client;
+  readonly range: Keys;
+  readonly revisionsBehind: number;
+  readonly queuedBytes: number;
 };
 
 /** `previous` is null if it was not requested, if the key did not exist, or if that version is compacted. */
@@ -492,6 +505,11 @@ export interface Watch extends AsyncIterable<WatchBatch> {
    * with iteration.
    */
   next(): WatchBatch | null | Promise<WatchBatch | null>;
+  /**
+   * Like `next`, but does not wait for events. It returns undefined if there are none, and calls `onReady` once when it
+   * is worth polling again. `onReady` must not use the watch synchronously.
+   */
+  poll(onReady: () => void): WatchBatch | null | Promise<WatchBatch | null> | undefined;
   /** Ends the iteration; a waiting `next` resolves as done. */
   close(): void;
 }

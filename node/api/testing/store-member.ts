@@ -237,6 +237,8 @@ export class StoreMember implements Member {
       return watch;
     });
 
+  laggingWatches: Member['laggingWatches'] = (limit) => this.store.laggingWatches(limit);
+
   keepAlive: Member['keepAlive'] = (lease, options) =>
     this.#answer('keepAlive', { lease, options }, async () => {
       await this.gate;

@@ -78,7 +78,7 @@ export function declareEtcdMetrics(registry: Registry) {
     watchers: gauge('etcd_debugging_mvcc_watcher_total', 'Number of open watches on this member.'),
     slowWatchers: gauge(
       'etcd_debugging_mvcc_slow_watcher_total',
-      'Number of watches that have fallen behind and are served from history.',
+      'Number of watches that are served from history, or have had unsent events for a second.',
     ),
     walFsyncSeconds: seconds(
       'etcd_disk_wal_fsync_duration_seconds',

@@ -24,6 +24,7 @@ import type {
   Command,
   Failed,
   Keys,
+  LaggingWatch,
   Lease,
   LeaseId,
   MembershipChange,
@@ -199,6 +200,11 @@ export class AuthorizedMember implements Member {
     const watch = await this.#inner.watch(options);
     // The watch ends when the caller loses read permission for the watched keys.
     return new MappedWatch(watch, { beforeBatch: () => this.#check(needs) });
+  }
+
+  laggingWatches(limit: number): readonly LaggingWatch[] {
+    this.#check(rootNeeds);
+    return this.#inner.laggingWatches(limit);
   }
 
   async keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }> {

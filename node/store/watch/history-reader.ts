@@ -1,15 +1,21 @@
 /**
- * Serves all lagging watches with one scan of history, so that the cost does not grow with their number. The scan
- * starts at the watch that lags most. A new watch joins the current scan if the reader has not passed its position, and
- * otherwise waits for the next scan. The scan reads in slices, and other work can run between them.
+ * Serves lagging watches with shared scans of history, so that the cost does not grow with their number. Clients take
+ * turns to choose where a scan starts. A watch joins the current scan if the reader has not passed its position, and
+ * otherwise waits for a later scan. The scan reads in slices, and other work can run between them.
  *
  * key-lookups.ts serves watches that are far behind, and watch-hub.ts serves slightly lagging ones from memory. See
  * watcher.ts for the guarantees of every watch.
  */
+import type { Client } from '../../admission/client.ts';
 import type { History } from '../rows/history.ts';
 import { isBefore, startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';
+
+/** After this many slices, a scan gives way to the watches of other clients that it has not reached. */
+const SLICES_PER_TURN = 8;
+/** A scan starts up to this many revisions early if it then serves more watches. */
+const MAX_DETOUR_REVISIONS = 4000;
 
 /** The part of the store that the reader uses. */
 export type ReadStore = {
@@ -30,6 +36,9 @@ export class HistoryReader {
   readonly #waiting = new Set<Watcher>();
   #group = new WatchGroup(startOf(0));
   #isReading = false;
+  /** The number of the current scan, and of the last scan that each client has started. */
+  #turn = 0;
+  readonly #lastTurns = new WeakMap<Client, number>();
 
   constructor(store: ReadStore) {
     this.#store = store;
@@ -62,11 +71,36 @@ export class HistoryReader {
   }
 
   #begin(): void {
-    let first = startOf(Number.MAX_SAFE_INTEGER);
-    for (const { position } of this.#waiting) if (isBefore(position, first)) first = position;
-    this.#group = new WatchGroup(first);
-    for (const watcher of this.#waiting) this.#group.add(watcher);
-    this.#waiting.clear();
+    const waiting = [...this.#waiting];
+    const chosen = waiting.reduce((best, watcher) => {
+      const order = this.#lastTurnOf(watcher) - this.#lastTurnOf(best);
+      return order < 0 || (watcher.client === best.client && isBefore(watcher.position, best.position))
+        ? watcher
+        : best;
+    });
+    this.#lastTurns.set(chosen.client, ++this.#turn);
+    this.#group = new WatchGroup(startOf(0));
+    for (const watcher of waiting) {
+      if (watcher.position.revision < chosen.position.revision - MAX_DETOUR_REVISIONS) continue;
+      this.#waiting.delete(watcher);
+      this.#group.add(watcher);
+    }
+    this.#group.skipAhead();
+  }
+
+  #lastTurnOf({ client }: Watcher): number {
+    return this.#lastTurns.get(client) ?? 0;
+  }
+
+  /** Ends the scan if another client has a watch that gains nothing from it at its current position. */
+  #giveWay(group: WatchGroup): void {
+    const ahead = group.watchers.filter(({ position }) => isBefore(group.position, position));
+    if ([...this.#waiting, ...ahead].every((watcher) => this.#lastTurnOf(watcher) === this.#turn)) return;
+    for (const watcher of ahead) {
+      group.remove(watcher);
+      this.#waiting.add(watcher);
+    }
+    for (const watcher of group.watchers) watcher.leave();
   }
 
   async #pass(group: WatchGroup): Promise<void> {
@@ -79,6 +113,8 @@ export class HistoryReader {
   async #readThrough(last: number, group: WatchGroup): Promise<void> {
     const store = this.#store;
     const hasSmallValues = group.position.revision > store.largeValueRevision;
+    const firstRevision = group.position.revision;
+    let slices = 0;
     for await (const events of store.history.slices(group.position, last, hasSmallValues)) {
       if (store.isHeld) return;
       // A compaction may have removed these events while they were read.
@@ -87,6 +123,8 @@ export class HistoryReader {
       const { size } = group;
       group.position = { revision: item.modRevision, sub: sub + 1 };
       group.giveStored(events, false);
+      // A watch that leaves collects its current revision again, so a turn must complete at least one revision.
+      if (++slices % SLICES_PER_TURN === 0 && item.modRevision > firstRevision) this.#giveWay(group);
       // The watches that lag most leave the group when their queues are full. The remaining watches may be far ahead,
       // so restart the scan at their position.
       if (group.size === 0 || (group.size < size && group.skipAhead())) return;

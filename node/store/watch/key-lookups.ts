@@ -3,6 +3,7 @@
  * nothing, and scanning all history since then would take minutes.
  */
 
+import { RoundRobin } from '../../admission/round-robin.ts';
 import type { ReadStore } from './history-reader.ts';
 import { startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
@@ -14,8 +15,7 @@ const MAX_LOOKUPS = 4;
 export class KeyLookups {
   readonly #store: ReadStore;
   readonly #tooMuch: (watcher: Watcher) => void;
-  /** The watches that wait for a lookup, each in a group of its own. */
-  readonly #waiting = new Set<WatchGroup>();
+  readonly #waiting = new RoundRobin<Watcher>();
   #lookups = 0;
 
   /** @param tooMuch a function that receives each watch that has missed too many events for a lookup */
@@ -25,25 +25,26 @@ export class KeyLookups {
   }
 
   add(watcher: Watcher): void {
-    const alone = new WatchGroup(watcher.position);
-    alone.add(watcher);
-    this.#waiting.add(alone);
+    this.#waiting.push(watcher);
     if (this.#lookups < MAX_LOOKUPS) void this.#run();
+  }
+
+  forget(watcher: Watcher): void {
+    this.#waiting.delete(watcher);
   }
 
   async #run(): Promise<void> {
     this.#lookups += 1;
-    for (const alone of this.#waiting) {
-      this.#waiting.delete(alone);
-      for (const watcher of alone.watchers) await this.#lookUp(watcher, alone);
-    }
+    while (this.#waiting.size > 0) await this.#lookUp(this.#waiting.shift()!);
     this.#lookups -= 1;
   }
 
-  async #lookUp(watcher: Watcher, alone: WatchGroup): Promise<void> {
+  async #lookUp(watcher: Watcher): Promise<void> {
     const store = this.#store;
     if (store.isHeld) return;
     const { revision } = store;
+    const alone = new WatchGroup(watcher.position);
+    alone.add(watcher);
     try {
       const events = await store.history.eventsOf(watcher.keys, alone.position.revision);
       if (store.isHeld) return;

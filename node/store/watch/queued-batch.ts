@@ -1,98 +1,128 @@
 /**
- * Batches queued for the consumer of a watch. A batch that many watches need is built once and shared by their queues.
+ * Batches queued for the consumer of a watch. An event that many watches need is built once and shared by their queues.
  */
 import type { DraftEvent } from '../execute/draft.ts';
-import { type Position, type StoredEvent, toKeyValue } from '../rows/row-values.ts';
+import { type Position, toKeyValue } from '../rows/row-values.ts';
 import type { KeyValue, WatchBatch, WatchedEvent } from '../types.ts';
 import { positionOf, startOf } from './position.ts';
 
-/** The memory overhead of an event or a progress mark, in addition to its key and values. */
-const OVERHEAD_BYTES = 128;
+/** The size of an event in a response, in addition to its key and values. */
+const FIELD_BYTES = 128;
+/** The memory of the objects of a batch, and of one version of a key. watch-memory.test.ts checks these estimates. */
+const BATCH_MEMORY_BYTES = 300;
+const VERSION_MEMORY_BYTES = 650;
 
 /** The limits of one batch. A larger revision is split into several batches. */
 export type BatchLimits = { readonly events: number; readonly bytes: number };
 
-/** A requested previous version that is not in memory. It is looked up when the batch is delivered. */
-export type Absent = { readonly at: number; readonly position: Position };
+export type QueuedEvent = {
+  readonly event: WatchedEvent;
+  readonly position: Position;
+  /** The position of a requested previous version that is not in memory. It is looked up on delivery. */
+  readonly absent: Position | null;
+  readonly sizeBytes: number;
+  readonly memoryBytes: number;
+};
 
 export class QueuedBatch {
   /** The position at which this batch starts. A watch that drops the batch resumes here. */
   readonly first: Position;
-  batch: WatchBatch;
+  readonly events: QueuedEvent[];
+  /** The size that counts toward the limits of a batch and of a queue. */
   sizeBytes = 0;
-  readonly absent: Absent[] = [];
-  readonly #events: WatchedEvent[] = [];
+  /** The size that counts toward the memory budget. */
+  memoryBytes = 0;
+  /** Whether the next batch has more events of the same revision. */
+  isContinued = false;
+  /** Whether the events were queued while the watch was catching up. */
+  isPast = false;
+  #batch: WatchBatch | null = null;
 
-  constructor(first: Position) {
+  constructor(events: QueuedEvent[], first: Position = events[0]!.position) {
     this.first = first;
-    this.batch = { revision: first.revision, events: this.#events };
+    this.events = events;
+    for (const event of events) this.#count(event);
   }
 
   /** A progress mark: everything up to `revision` has been delivered. */
   static mark(revision: number): QueuedBatch {
-    const mark = new QueuedBatch(startOf(revision + 1));
-    mark.batch = { revision, events: mark.#events };
-    mark.sizeBytes = OVERHEAD_BYTES;
-    return mark;
+    return new QueuedBatch([], startOf(revision + 1));
   }
 
   get isMark(): boolean {
-    return this.#events.length === 0;
+    return this.events.length === 0;
+  }
+
+  /** The consumer's view. The batch must not change afterward. */
+  get batch(): WatchBatch {
+    if (this.#batch === null) {
+      const revision = this.events.at(-1)?.position.revision ?? this.first.revision - 1;
+      const events = this.events.map(({ event }) => event);
+      this.#batch = this.isContinued ? { revision, events, isContinued: true } : { revision, events };
+    }
+    return this.#batch;
   }
 
   isFull({ events, bytes }: BatchLimits): boolean {
-    return this.#events.length >= events || this.sizeBytes >= bytes;
+    return this.events.length >= events || this.sizeBytes >= bytes;
   }
 
-  /** Flags that the next batch has more events of the same revision. */
-  continue(): void {
-    this.batch = { ...this.batch, isContinued: true };
+  add(event: QueuedEvent): void {
+    this.events.push(event);
+    this.#count(event);
   }
 
-  /** A new batch with the events from index `at` on. It does not count toward the queue size. */
-  from(at: number): QueuedBatch {
-    const rest = new QueuedBatch(this.first);
-    rest.#events.push(...this.#events.slice(at));
-    for (const one of this.absent) if (one.at >= at) rest.absent.push({ ...one, at: one.at - at });
-    if (this.batch.isContinued) rest.continue();
-    return rest;
-  }
-
-  add({ event, previous }: DraftEvent, wantsPrevious: boolean): void {
-    const { key, value } = event.item;
-    const isAtHand = wantsPrevious && previous !== null && previous.value !== null;
-    this.#push(event, isAtHand ? toKeyValue(previous, previous.value) : null, wantsPrevious);
-    this.sizeBytes += OVERHEAD_BYTES + key.length + value.length + (isAtHand ? previous.valueBytes : 0);
-  }
-
-  #push({ kind, item, previous: position }: StoredEvent, previous: KeyValue | null, wantsPrevious: boolean): void {
-    if (wantsPrevious && previous === null && position !== null) {
-      this.absent.push({ at: this.#events.length, position });
-    }
-    this.#events.push({ kind, item, previous });
+  #count({ sizeBytes, memoryBytes }: QueuedEvent): void {
+    this.sizeBytes += sizeBytes;
+    this.memoryBytes += memoryBytes;
   }
 }
 
-/**
- * The batch of a revision with a single event. All watches on the key share it, in one variant with the previous
- * version and one without.
- */
+/** One event as a batch, in one variant with the previous version and one without. All watches on the key share it. */
 export class SharedBatch {
+  readonly source: DraftEvent;
   #plain: QueuedBatch | null = null;
   #withPrevious: QueuedBatch | null = null;
 
-  of(event: DraftEvent, wantsPrevious: boolean): QueuedBatch {
+  constructor(source: DraftEvent) {
+    this.source = source;
+  }
+
+  of(wantsPrevious: boolean): QueuedBatch {
     if (wantsPrevious) {
-      this.#withPrevious ??= batchOf(event, true);
+      this.#withPrevious ??= new QueuedBatch([queuedEventOf(this.source, true)]);
       return this.#withPrevious;
     }
-    this.#plain ??= batchOf(event, false);
+    this.#plain ??= new QueuedBatch([queuedEventOf(this.source, false)]);
     return this.#plain;
   }
 }
 
-function batchOf(event: DraftEvent, wantsPrevious: boolean): QueuedBatch {
-  const one = new QueuedBatch(positionOf(event.event));
-  one.add(event, wantsPrevious);
-  return one;
+function queuedEventOf({ event, previous: replaced }: DraftEvent, wantsPrevious: boolean): QueuedEvent {
+  const isAtHand = wantsPrevious && replaced !== null && replaced.value !== null;
+  const previous = isAtHand ? detached(toKeyValue(replaced, replaced.value)) : null;
+  const item = detached(event.item);
+  const dataBytes = dataBytesOf(item) + (previous === null ? 0 : dataBytesOf(previous));
+  return {
+    event: { kind: event.kind, item, previous },
+    position: positionOf(event),
+    absent: wantsPrevious && !isAtHand ? event.previous : null,
+    sizeBytes: FIELD_BYTES + dataBytes,
+    memoryBytes: BATCH_MEMORY_BYTES + VERSION_MEMORY_BYTES * (isAtHand ? 2 : 1) + dataBytes,
+  };
+}
+
+/** Copies the key and value if they are views of something larger, such as a whole transaction, which they would pin. */
+function detached(item: KeyValue): KeyValue {
+  const { key, value } = item;
+  const bytes = dataBytesOf(item);
+  if (key.buffer === value.buffer && value.buffer.byteLength <= bytes + FIELD_BYTES) return item;
+  const copy = Buffer.allocUnsafeSlow(bytes);
+  copy.set(key);
+  copy.set(value, key.length);
+  return { ...item, key: copy.subarray(0, key.length), value: copy.subarray(key.length) };
+}
+
+export function dataBytesOf({ key, value }: KeyValue): number {
+  return key.length + value.length;
 }

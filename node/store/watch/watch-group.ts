@@ -2,18 +2,26 @@
  * Watches that receive the same events at the same time: either the up-to-date watches, or those that share a history
  * scan. Each watch collects its matching events of a revision and delivers them together.
  */
+import type { Client } from '../../admission/client.ts';
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Position, StoredEvent } from '../rows/row-values.ts';
-import { isBefore, startOf } from './position.ts';
+import { isBefore, positionOf, startOf } from './position.ts';
 import { SharedBatch } from './queued-batch.ts';
 import { WatchIndex } from './watch-index.ts';
 import type { Group, Watcher } from './watcher.ts';
+
+/**
+ * Bounds the time that one list of events blocks the event loop. After this many matches of an event and a watch, one
+ * watch of each client continues. The others leave the group, and catch up in their client's turn.
+ */
+const MAX_MATCHES = 100_000;
 
 export class WatchGroup implements Group {
   /** The watches have received all matching events before this position. */
   position: Position;
   readonly #watchers = new Set<Watcher>();
-  readonly #index = new WatchIndex<Watcher>();
+  readonly #plain = new WatchIndex<Watcher>();
+  readonly #withPrevious = new WatchIndex<Watcher>();
   /** The watches that have collected events of `#revision`, which is not complete yet. */
   readonly #gathering = new Set<Watcher>();
   #revision = 0;
@@ -34,31 +42,36 @@ export class WatchGroup implements Group {
   /** Adds a watch. It receives no events before its own position. */
   add(watcher: Watcher): void {
     this.#watchers.add(watcher);
-    this.#index.add(watcher);
+    this.#indexOf(watcher).add(watcher);
     watcher.group = this;
   }
 
   remove(watcher: Watcher): void {
     if (!this.#watchers.delete(watcher)) return;
-    this.#index.remove(watcher);
+    this.#indexOf(watcher).remove(watcher);
     // The watch may move to another group and collect the same revision there. This group must not deliver those events
     // when it completes the revision.
     this.#gathering.delete(watcher);
     watcher.group = null;
   }
 
-  /** Visits the watches that match these events' keys. */
-  forEachOf(events: readonly DraftEvent[], visit: (watcher: Watcher) => void): void {
-    for (const { keyText } of events) this.#index.forEach(keyText, visit);
+  /** The watches that match these events' keys, or some of them if there are very many matches. */
+  watchersOf(events: readonly DraftEvent[]): ReadonlySet<Watcher> {
+    const watchers = new Set<Watcher>();
+    let matches = 0;
+    for (const { keyText } of events) {
+      if (matches > MAX_MATCHES) break;
+      this.#forEach(keyText, (watcher) => {
+        matches += 1;
+        watchers.add(watcher);
+      });
+    }
+    return watchers;
   }
 
   /** Whether a watch on this key wants previous values. */
   wantsPrevious(keyText: string): boolean {
-    let isWanted = false;
-    this.#index.forEach(keyText, (watcher) => {
-      isWanted ||= watcher.wantsPrevious;
-    });
-    return isWanted;
+    return this.#withPrevious.has(keyText);
   }
 
   /** Skips to the first event that one of the watches needs. Returns false if there is nothing to skip. */
@@ -76,25 +89,30 @@ export class WatchGroup implements Group {
    * @param isWhole whether the last revision is complete; otherwise the next call may continue it
    */
   give(events: readonly DraftEvent[], isWhole: boolean): void {
-    let event: DraftEvent;
     let shared: SharedBatch;
-    const offer = (watcher: Watcher): void => watcher.offer(event, shared);
-    const gather = (watcher: Watcher): void => {
-      if (watcher.gather(event)) this.#gathering.add(watcher);
+    let isOnlyEvent = false;
+    let matches = 0;
+    let continuing: Map<Client, Watcher> | undefined;
+    const mayContinue = (watcher: Watcher): boolean => {
+      continuing ??= new Map();
+      if (!continuing.has(watcher.client)) continuing.set(watcher.client, watcher);
+      return continuing.get(watcher.client) === watcher;
     };
-    for (let n = 0; n < events.length; n += 1) {
-      event = events[n]!;
+    const visit = (watcher: Watcher): void => {
+      if (++matches > MAX_MATCHES && !mayContinue(watcher)) watcher.leave(positionOf(shared.source.event));
+      else if (isOnlyEvent) watcher.offer(shared);
+      else if (watcher.gather(shared)) this.#gathering.add(watcher);
+    };
+    for (let n = 0; n < events.length && this.size > 0; n += 1) {
+      const event = events[n]!;
       const revision = event.event.item.modRevision;
       const isFirst = revision !== this.#revision;
       if (isFirst) this.#endRevision();
       const next = events[n + 1];
       const isLast = next === undefined ? isWhole : next.event.item.modRevision !== revision;
-      if (isFirst && isLast) {
-        shared = new SharedBatch();
-        this.#index.forEach(event.keyText, offer);
-      } else {
-        this.#index.forEach(event.keyText, gather);
-      }
+      isOnlyEvent = isFirst && isLast;
+      shared = new SharedBatch(event);
+      this.#forEach(event.keyText, visit);
       this.#revision = revision;
     }
     if (isWhole) this.#endRevision();
@@ -106,6 +124,15 @@ export class WatchGroup implements Group {
       events.map((event) => ({ event, keyText: event.item.key.toString('latin1'), previous: null })),
       isWhole,
     );
+  }
+
+  #indexOf({ wantsPrevious }: Watcher): WatchIndex<Watcher> {
+    return wantsPrevious ? this.#withPrevious : this.#plain;
+  }
+
+  #forEach(keyText: string, visit: (watcher: Watcher) => void): void {
+    this.#plain.forEach(keyText, visit);
+    this.#withPrevious.forEach(keyText, visit);
   }
 
   #endRevision(): void {

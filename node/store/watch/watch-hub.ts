@@ -6,7 +6,7 @@ import { StoreError } from '../errors.ts';
 import type { DraftEvent } from '../execute/draft.ts';
 import { overlap } from '../key-range.ts';
 import type { History } from '../rows/history.ts';
-import type { Keys, Watch, WatchOptions } from '../types.ts';
+import type { Keys, LaggingWatch, Watch, WatchOptions } from '../types.ts';
 import { HistoryReader, type ReadStore } from './history-reader.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { startOf } from './position.ts';
@@ -70,7 +70,29 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   get unsyncedWatcherCount(): number {
-    return this.#all.size - this.synced.size;
+    let count = 0;
+    for (const watcher of this.#all) if (watcher.isSlow) count += 1;
+    return count;
+  }
+
+  /** The slow watches that lag most, in descending order. */
+  lagging(limit: number): LaggingWatch[] {
+    const worst: LaggingWatch[] = [];
+    for (const watcher of this.#all) {
+      if (!watcher.isSlow) continue;
+      const { client, keys, queuedBytes, nextRevision } = watcher;
+      const revisionsBehind = Math.max(0, this.revision + 1 - nextRevision);
+      const rank = worst.findLastIndex((other) => other.revisionsBehind >= revisionsBehind) + 1;
+      if (rank >= limit) continue;
+      worst.splice(rank, 0, {
+        client,
+        range: { key: keys.key, rangeEnd: keys.rangeEnd },
+        revisionsBehind,
+        queuedBytes,
+      });
+      if (worst.length > limit) worst.pop();
+    }
+    return worst;
   }
 
   watch(options: WatchOptions): Watch {
@@ -96,9 +118,9 @@ export class WatchHub implements WatchedStore, ReadStore {
    */
   #resumeWaiting(events: readonly DraftEvent[]): void {
     const { completeness } = this.history;
-    this.#waiting.forEachOf(events, (watcher) => {
+    for (const watcher of this.#waiting.watchersOf(events)) {
       if (!completeness.lacks(watcher.keys, watcher.position.revision)) watcher.leave();
-    });
+    }
   }
 
   /**
@@ -129,25 +151,29 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
   }
 
-  catchUp(watcher: Watcher): void {
+  endIfCompacted(watcher: Watcher): boolean {
+    const { revision } = watcher.position;
+    if (revision >= this.compactedRevision) return false;
+    watcher.fail(compacted(revision, this.compactedRevision));
+    return true;
+  }
+
+  catchUp(watcher: Watcher): number {
     const { position } = watcher;
-    if (position.revision < this.compactedRevision) {
-      watcher.fail(compacted(position.revision, this.compactedRevision));
-      return;
-    }
-    if (position.revision >= this.#recent.firstRevision) {
-      this.#finishAlone(watcher);
-      return;
-    }
+    // A watch can get a second turn while it waits for a scan.
+    this.#leaveReaders(watcher);
+    if (this.endIfCompacted(watcher)) return 0;
+    if (position.revision >= this.#recent.firstRevision) return this.#finishAlone(watcher);
     const { completeness } = this.history;
     if (completeness.lacks(watcher.keys, position.revision)) {
       this.#waiting.add(watcher);
       void this.#awaitHistory();
-      return;
+      return 0;
     }
     // Look up by key after a large delete too, because even a few revisions may then have millions of events to scan.
     if (this.#isFar(watcher) || position.revision <= this.#tombstoneRevision) this.#lookups.add(watcher);
     else this.#nearReader.add(watcher);
+    return 0;
   }
 
   #isFar({ position }: Watcher): boolean {
@@ -187,15 +213,16 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   /** Delivers the remaining events to a single watch. Most reconnecting watches have missed none and need no group. */
-  #finishAlone(watcher: Watcher): void {
+  #finishAlone(watcher: Watcher): number {
     const events = this.#recent.since(watcher.position, boundsOf(watcher.keys));
     if (events.length === 0) {
       this.#keepUp(watcher);
-      return;
+      return 0;
     }
     const alone = new WatchGroup(watcher.position);
     alone.add(watcher);
     this.#finish(alone, events);
+    return events.length + (watcher.queuedBytes >> 12);
   }
 
   #keepUp(watcher: Watcher): void {
@@ -210,6 +237,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   #leaveReaders(watcher: Watcher): void {
+    this.#lookups.forget(watcher);
     this.#nearReader.forget(watcher);
     this.#farReader.forget(watcher);
   }

@@ -1,9 +1,10 @@
-/**
- * Finds the watches that match a key. Single-key watches are looked up by key. Prefix watches, the most common ranges,
- * take one lookup per watched prefix length. Only other ranges are scanned linearly.
- */
-import { isOpenEnded, prefixOf } from '../key-range.ts';
+/** Finds the watches that match a key, without visiting the others. */
+import { isOpenEnded } from '../key-range.ts';
 import type { Keys } from '../types.ts';
+import { IntervalTree } from './interval-tree.ts';
+
+/** Sorts after every latin1 string. */
+const UNBOUNDED = '\u0100';
 
 /** A key range as latin1 strings, which JavaScript compares in byte order. */
 export type Bounds = {
@@ -24,47 +25,28 @@ export function isWithin({ from, to }: Bounds, keyText: string): boolean {
 
 export class WatchIndex<W extends { readonly keys: Keys }> {
   readonly #byKey = new Map<string, Set<W>>();
-  readonly #byPrefix = new Map<string, Set<W>>();
-  readonly #prefixLengths = new Map<number, number>();
-  readonly #ranges = new Map<W, Bounds>();
+  readonly #ranges = new IntervalTree<W>();
 
   add(watch: W): void {
-    const { keys } = watch;
-    if (keys.rangeEnd === null) {
-      addTo(this.#byKey, keys.key.toString('latin1'), watch);
-      return;
-    }
-    const prefix = prefixOf(keys);
-    if (prefix === null) {
-      this.#ranges.set(watch, boundsOf(keys));
-      return;
-    }
-    addTo(this.#byPrefix, prefix.toString('latin1'), watch);
-    this.#prefixLengths.set(prefix.length, (this.#prefixLengths.get(prefix.length) ?? 0) + 1);
+    const { from, to } = boundsOf(watch.keys);
+    if (watch.keys.rangeEnd === null) addTo(this.#byKey, from, watch);
+    else this.#ranges.add(from, to ?? UNBOUNDED, watch);
   }
 
   remove(watch: W): void {
-    const { keys } = watch;
-    if (keys.rangeEnd === null) {
-      removeFrom(this.#byKey, keys.key.toString('latin1'), watch);
-      return;
-    }
-    if (this.#ranges.delete(watch)) return;
-    const prefix = prefixOf(keys)!;
-    removeFrom(this.#byPrefix, prefix.toString('latin1'), watch);
-    const left = this.#prefixLengths.get(prefix.length)! - 1;
-    if (left === 0) this.#prefixLengths.delete(prefix.length);
-    else this.#prefixLengths.set(prefix.length, left);
+    const { from, to } = boundsOf(watch.keys);
+    if (watch.keys.rangeEnd === null) removeFrom(this.#byKey, from, watch);
+    else this.#ranges.remove(from, to ?? UNBOUNDED, watch);
   }
 
+  has(keyText: string): boolean {
+    return this.#byKey.has(keyText) || this.#ranges.containing(keyText, 1).length > 0;
+  }
+
+  /** `visit` may remove watches. */
   forEach(keyText: string, visit: (watch: W) => void): void {
     this.#byKey.get(keyText)?.forEach(visit);
-    for (const length of this.#prefixLengths.keys()) {
-      if (length <= keyText.length) this.#byPrefix.get(keyText.slice(0, length))?.forEach(visit);
-    }
-    for (const [watch, bounds] of this.#ranges) {
-      if (isWithin(bounds, keyText)) visit(watch);
-    }
+    for (const watches of this.#ranges.containing(keyText)) watches.forEach(visit);
   }
 }
 

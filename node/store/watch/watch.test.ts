@@ -190,7 +190,7 @@ test('previous values that are too large for one batch are split across several'
   const batches = await pull(subject.store.watch(watching('k', 'l', 102, { returnPrevious: true })), { through: 102 });
   assert.deepEqual(
     batches.map(({ events, isContinued }) => [events.length, isContinued]),
-    [...Array.from({ length: 6 }, () => [16, true]), [4, undefined], [0, undefined]],
+    [...Array.from({ length: 9 }, () => [10, true]), [10, undefined], [0, undefined]],
   );
   for (const { events } of batches) for (const { previous } of events) assert.equal(previous?.value.length, 5000);
 });

@@ -1,19 +1,25 @@
 /**
  * One watch: its position and a size-limited queue of undelivered batches. It receives events from its group, which is
- * either the up-to-date (synced) watches or watches that share a scan of history. When the queue is full, the watch
- * leaves its group, and it rejoins one after the consumer has drained the queue. Events are therefore never lost or
- * duplicated, and a slow consumer blocks no other watch.
+ * either the up-to-date (synced) watches or watches that share a scan of history. When the queue is full or memory is
+ * short, the watch leaves its group, and it rejoins one after the consumer has drained the queue. Events are therefore
+ * never lost or duplicated, and a slow consumer blocks no other watch.
  */
-
-import { invariant } from '../errors.ts';
-import type { DraftEvent } from '../execute/draft.ts';
-import type { History } from '../rows/history.ts';
+import { Client, Host } from '../../admission/client.ts';
+import type { AccountedWatch, WatchAccount } from '../../admission/watch-account.ts';
 import type { Position, StoredEvent } from '../rows/row-values.ts';
 import type { Keys, Watch, WatchBatch, WatchOptions } from '../types.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
-import { withPreviousVersions } from './previous-versions.ts';
+import { needsLookup, type VersionSource, withPreviousVersions } from './previous-versions.ts';
 import { type BatchLimits, QueuedBatch, type SharedBatch } from './queued-batch.ts';
-import { batchesOf } from './watch-batches.ts';
+import { batchesOf, nextOf } from './watch-batches.ts';
+import { WatchQueue } from './watch-queue.ts';
+
+/** The memory of an idle watch in all layers, without its keys. */
+const WATCH_BYTES = 2048;
+/** A watch is slow if its consumer has not emptied the queue for this long. */
+const SLOW_MS = 1000;
+/** The owner of watches that have no account. */
+const INTERNAL = new Client(0, 'internal', new Host('internal'), 0, () => {});
 
 /** The part of a watch group (watch-group.ts) that a watch uses. */
 export type Group = {
@@ -23,17 +29,15 @@ export type Group = {
 };
 
 /** The part of the store that a watch uses. */
-export type WatchedStore = {
-  readonly history: History;
+export type WatchedStore = VersionSource & {
   /** Every event through this revision has been published. */
   readonly revision: number;
-  readonly compactedRevision: number;
   /** The watches that are up to date. */
   readonly synced: Group;
-  /** True while `history` cannot be read, because its engine is about to be replaced. */
-  readonly isHeld: boolean;
-  /** Adds a watch to a group, now or later. Called when its consumer is waiting and it is not in a group. */
-  catchUp(watcher: Watcher): void;
+  /** Fails the watch if its position is compacted, and returns whether it did. */
+  endIfCompacted(watcher: Watcher): boolean;
+  /** Adds a watch to a group, now or later. Returns the number of events that it has processed. */
+  catchUp(watcher: Watcher): number;
   forget(watcher: Watcher): void;
 };
 
@@ -43,7 +47,7 @@ export type WatchLimits = {
   readonly batch: BatchLimits;
 };
 
-export class Watcher implements Watch {
+export class Watcher implements Watch, AccountedWatch {
   readonly keys: Keys;
   readonly revision: number;
   /** Set by the group. */
@@ -52,17 +56,20 @@ export class Watcher implements Watch {
   position: Position;
   readonly #options: WatchOptions;
   readonly #limits: WatchLimits;
+  readonly #account: WatchAccount | undefined;
+  readonly #queue = new WatchQueue();
   #store: WatchedStore;
-  #queue: QueuedBatch[] = [];
-  #queuedBytes = 0;
-  /** The remainder of a batch whose previous values did not fit. It is delivered before the queue. */
-  #rest: QueuedBatch | null = null;
+  /** When the queue last had no events. */
+  #drainedMs = 0;
+  /** Whether the consumer has received a part of a revision. */
+  #isWithinRevision = false;
   /** The collected events of an incomplete revision. */
   #gathered: QueuedBatch | null = null;
   #wake: (() => void) | null = null;
   #failure: Error | null = null;
   #isClosed = false;
 
+  /** @throws LimitError if the member has too many watches */
   constructor(store: WatchedStore, options: WatchOptions, limits: WatchLimits) {
     const { startRevision } = options;
     this.keys = options;
@@ -71,6 +78,26 @@ export class Watcher implements Watch {
     this.#limits = limits;
     this.#store = store;
     this.position = startOf(startRevision === 0 ? store.revision + 1 : startRevision);
+    this.#account = options.account;
+    this.#account?.open(this, this.#ownBytes);
+  }
+
+  get client(): Client {
+    return this.#account?.client ?? INTERNAL;
+  }
+
+  get queuedBytes(): number {
+    return this.#queue.memoryBytes;
+  }
+
+  get isSlow(): boolean {
+    if (!this.#isSynced) return true;
+    return this.queuedBytes > 0 && (this.#account?.nowMs() ?? 0) - this.#drainedMs >= SLOW_MS;
+  }
+
+  /** The first revision that the consumer has not received completely. */
+  get nextRevision(): number {
+    return this.#queue.head?.first.revision ?? Math.max(this.position.revision, this.group?.position.revision ?? 0);
   }
 
   get wantsPrevious(): boolean {
@@ -86,38 +113,71 @@ export class Watcher implements Watch {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#store.forget(this);
-    this.#queue = [];
-    this.#rest = null;
-    this.#gathered = null;
-    this.#wakeUp();
+    this.#account?.close(this, this.#ownBytes);
+    this.#release(this.#queue.clear());
+    this.resumeFrom(this.position);
   }
 
-  next(): WatchBatch | null | Promise<WatchBatch | null> {
+  poll(onReady: () => void): ReturnType<Watch['poll']> {
     if (this.#isClosed) return null;
-    const next = this.#dequeue();
-    return next === undefined ? this.#nextLater() : this.#delivered(next);
+    const next = this.#queue.shift(this.#options.mergesRevisions === true && !this.#isWithinRevision);
+    if (next !== undefined) {
+      const isWhole = !this.wantsPrevious || !next.events.some((event) => needsLookup(event, this.#store));
+      return isWhole ? this.#deliver(next.batch, next.memoryBytes) : this.#deliverWithPrevious(next);
+    }
+    if (this.#failure !== null) {
+      this.close();
+      return Promise.reject(this.#failure);
+    }
+    const wasWaiting = this.#wake !== null;
+    this.#wake = onReady;
+    if (!wasWaiting && this.#needsCatchUp && !this.#store.endIfCompacted(this)) {
+      if (this.#account === undefined) this.catchUp();
+      else this.#account.requestCatchUp(this, this.#isWithinRevision);
+    }
+    return undefined;
+  }
+
+  next(): ReturnType<Watch['next']> {
+    return nextOf(this);
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, undefined> {
     return batchesOf(this);
   }
+
+  catchUp(): number {
+    return this.#needsCatchUp ? this.#store.catchUp(this) : 0;
+  }
+
+  dropQueue(): void {
+    if (this.queuedBytes === 0) return;
+    this.position = this.#queue.head!.first;
+    this.#release(this.#queue.clear());
+    this.resumeFrom(this.position);
+  }
+
   /** Queues the only event of a revision, if the event matches this watch. */
-  offer(event: DraftEvent, shared: SharedBatch): void {
-    if (this.#wants(event.event)) this.#queueOrLeave(shared.of(event, this.#options.returnPrevious));
+  offer(shared: SharedBatch): void {
+    if (!this.#wants(shared.source.event)) return;
+    const batch = shared.of(this.wantsPrevious);
+    if (this.#reserveOrLeave(batch)) this.#queueOrLeave(batch);
   }
 
   /** Collects a matching event of a revision with several events. Returns true for the first event of a batch. */
-  gather(event: DraftEvent): boolean {
-    if (!this.#wants(event.event)) return false;
+  gather(shared: SharedBatch): boolean {
+    if (!this.#wants(shared.source.event)) return false;
     // End a batch only when another event follows, so that the last batch of a revision is never flagged as continued.
     if (this.#gathered?.isFull(this.#limits.batch)) {
-      this.#gathered.continue();
+      this.#gathered.isContinued = true;
       this.take();
       if (this.group === null) return false;
     }
+    const single = shared.of(this.wantsPrevious);
+    if (!this.#reserveOrLeave(single)) return false;
     const isFirst = this.#gathered === null;
-    this.#gathered ??= new QueuedBatch(positionOf(event.event));
-    this.#gathered.add(event, this.#options.returnPrevious);
+    if (this.#gathered === null) this.#gathered = new QueuedBatch([...single.events]);
+    else this.#gathered.add(single.events[0]!);
     return isFirst;
   }
 
@@ -137,17 +197,15 @@ export class Watcher implements Watch {
   /** Leaves the group, and resumes from this position once the consumer has drained the queue. */
   resumeFrom(position: Position): void {
     this.group?.remove(this);
+    this.#release(this.#gathered?.memoryBytes ?? 0);
     this.#gathered = null;
     if (isBefore(this.position, position)) this.position = position;
     this.#wakeUp();
   }
 
-  /**
-   * Leaves the group and later resumes from the group's position. Collected events that were not queued are collected
-   * again.
-   */
-  leave(): void {
-    this.resumeFrom(this.#gathered?.first ?? this.group?.position ?? this.position);
+  /** Leaves the group at this position. Collected events that were not queued are later collected again. */
+  leave(position: Position = this.group?.position ?? this.position): void {
+    this.resumeFrom(this.#gathered?.first ?? position);
   }
 
   /** Moves the watch to another store of the same log. Queued batches remain valid. */
@@ -162,45 +220,49 @@ export class Watcher implements Watch {
     this.resumeFrom(this.position);
   }
 
-  async #nextLater(): Promise<WatchBatch | null> {
-    invariant(this.#wake === null, 'a watch is asked for one batch at a time');
-    try {
-      while (!this.#isClosed) {
-        const next = this.#dequeue();
-        if (next !== undefined) return await this.#delivered(next);
-        if (this.#failure !== null) throw this.#failure;
-        if (this.group === null && !this.#store.isHeld) this.#store.catchUp(this);
-        if (this.#queue.length === 0 && this.#failure === null) await new Promise<void>(this.#sleep);
-      }
-    } catch (error) {
-      this.close();
-      throw error;
-    }
-    return null;
+  /** The index holds a second copy of the keys. */
+  get #ownBytes(): number {
+    return WATCH_BYTES + 2 * (this.keys.key.length + (this.keys.rangeEnd?.length ?? 0));
   }
 
-  readonly #sleep = (resolve: () => void): void => {
-    this.#wake = resolve;
-  };
+  get #needsCatchUp(): boolean {
+    return this.#wake !== null && this.group === null && !this.#store.isHeld;
+  }
 
   get #isSynced(): boolean {
     return this.group === this.#store.synced;
   }
 
+  #reserveOrLeave({ memoryBytes, first }: QueuedBatch): boolean {
+    if (this.#account === undefined || this.#account.tryReserve(memoryBytes)) return true;
+    if (this.#isWithinRevision && this.queuedBytes === 0) {
+      this.#failure = this.#account.reserveUrgently(memoryBytes);
+      if (this.#failure === null) return true;
+    }
+    this.leave(first);
+    return false;
+  }
+
+  #release(bytes: number): void {
+    this.#account?.release(bytes);
+  }
+
+  /** The batch's memory is already reserved. */
   #queueOrLeave(batch: QueuedBatch): void {
-    const next = this.#queue[0];
-    if (next === undefined || this.#queuedBytes + batch.sizeBytes <= this.#limits.queuedBytes) {
+    const { sizeBytes } = this.#queue;
+    if (sizeBytes === 0 || sizeBytes + batch.sizeBytes <= this.#limits.queuedBytes) {
+      if (sizeBytes === 0) this.#drainedMs = this.#account?.nowMs() ?? 0;
+      batch.isPast = !this.#isSynced;
       this.#enqueue(batch);
       return;
     }
-    if (!this.#isSynced) {
+    this.#release(batch.memoryBytes);
+    if (this.#isSynced) {
+      // The consumer has probably stopped pulling.
+      this.dropQueue();
+    } else {
       this.resumeFrom(batch.first);
-      return;
     }
-    // Release the queue of a consumer that has stopped pulling.
-    this.#queue = [];
-    this.#queuedBytes = 0;
-    this.resumeFrom(next.first);
   }
 
   #wants(event: StoredEvent): boolean {
@@ -209,12 +271,6 @@ export class Watcher implements Watch {
   }
 
   #enqueueMark(): void {
-    // A new progress mark replaces the previous one, so that unread marks do not accumulate.
-    const last = this.#queue.at(-1);
-    if (last?.isMark) {
-      this.#queue.pop();
-      this.#queuedBytes -= last.sizeBytes;
-    }
     // A watch that starts at a future revision reports progress up to that start. Otherwise a consumer that resumes
     // from the mark would receive events from before its start revision.
     this.#enqueue(QueuedBatch.mark(Math.max(this.#store.revision, this.position.revision - 1)));
@@ -222,33 +278,46 @@ export class Watcher implements Watch {
 
   #enqueue(batch: QueuedBatch): void {
     this.#queue.push(batch);
-    this.#queuedBytes += batch.sizeBytes;
     this.#wakeUp();
   }
 
-  #dequeue(): QueuedBatch | undefined {
-    const next = this.#rest ?? this.#queue.shift();
-    this.#rest = null;
-    return next;
-  }
-
   #wakeUp(): void {
-    this.#wake?.();
+    const wake = this.#wake;
     this.#wake = null;
+    wake?.();
   }
 
-  #delivered(next: QueuedBatch): WatchBatch | Promise<WatchBatch | null> {
-    this.#queuedBytes -= next.sizeBytes;
-    // Previous versions of a compacted revision are gone, so they are not looked up.
-    const isWhole = next.absent.length === 0 || next.batch.revision <= this.#store.compactedRevision;
-    return isWhole ? next.batch : this.#withPrevious(next);
-  }
-
-  async #withPrevious(next: QueuedBatch): Promise<WatchBatch | null> {
-    while (this.#store.isHeld && !this.#isClosed) await new Promise<void>(this.#sleep);
-    if (this.#isClosed) return null;
-    const { batch, rest } = await withPreviousVersions(next, this.#store, this.#limits.batch.bytes);
-    this.#rest = rest;
+  #deliver(batch: WatchBatch, memoryBytes: number): WatchBatch {
+    this.#isWithinRevision = batch.isContinued === true;
+    this.#release(memoryBytes);
     return batch;
+  }
+
+  async #deliverWithPrevious(next: QueuedBatch): Promise<WatchBatch | null> {
+    const read = async () =>
+      this.#isClosed ? null : withPreviousVersions(next, this.#store, this.#limits.batch.bytes);
+    try {
+      while (!this.#isClosed) {
+        const found = await (this.#account?.lookUp(read) ?? read());
+        if (this.#isClosed) break;
+        if (found !== null) {
+          if (found.rest !== null) this.#queue.unshift(found.rest);
+          return this.#deliver(found.batch, next.memoryBytes - (found.rest?.memoryBytes ?? 0));
+        }
+        if (this.#store.isHeld) await this.#nextChange();
+      }
+    } catch (error) {
+      this.close();
+      throw error;
+    } finally {
+      if (this.#isClosed) this.#release(next.memoryBytes);
+    }
+    return null;
+  }
+
+  #nextChange(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
   }
 }

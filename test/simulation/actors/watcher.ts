@@ -53,7 +53,10 @@ export class Watcher {
     if (relapseChance > 0 && !this.isEager && this.#random.chance(relapseChance))
       this.seenRevision = this.#random.integer(observers.oracle.history.firstRevision, observers.oracle.floor());
     const startRevision = this.seenRevision === 0 ? 0 : this.seenRevision + 1;
-    const opened = await call(world, machine, MAX_WAIT_MS, (member) => member.watch({ ...watched, startRevision }));
+    const opened = await call(world, machine, MAX_WAIT_MS, (member) => {
+      const { watches, clients } = member.admission;
+      return member.watch({ ...watched, startRevision, account: watches.newAccount(clients.internal) });
+    });
     world.trace.add(
       `watch ${machine.name} from ${startRevision}: ${opened.kind === 'Answered' ? opened.value.revision : opened.code}`,
     );

@@ -133,6 +133,7 @@ async function observe(
     const [leader] = items;
     if (leader !== undefined) await onLeader(revision, leader);
     const watch = await etcd.memberOf(call).watch({
+      account: etcd.member.admission.watches.newAccount(call.request.client),
       ...(leader === undefined ? underPrefix(prefix) : { key: leader.key, rangeEnd: null }),
       startRevision: revision + 1,
       returnPrevious: false,

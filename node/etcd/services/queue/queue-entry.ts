@@ -128,6 +128,7 @@ function oldestOrNewest(
 async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, call: Call): Promise<void> {
   const { signal } = call;
   const watch = await etcd.memberOf(call).watch({
+    account: etcd.member.admission.watches.newAccount(call.request.client),
     key,
     rangeEnd: null,
     startRevision: readAt + 1,

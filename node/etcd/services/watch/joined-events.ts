@@ -1,9 +1,9 @@
 /**
  * The store delivers a large revision in several batches. This class combines them for clients that need a whole
- * revision in one message. Events are held in encoded form (about 50 bytes per delete). They count toward the response
- * budget, the member's memory limit for unsent responses.
+ * revision in one message. Events are held in encoded form (about 50 bytes per delete). They count toward the
+ * member's memory budget.
  */
-import type { BufferedResponse, ResponseBudget } from '../../../server/response-budget.ts';
+import type { Reservation } from '../../../admission/memory-budget.ts';
 import type { WatchedEvent } from '../../../store/types.ts';
 import { encodeWatchedEvents } from '../../proto/watch-codec.ts';
 
@@ -22,35 +22,27 @@ export class RevisionTooLarge extends Error {
 
 export class JoinedEvents {
   readonly #revision: number;
-  readonly #responseBudget: ResponseBudget;
+  readonly #memory: Reservation;
   readonly #maxBytes: number;
-  readonly #held: BufferedResponse;
   readonly #chunks: Buffer[] = [];
-  #bytes = 0;
 
-  /** @param abortStream a callback that ends the watch when the response budget must reclaim the memory */
-  constructor(revision: number, responseBudget: ResponseBudget, maxBytes: number, abortStream: () => void) {
+  constructor(revision: number, memory: Reservation, maxBytes: number) {
     this.#revision = revision;
-    this.#responseBudget = responseBudget;
+    this.#memory = memory;
     this.#maxBytes = maxBytes;
-    this.#held = responseBudget.hold(0, abortStream, { isWhole: false });
   }
 
-  /** @throws RevisionTooLarge; RequestError `overloaded` if the response budget is exhausted */
+  /** @throws RevisionTooLarge; LimitError if the memory budget is spent */
   add(events: readonly WatchedEvent[]): void {
-    this.#responseBudget.assertCapacity();
     const chunk = encodeWatchedEvents(events);
-    this.#bytes += chunk.length;
-    if (this.#bytes > this.#maxBytes) throw new RevisionTooLarge(this.#revision, this.#maxBytes);
+    if (this.#memory.bytes + chunk.length > this.#maxBytes) throw new RevisionTooLarge(this.#revision, this.#maxBytes);
+    this.#memory.addOrThrow(chunk.length);
     this.#chunks.push(chunk);
-    this.#held.add(chunk.length);
-    // The budget aborts responses that make no progress. Report the new bytes as progress, although none were sent.
-    this.#held.took(chunk.length, 0);
   }
 
-  /** Returns the events and releases them from the response budget. The sender then accounts for them. */
+  /** Returns the events and releases them from the budget. The sender then accounts for them. */
   take(): readonly Buffer[] {
-    this.#held.end();
+    this.#memory.release();
     return this.#chunks;
   }
 }

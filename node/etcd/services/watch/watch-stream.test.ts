@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { Member } from '../../../server/types.ts';
+import { testAdmission, testClient } from '../../../admission/testing/test-admission.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
 import type { WatchRequest } from '../../proto/watch-codec.ts';
@@ -19,13 +19,15 @@ test('a failed stream leaves no watches open for its queued create requests', as
   const failure = Promise.withResolvers<never>();
   const later = Promise.withResolvers<void>();
   const open = new Set<object>();
+  const admission = testAdmission();
   const member = {
+    admission,
     auth: () => ({ isEnabled: false }),
     watch: async () => {
       const isFirst = open.size === 0;
       const watch = {
         revision: 1,
-        next: () => (isFirst ? failure.promise : new Promise(() => {})),
+        poll: () => (isFirst ? failure.promise : undefined),
         close: () => open.delete(watch),
       };
       open.add(watch);
@@ -44,9 +46,10 @@ test('a failed stream leaves no watches open for its queued create requests', as
       left.resolve();
     }
   }
-  const etcd = { header: () => ({}) } as unknown as EtcdContext;
-  const stream = new WatchStream(etcd, member as unknown as Member, () => undefined);
-  await assert.rejects(stream.serve(requests(), { onAbort: () => {} } as unknown as Call), /history cannot be read/);
+  const etcd = { header: () => ({}), memberOf: () => member } as unknown as EtcdContext;
+  const call = { onAbort: () => {}, request: { client: testClient(admission) } } as unknown as Call;
+  const stream = new WatchStream(etcd, call, () => undefined);
+  await assert.rejects(stream.serve(requests()), /history cannot be read/);
   later.resolve();
   await left.promise;
   assert.equal(open.size, 0);

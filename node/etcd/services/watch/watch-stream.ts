@@ -1,8 +1,5 @@
-/**
- * One `Watch` call, which multiplexes many store watches on one stream. Each watch is pulled only as fast as the client
- * reads, which bounds the memory for slow clients.
- */
-
+/** One `Watch` call, which multiplexes many store watches on one stream. */
+import type { WatchAccount } from '../../../admission/watch-account.ts';
 import { RequestError } from '../../../server/request-error.ts';
 import type { Member } from '../../../server/types.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
@@ -13,6 +10,7 @@ import type { Send } from '../../grpc/method.ts';
 import { Code, codeName, GrpcError } from '../../grpc/status.ts';
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../../proto/watch-codec.ts';
 import { toWatchOptions } from './create.ts';
+import { DeliveryLoop } from './delivery-loop.ts';
 import { fragmentsOf } from './fragments.ts';
 import { JoinedEvents, RevisionTooLarge } from './joined-events.ts';
 import { WatchReplies } from './replies.ts';
@@ -41,10 +39,15 @@ type Watching = {
 const refusals: ReadonlySet<string> = new Set(['unauthenticated', 'auth_outdated', 'permission_denied']);
 /** The watch ID of responses that apply to no watch or to all watches. */
 const NO_WATCH = -1;
+/** Bounds the memory of a client that never cancels its compacted watches. */
+const MAX_COMPACTED_IDS = 256;
 
 export class WatchStream {
   readonly #etcd: EtcdContext;
   readonly #member: Member;
+  readonly #call: Call;
+  readonly #account: WatchAccount;
+  readonly #deliveries: DeliveryLoop<Watching>;
   readonly #send: Send<WatchResponse>;
   readonly #watching = new Map<number, Watching>();
   /** IDs of watches ended by compaction. As in etcd, they remain in use until the client cancels them. */
@@ -61,8 +64,14 @@ export class WatchStream {
   #isOver = false;
   readonly #wasOpenedBeforeAuth: boolean;
 
-  /** @param member the member, restricted to the caller's permissions */
-  constructor(etcd: EtcdContext, member: Member, send: Send<WatchResponse>) {
+  constructor(etcd: EtcdContext, call: Call, send: Send<WatchResponse>) {
+    const member = etcd.memberOf(call);
+    this.#call = call;
+    this.#account = member.admission.watches.newAccount(call.request.client);
+    this.#deliveries = new DeliveryLoop(this.#account, {
+      send: (watching, batch) => this.#deliver(watching, batch),
+      fail: (watching, error) => this.#end(watching, error).catch(this.#failed.reject),
+    });
     this.#etcd = etcd;
     this.#member = member;
     this.#wasOpenedBeforeAuth = !member.auth().isEnabled;
@@ -72,32 +81,32 @@ export class WatchStream {
   /**
    * Serves the call until the client disconnects. A client that half-closes, such as a script, still receives events.
    */
-  async serve(requests: AsyncIterable<WatchRequest>, call: Call): Promise<void> {
-    const gone = new Promise<void>((resolve) => call.onAbort(() => resolve()));
+  async serve(requests: AsyncIterable<WatchRequest>): Promise<void> {
+    const gone = new Promise<void>((resolve) => this.#call.onAbort(() => resolve()));
     try {
       await Promise.race([
-        this.#take(requests, call).then(() => (this.#watching.size > 0 ? gone : undefined)),
+        this.#take(requests).then(() => (this.#watching.size > 0 ? gone : undefined)),
         this.#failed.promise,
       ]);
     } finally {
       this.#isOver = true;
       if (this.#progressTimer !== null) clearInterval(this.#progressTimer);
-      for (const { watch } of this.#watching.values()) watch.close();
-      this.#watching.clear();
+      this.#unmarked = null;
+      for (const watching of this.#watching.values()) this.#forget(watching);
     }
   }
 
-  async #take(requests: AsyncIterable<WatchRequest>, call: Call): Promise<void> {
+  async #take(requests: AsyncIterable<WatchRequest>): Promise<void> {
     for await (const request of requests) {
       if (this.#isOver) return;
-      if (request?.kind === 'Create') await this.#create(request, call);
+      if (request?.kind === 'Create') await this.#create(request);
       else if (request?.kind === 'Cancel') await this.#cancel(request.watchId);
       else if (request?.kind === 'Progress') this.#askProgress();
     }
   }
 
-  async #create(request: WatchCreateRequest, call: Call): Promise<void> {
-    const options = toWatchOptions(request);
+  async #create(request: WatchCreateRequest): Promise<void> {
+    const options = toWatchOptions(request, this.#account);
     if ('refused' in options) {
       return this.#refuse(options.refused === 'EmptyRange' ? 'mvcc: watcher range is empty' : etcdText('compacted'));
     }
@@ -105,7 +114,7 @@ export class WatchStream {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
     const id = request.watchId === 0 ? this.#freeId() : request.watchId;
-    const watch = await this.#watch(options, call);
+    const watch = await this.#watch(options);
     if (typeof watch === 'string') return this.#refuse(watch);
     if (this.#isOver) return watch.close();
     const watching: Watching = {
@@ -121,15 +130,15 @@ export class WatchStream {
     this.#watching.set(id, watching);
     if (request.progressNotify) this.#startProgress();
     await this.#send({ header: this.#etcd.header(watch.revision), watchId: id, created: true });
-    this.#deliver(watching, call).catch(this.#failed.reject);
+    this.#deliveries.add(watching);
   }
 
   /** Starts a watch. Returns the cancel reason if the caller may not read the whole range. */
-  async #watch(options: WatchOptions, call: Call): Promise<Watch | string> {
+  async #watch(options: WatchOptions): Promise<Watch | string> {
     try {
       return await this.#member.watch(options);
     } catch (error) {
-      const reason = this.#cancelReason(error, call);
+      const reason = this.#cancelReason(error);
       if (reason === null) throw error;
       return reason;
     }
@@ -144,10 +153,10 @@ export class WatchStream {
    *
    * @throws GrpcError
    */
-  #cancelReason(error: unknown, call: Call): string | null {
+  #cancelReason(error: unknown): string | null {
     if (this.#wasOpenedBeforeAuth && error instanceof RequestError && error.code === 'unauthenticated')
       throw new GrpcError(Code.Unavailable, 'etcdserver: authentication was enabled; log in and resume the watch');
-    return refusalIn(error, call);
+    return refusalIn(error, this.#call);
   }
 
   #freeId(): number {
@@ -169,44 +178,38 @@ export class WatchStream {
     const watching = this.#watching.get(watchId);
     if (watching !== undefined) {
       this.#forget(watching);
-      watching.watch.close();
     } else if (!this.#compacted.delete(watchId)) {
       return;
     }
     await this.#send({ header: this.#etcd.header(), watchId, canceled: true });
   }
 
-  async #deliver(watching: Watching, call: Call): Promise<void> {
-    const { watch } = watching;
-    try {
-      for (;;) {
-        const next = watch.next();
-        const batch = next instanceof Promise ? await next : next;
-        if (!this.#isOpen(watching)) return;
-        if (batch === null) break;
-        const isSending =
-          batch.events.length === 0 ? this.#marked(watching, batch) : this.#sendEvents(watching, batch, call);
-        if (isSending !== undefined) await isSending;
-      }
-      // The watch ended without being closed here, so the member is stopping.
-      if (this.#isOpen(watching)) throw etcdError('stopped');
-    } catch (error) {
-      if (!this.#isOpen(watching)) return;
-      const cancelReason = this.#cancelReason(error, call);
-      if (cancelReason !== null) {
-        this.#forget(watching);
-        await this.#send({ header: this.#etcd.header(), watchId: watching.id, canceled: true, cancelReason });
-        return;
-      }
-      const end = this.#endOfHistory(error);
-      if (end === null) throw error;
+  #deliver(watching: Watching, batch: WatchBatch | null): Promise<void> | undefined {
+    if (!this.#isOpen(watching)) return undefined;
+    // The watch ended without being closed here, so the member is stopping.
+    if (batch === null) throw etcdError('stopped');
+    return batch.events.length === 0 ? this.#marked(watching, batch) : this.#sendEvents(watching, batch);
+  }
+
+  /** Cancels a watch that has failed. Rejects if the error ends the whole stream. */
+  async #end(watching: Watching, error: unknown): Promise<void> {
+    if (!this.#isOpen(watching)) return;
+    const cancelReason = this.#cancelReason(error);
+    if (cancelReason !== null) {
       this.#forget(watching);
-      this.#compacted.add(watching.id);
-      await this.#send({ header: this.#etcd.header(0), watchId: watching.id, canceled: true, ...end });
-    } finally {
-      watching.joined?.take();
-      watch.close();
+      await this.#send({ header: this.#etcd.header(), watchId: watching.id, canceled: true, cancelReason });
+      return;
     }
+    const end = this.#endOfHistory(error);
+    if (end === null) {
+      // A later batch or progress report would hide the gap from the client.
+      this.#unmarked = null;
+      this.#isOver = true;
+      throw error;
+    }
+    this.#forget(watching);
+    if (this.#compacted.size < MAX_COMPACTED_IDS) this.#compacted.add(watching.id);
+    await this.#send({ header: this.#etcd.header(0), watchId: watching.id, canceled: true, ...end });
   }
 
   /**
@@ -223,10 +226,10 @@ export class WatchStream {
     return { compactRevision: error.detail.compacted_revision ?? this.#etcd.member.position().compactedRevision };
   }
 
-  #sendEvents(watching: Watching, batch: WatchBatch, call: Call): Promise<void> | undefined {
+  #sendEvents(watching: Watching, batch: WatchBatch): Promise<void> | undefined {
     watching.isQuiet = false;
     if (watching.isFragmented) return this.#sendFragments(watching, batch);
-    if (batch.isContinued === true || watching.joined !== null) return this.#join(watching, batch, call);
+    if (batch.isContinued === true || watching.joined !== null) return this.#join(watching, batch);
     const { revision, events } = batch;
     return this.#send({ header: this.#etcd.header(revision), watchId: watching.id, events });
   }
@@ -235,9 +238,10 @@ export class WatchStream {
    * Combines the batches of a revision into one message. etcd clients resume after the revision of the last event
    * received, so a disconnect between two messages of one revision would lose events.
    */
-  #join(watching: Watching, { revision, events, isContinued }: WatchBatch, call: Call): Promise<void> | undefined {
-    const abortStream = (): void => this.#failed.reject(etcdError('overloaded'));
-    watching.joined ??= new JoinedEvents(revision, this.#member.responseBudget, call.maxReplyBytes, abortStream);
+  #join(watching: Watching, { revision, events, isContinued }: WatchBatch): Promise<void> | undefined {
+    const { memory } = this.#member.admission;
+    const maxBytes = Math.min(this.#call.maxReplyBytes, memory.maxOversizedBytes);
+    watching.joined ??= new JoinedEvents(revision, memory.reserve(this.#account.client, 'response'), maxBytes);
     watching.joined.add(events);
     if (isContinued === true) return undefined;
     const joined = watching.joined.take();
@@ -305,11 +309,13 @@ export class WatchStream {
   }
 
   #isOpen(watching: Watching): boolean {
-    return this.#watching.get(watching.id) === watching;
+    return !this.#isOver && this.#watching.get(watching.id) === watching;
   }
 
   #forget(watching: Watching): void {
     this.#watching.delete(watching.id);
+    watching.watch.close();
+    watching.joined?.take();
     if (this.#unmarked?.delete(watching)) this.#reportProgress()?.catch(this.#failed.reject);
   }
 }

@@ -46,7 +46,7 @@ test('a watch confirms its creation, then sends events', async (t) => {
   assert.deepEqual([kv.create_revision, kv.version, kv.value.length, prev_kv], [0n, 0n, 0, null]);
 });
 
-test('the events of each revision arrive together and in order, starting from a past revision', async (t) => {
+test('past revisions arrive in order, and share a response', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'a', '1');
   const puts = ['c', 'b'].map((key) => ({ request_put: { key: bytes(key), value: bytes('x') } }));
@@ -54,8 +54,9 @@ test('the events of each revision arrive together and in order, starting from a 
   await put(etcd, 'a', '2');
   const stream = open(etcd);
   await create(stream, { ...prefix('\0', '\0'), start_revision: 2 });
-  const replies = [await stream.next(), await stream.next(), await stream.next()];
-  assert.deepEqual(replies.map(told), [['put a=1@2'], ['put c=x@3', 'put b=x@3', 'delete a@3'], ['put a=2@4']]);
+  const reply = await stream.next();
+  assert.deepEqual(told(reply), ['put a=1@2', 'put c=x@3', 'put b=x@3', 'delete a@3', 'put a=2@4']);
+  assert.equal(reply['header'].revision, 4n);
 });
 
 test('an empty key starts the watched range at the first key', async (t) => {
@@ -131,7 +132,7 @@ test('a watch that starts before the compacted revision is canceled', async (t) 
   // As in etcd, this response has no compact revision.
   assert.deepEqual([negative['created'], negative['canceled'], negative['compact_revision']], [true, true, 0n]);
   await create(stream, { key: bytes('a'), start_revision: 3 });
-  assert.deepEqual(told(await stream.next()), ['put a=2@3']);
+  assert.deepEqual(told(await stream.next()), ['put a=2@3', 'put a=3@4']);
 });
 
 test('the ID of a compacted watch stays in use until it is canceled', async (t) => {
@@ -185,7 +186,7 @@ test('a progress request gets one response for all watches, after all earlier ev
       assert.deepEqual([reply['header'].revision, reply['events'], reply['created']], [21n, [], false]);
       break;
     }
-    events.push(reply['header'].revision);
+    events.push(...reply['events'].map(({ kv }: Message) => kv.mod_revision));
   }
   assert.deepEqual(
     events,
@@ -276,7 +277,7 @@ test('a revision that spans several batches is one response, and its memory is r
   for (const { prev_kv } of whole['events']) assert.equal(String(prev_kv.value), 'v');
   await put(etcd, 'a1');
   assert.deepEqual(told(await stream.next()), ['put a1=v@13']);
-  assert.equal(etcd.member.responseBudget.bytes, 0);
+  assert.partialDeepStrictEqual(etcd.member.admission.memory.bytesByUse, { response: 0, watch: 0 });
 });
 
 test('the fragments of a revision are never interleaved with other responses', async (t) => {
@@ -304,17 +305,21 @@ test('the fragments of a revision are never interleaved with other responses', a
 
 test('canceling a watch between fragments does not block other watches', async (t) => {
   const etcd = await deleteTen(t);
-  const rest = Promise.withResolvers<void>();
   const { watch } = etcd.member;
   etcd.member.watch = async (options) => {
     const source = await watch.call(etcd.member, options);
-    const { next } = source;
+    const { poll, close } = source;
+    const closed = Promise.withResolvers<null>();
     let isWithinRevision = false;
-    source.next = async () => {
-      if (isWithinRevision) await rest.promise;
-      const batch = await next.call(source);
-      isWithinRevision = batch?.isContinued === true;
+    source.poll = (onReady) => {
+      if (isWithinRevision) return closed.promise;
+      const batch = poll.call(source, onReady);
+      isWithinRevision = !(batch instanceof Promise) && batch?.isContinued === true;
       return batch;
+    };
+    source.close = () => {
+      close.call(source);
+      closed.resolve(null);
     };
     return source;
   };
@@ -327,7 +332,6 @@ test('canceling a watch between fragments does not block other watches', async (
   const canceled = await stream.next();
   assert.deepEqual([canceled['watch_id'], canceled['canceled']], [1n, true]);
   assert.deepEqual(told(await stream.next()), ['put b=v@13']);
-  rest.resolve();
 });
 
 test('a client that disconnects in the middle of a revision gets all of it on resume', async (t) => {
@@ -394,4 +398,29 @@ test('without a leader, hasleader rejects new calls immediately and eventually e
   assert.deepEqual([cut.code, cut.message], [14, 'etcdserver: no leader']);
   await put(etcd, 'a');
   assert.deepEqual(told(await other.next()), ['put a=v@2']);
+});
+
+test('a client that does not read holds one response, however many of its watches match', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const stream = open(etcd);
+  const count = 60;
+  for (let n = 0; n < count; n += 1) await create(stream, { key: bytes('a') });
+  stream.http2.pause();
+  await put(etcd, 'a', 'v'.repeat(200_000));
+  assert.ok(etcd.member.admission.memory.bytesByUse.response < 500_000);
+  stream.http2.resume();
+  const ids = new Set<bigint>();
+  for (let n = 0; n < count; n += 1) ids.add((await stream.next())['watch_id']);
+  assert.equal(ids.size, count);
+});
+
+test('too many watches end the stream with a status that clients retry', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const { open: total } = etcd.member.admission.watches;
+  const stream = open(etcd);
+  const key = Buffer.alloc(500_000, 'k');
+  for (let sent = 0; sent < total.limit; sent += key.length) stream.send({ create_request: { key } });
+  const { code, message } = await stream.ended;
+  assert.deepEqual([code, total.used], [14, 0]);
+  assert.match(message, /open watches have reached their limit/);
 });

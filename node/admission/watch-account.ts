@@ -1,0 +1,182 @@
+/**
+ * What the watches of one stream consume: their own memory, their queued events, and their turns. Queued events are
+ * only a cache of history, so they are dropped whenever the memory budget needs the space.
+ */
+import type { Client } from './client.ts';
+import { FairQueue } from './fair-queue.ts';
+import { overloaded } from './limit-error.ts';
+import { LoopShare } from './loop-share.ts';
+import type { MemoryBudget, Reservation } from './memory-budget.ts';
+import { SharedLimit } from './shared-limit.ts';
+
+/** Work is measured in events. These allowances are for one iteration of the event loop. */
+const DELIVERED_EVENTS = 8192;
+const CATCH_UP_EVENTS = 4096;
+export const EVENTS_PER_TURN = 256;
+/** Leaves a thread of libuv's pool for other work. */
+const CONCURRENT_LOOKUPS = 3;
+/** No watch starts to catch up while its stream has this much queued. */
+const CATCH_UP_WINDOW_BYTES = 4 << 20;
+/** The pause of catching up after the budget has refused events. */
+const RETRY_MS = 25;
+
+export type AccountedWatch = {
+  /** Frees the queued events, which are later read from history. */
+  dropQueue(): void;
+  /** Starts to catch up, and returns the number of events that it has processed. */
+  catchUp(): number;
+};
+
+/** The totals that the watches of all clients share. */
+export class WatchResources {
+  readonly memory: MemoryBudget;
+  /** The bytes of the watches themselves. They cannot be evicted, so in the budget they would crowd out requests. */
+  readonly open: SharedLimit;
+  readonly deliveries: LoopShare;
+  readonly catchUps: LoopShare;
+  readonly lookups: FairQueue;
+
+  constructor(memory: MemoryBudget) {
+    this.memory = memory;
+    this.open = new SharedLimit('watches', memory.limitBytes);
+    this.deliveries = new LoopShare(DELIVERED_EVENTS, memory.clock);
+    this.catchUps = new LoopShare(CATCH_UP_EVENTS, memory.clock);
+    this.lookups = new FairQueue('watch lookups', CONCURRENT_LOOKUPS, memory.clock);
+  }
+
+  /** An account holds nothing once its watches are closed. */
+  newAccount(client: Client): WatchAccount {
+    return new WatchAccount(this, client);
+  }
+}
+
+export class WatchAccount {
+  readonly client: Client;
+  readonly #resources: WatchResources;
+  readonly #queued: Reservation;
+  readonly #watches = new Set<AccountedWatch>();
+  /** The watches that wait for a turn to catch up. */
+  readonly #lagging = new Set<AccountedWatch>();
+  #isTurnRequested = false;
+  #wasRefused = false;
+
+  constructor(resources: WatchResources, client: Client) {
+    this.client = client;
+    this.#resources = resources;
+    this.#queued = resources.memory.reserve(client, 'watch', () => this.#dropQueues());
+  }
+
+  nowMs(): number {
+    return this.#resources.memory.clock.nowMs();
+  }
+
+  /** @throws LimitError */
+  open(watch: AccountedWatch, bytes: number): void {
+    const { open } = this.#resources;
+    if (!open.allows(this.client, bytes)) {
+      throw overloaded(`its open watches have reached their limit of ${open.limit} bytes (--memory-limit)`);
+    }
+    open.add(this.client, bytes);
+    this.#watches.add(watch);
+  }
+
+  close(watch: AccountedWatch, bytes: number): void {
+    this.#resources.open.add(this.client, -bytes);
+    this.#watches.delete(watch);
+    this.#lagging.delete(watch);
+  }
+
+  /** Reserves memory for events. Returns false if the watch must fall back to history. */
+  tryReserve(bytes: number): boolean {
+    const queued = this.#queued;
+    if (queued.tryAdd(bytes)) return true;
+    // An event of this size might never fit.
+    if (queued.bytes === 0 && bytes > this.#resources.memory.limitBytes / 4) {
+      if (queued.overdraw(bytes)) return true;
+      queued.add(-bytes);
+    }
+    this.#wasRefused = true;
+    return false;
+  }
+
+  /**
+   * Reserves memory for the next batch of a partly delivered revision. Waiting could deadlock, because the stream frees
+   * nothing until that revision is complete.
+   *
+   * @returns the error that ends the watch, or null on success
+   */
+  reserveUrgently(bytes: number): Error | null {
+    const { memory } = this.#resources;
+    this.#queued.add(bytes);
+    if (memory.isOverdrawnBy(this.#queued)) this.#dropQueues();
+    if (!memory.isOverdrawnBy(this.#queued)) return null;
+    this.#queued.add(-bytes);
+    return memory.refuse();
+  }
+
+  release(bytes: number): void {
+    if (bytes > 0) this.#queued.add(-bytes);
+    this.#requestTurn();
+  }
+
+  /** Calls `watch.catchUp` in the client's turn. An urgent watch does not wait for the stream's other watches. */
+  requestCatchUp(watch: AccountedWatch, isUrgent: boolean): void {
+    if (isUrgent) {
+      this.#runLater(this.#resources.catchUps, () => watch.catchUp());
+      return;
+    }
+    this.#lagging.add(watch);
+    this.#requestTurn();
+  }
+
+  /** Runs a job that sends events in the client's turn. The job returns its cost in events. */
+  deliver(job: () => number): void {
+    this.#runLater(this.#resources.deliveries, job);
+  }
+
+  /** Runs a read of previous values in the client's turn. */
+  async lookUp<T>(read: () => Promise<T>): Promise<T> {
+    const { lookups } = this.#resources;
+    if (!lookups.tryAcquire()) await new Promise<void>((start) => lookups.enqueue(this.client, start));
+    try {
+      return await read();
+    } finally {
+      lookups.release();
+    }
+  }
+
+  #dropQueues(): void {
+    for (const watch of this.#watches) watch.dropQueue();
+  }
+
+  /** Never runs the job synchronously, because the store may be in the middle of publishing events. */
+  #runLater(share: LoopShare, job: () => number): void {
+    void Promise.resolve().then(() => share.run(this.client, job));
+  }
+
+  get #isWindowFull(): boolean {
+    return this.#queued.bytes >= Math.min(CATCH_UP_WINDOW_BYTES, this.#resources.memory.limitBytes / 8);
+  }
+
+  #requestTurn(): void {
+    if (this.#lagging.size === 0 || this.#isTurnRequested || this.#isWindowFull) return;
+    const { memory, catchUps } = this.#resources;
+    const request = (): void => this.#runLater(catchUps, () => this.#catchUpSome());
+    this.#isTurnRequested = true;
+    if (this.#wasRefused) memory.clock.after(RETRY_MS, request);
+    else request();
+  }
+
+  #catchUpSome(): number {
+    let cost = 0;
+    this.#wasRefused = false;
+    for (const watch of this.#lagging) {
+      if (cost >= EVENTS_PER_TURN || this.#isWindowFull || this.#wasRefused) break;
+      this.#lagging.delete(watch);
+      cost += 1 + watch.catchUp();
+    }
+    this.#isTurnRequested = false;
+    this.#requestTurn();
+    return cost;
+  }
+}

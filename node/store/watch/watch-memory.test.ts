@@ -1,0 +1,178 @@
+/** Tests watches under the member's limits on memory and CPU time. */
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import fc from '../../../test/fast-check.ts';
+import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
+import { until } from '../../../test/harness/until.ts';
+import type { Admission } from '../../admission/admission.ts';
+import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
+import { type Clock, systemClock } from '../../server/clock.ts';
+import { pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import type { Command, Watch, WatchOptions } from '../types.ts';
+
+/** Retries without delay. */
+const fastClock: Clock = {
+  ...systemClock,
+  after: (_delayMs, callback) => {
+    const immediate = globalThis.setImmediate(callback);
+    return { cancel: () => clearImmediate(immediate) };
+  },
+};
+
+/** Returns a function that opens watches on one stream of a new client. */
+function streamOf(subject: StoreUnderTest, admission: Admission): (options?: Partial<WatchOptions>) => Watch {
+  const account = admission.watches.newAccount(testClient(admission));
+  return (options) =>
+    subject.store.watch({ ...span('k', 'l'), startRevision: 0, returnPrevious: false, account, ...options });
+}
+
+function putAll(count: number, value: string): Command {
+  return {
+    kind: 'Txn',
+    compares: [],
+    success: Array.from({ length: count }, (_, n) => put(`k${n}`, value)),
+    failure: [],
+  };
+}
+
+async function usedBytes(): Promise<number> {
+  for (let n = 0; n < 3; n += 1) await setImmediate(collectGarbage());
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}
+
+test('queued events reserve the memory that they hold, and do not pin their transactions', async () => {
+  const [subject, admission] = [await StoreUnderTest.found(), testAdmission()];
+  const open = streamOf(subject, admission);
+  const watches = Array.from({ length: 100 }, (_, n) => open(span(`k${n}`, null)));
+  for (let n = 0; n < 150; n += 1) await subject.apply(putAll(100, 'v'.repeat(20)));
+  const [batch] = await pull(watches[0]!, { count: 1 });
+  assert.equal(batch!.events[0]!.item.value.buffer.byteLength, 22);
+  const [reservedBytes, before] = [admission.memory.usedBytes, await usedBytes()];
+  for (const watch of watches) watch.close();
+  const heldBytes = before - (await usedBytes());
+  assert.ok(
+    heldBytes <= reservedBytes && heldBytes > reservedBytes / 2,
+    `${heldBytes} held, ${reservedBytes} reserved`,
+  );
+  assert.deepEqual([admission.memory.usedBytes, subject.store.stats().watcherCount], [0, 0]);
+});
+
+test('unread watches are reported as slow, stay within the budget, and give way to other clients', async () => {
+  let nowMs = 0;
+  const admission = testAdmission({ budgetBytes: 1 << 20 }, { ...fastClock, nowMs: () => nowMs });
+  const subject = await StoreUnderTest.found();
+  const open = streamOf(subject, admission);
+  for (let n = 0; n < 50; n += 1) open({ startRevision: n === 7 ? 2 : 3 });
+  await subject.applyAll([put('k', 'v'), put('k', 'v')]);
+  assert.equal(subject.store.stats().unsyncedWatcherCount, 0);
+  nowMs += 1000;
+  assert.equal(subject.store.stats().unsyncedWatcherCount, 50);
+  for (let n = 0; n < 98; n += 1) await subject.apply(put('k', 'v'));
+  assert.ok(admission.memory.usedBytes <= 1 << 20);
+  nowMs += 1000;
+  assert.ok(admission.memory.reserve(testClient(admission), 'request').tryAdd(900_000));
+  const lagging = subject.store
+    .laggingWatches(2)
+    .map(({ revisionsBehind, queuedBytes }) => [revisionsBehind, queuedBytes]);
+  assert.deepEqual(lagging, [
+    [100, 0],
+    [99, 0],
+  ]);
+});
+
+test('a client with too many watches is refused, and other clients are not', async () => {
+  const [subject, admission] = [await StoreUnderTest.found(), testAdmission({ budgetBytes: 1 << 20 })];
+  const open = streamOf(subject, admission);
+  const large = span('k'.repeat(100_000), null);
+  const watches = Array.from({ length: 5 }, () => open(large));
+  assert.throws(() => open(large), { code: 'overloaded', message: /open watches/ });
+  assert.throws(() => Array.from({ length: 100 }, () => open()), { code: 'overloaded' });
+  streamOf(subject, admission)().close();
+  watches[0]!.close();
+  open(large);
+});
+
+test("fan-out to one client's watches is deferred, while another client's watch stays up to date", async () => {
+  const [subject, admission] = [await StoreUnderTest.found(), testAdmission({ budgetBytes: 1 << 30 })];
+  const open = streamOf(subject, admission);
+  const many = Array.from({ length: 1500 }, () => open());
+  const other = streamOf(subject, admission)();
+  await subject.apply(putAll(100, 'v'));
+  assert.equal(subject.store.stats().unsyncedWatcherCount, 1499);
+  assert.equal((await other.poll(() => {}))?.events.length, 100);
+  let delivered = 0;
+  const counts = many.slice(0, 300).map(async (watch) => {
+    const batch = await watch.next();
+    delivered += 1;
+    return batch?.events.length;
+  });
+  await setImmediate();
+  assert.ok(delivered < 150, `${delivered} watches caught up in one iteration of the event loop`);
+  assert.deepEqual(new Set(await Promise.all(counts)), new Set([100]));
+});
+
+test("a watch does not wait for another client's long scan of history", async () => {
+  const [subject, admission] = [await StoreUnderTest.found(), testAdmission()];
+  await subject.applyAll(Array.from({ length: 20_000 }, () => put('k', 'v')));
+  await subject.reopen();
+  const long = pull(streamOf(subject, admission)({ startRevision: 2, skipPuts: true }), { through: 20_001 });
+  await streamOf(subject, admission)({ startRevision: 19_990 }).next();
+  assert.ok(subject.store.laggingWatches(1)[0]!.revisionsBehind > 5000);
+  await long;
+});
+
+test('refusals and evictions at any moment lose and repeat no event', async () => {
+  const step = fc.record({ keys: fc.integer({ min: 1, max: 12 }), reads: fc.nat(6), event: fc.nat(7) });
+  const options = { ...STORE_OPTIONS, maxQueuedBytesPerWatch: 4000, watchBatch: { events: 4, bytes: 600 } };
+  const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 40 }), async (steps) => {
+    let nowMs = 0;
+    const admission = testAdmission({ budgetBytes: 40_000 }, { ...fastClock, nowMs: () => (nowMs += 100) });
+    const subject = await StoreUnderTest.found(options);
+    const open = streamOf(subject, admission);
+    const readers = [true, true, false].map((mergesRevisions) => ({
+      watch: open({ mergesRevisions, returnPrevious: true }),
+      seen: [] as string[],
+    }));
+    const read = async ({ watch, seen }: (typeof readers)[number]): Promise<void> => {
+      for (let batch = await watch.poll(() => {}); batch; batch = batch.isContinued ? await watch.next() : null) {
+        seen.push(
+          ...batch.events.map(({ item, previous }) => `${item.key}@${item.modRevision}<${previous?.modRevision}`),
+        );
+      }
+    };
+    const expected: string[] = [];
+    const revisions: number[] = [];
+    for (const { keys, reads, event } of steps) {
+      await subject.apply(putAll(keys, 'v'.repeat(event * 50)));
+      const { store } = subject;
+      for (let n = 0; n < keys; n += 1) {
+        expected.push(`k${n}@${store.revision}<${revisions[n]}`);
+        revisions[n] = store.revision;
+      }
+      for (let n = 0; n < reads; n += 1) await read(readers[n % readers.length]!);
+      if (event < 2) admission.memory.reserve(testClient(admission), 'request').tryAdd(1e6);
+      if (event === 2) await setImmediate();
+      if (event !== 3) continue;
+      // A new store has no recent events in memory.
+      store.holdWatches();
+      await subject.reopen(options);
+      subject.store.adoptWatches(store);
+    }
+    await until(
+      'all events',
+      async () => {
+        for (let n = 0; n < 30; n += 1) await read(readers[n % readers.length]!);
+        return readers.every(({ seen }) => seen.at(-1) === expected.at(-1));
+      },
+      { maxIntervalMs: 1 },
+    );
+    for (const { watch, seen } of readers) {
+      assert.deepEqual(seen, expected);
+      watch.close();
+    }
+    assert.deepEqual([admission.memory.usedBytes, admission.watches.open.used], [0, 0]);
+  });
+  await fc.assert(property, { numRuns: 40 });
+});
