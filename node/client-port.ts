@@ -25,6 +25,7 @@ import { httpMetrics } from './metrics/http-metrics.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import { diskSizeOf, freshUnlessHung, lastMeasured } from './process/disk-size.ts';
 import { VERSION } from './process/version.ts';
+import { logAuthFailures } from './server/auth/failure-log.ts';
 import type { Tokens } from './server/auth/user-tokens.ts';
 import type { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
@@ -74,6 +75,7 @@ export async function startClientPort({
     peers: () => member.replica?.peers.states() ?? [],
     counts: () => member.counts(),
   });
+  logAuthFailures(member.admission, log);
   health?.watch({ member, metrics: shownMetrics });
   const logger = { error: (fields: object, event: string) => log('error', event, { ...fields }) };
   const adminAuth: AdminAuth = {

@@ -17,6 +17,8 @@ const CONCURRENT_LARGE_READS = 2;
 const CONCURRENT_WRITE_COST = 4 << 20;
 /** Each holds pages of history, whose size is unknown in advance. */
 const CONCURRENT_SNAPSHOTS = 4;
+/** Password hashing leaves two of libuv's four threads to the storage engine and to large writes of the log. */
+const CONCURRENT_LOGINS = 2;
 
 export class Admission {
   readonly clock: Clock;
@@ -28,6 +30,7 @@ export class Admission {
   readonly snapshots: FairQueue;
   /** These run on other members too, where no client is charged for them. */
   readonly quorumHashes: FairQueue;
+  readonly logins: FairQueue;
   readonly writes: FairQueue;
   readonly #requests = new Set<ClientRequest>();
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
@@ -41,6 +44,7 @@ export class Admission {
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, clock);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
     this.quorumHashes = new FairQueue('hashes', 1, clock);
+    this.logins = new FairQueue('logins', CONCURRENT_LOGINS, clock);
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }
 

@@ -19,6 +19,10 @@ type RequestOwner = {
   ended(request: ClientRequest): void;
 };
 
+type AuthFailure =
+  | { readonly kind: 'Login'; readonly user: string; readonly reason: string }
+  | { readonly kind: 'Token'; readonly token: string; readonly reason: string };
+
 export class ClientRequest implements Pacer {
   readonly client: Client;
   /** The gRPC path, or the HTTP method and route. */
@@ -30,6 +34,7 @@ export class ClientRequest implements Pacer {
   isStream = false;
   user: string | null = null;
   range: Keys | null = null;
+  authFailure: AuthFailure | null = null;
   rowsScanned = 0;
   requestBytes = 0;
   responseBytes = 0;

@@ -171,6 +171,10 @@ export class Exchange {
       return;
     }
     headers.push('Content-Type', 'application/json');
+    const token = bearerToken(this.request.headers.authorization);
+    if (token !== null && (code === 'unauthenticated' || code === 'auth_outdated')) {
+      this.clientRequest.authFailure = { kind: 'Token', token, reason: message };
+    }
     if (isTransientError(code)) headers.push('Retry-After', '1');
     if (code === 'unauthenticated') headers.push('WWW-Authenticate', 'Bearer realm="quorate administration"');
     this.send(httpStatusOf(code), headers, JSON.stringify(errorBody(code, message, detail)));

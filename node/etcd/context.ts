@@ -148,6 +148,7 @@ export class EtcdContext {
       // Use neither of etcd's usual messages. "user name is empty" would mislead, because there are no users. Clients
       // treat "invalid auth token" as an expired token, so etcdctl would retry a snapshot forever.
       if (error instanceof RequestError && error.code === 'unauthenticated') {
+        call.noteRejectedToken(error.message);
         throw new GrpcError(Code.Unauthenticated, `etcdserver: ${error.message}`);
       }
       throw error;

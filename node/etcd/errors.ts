@@ -148,6 +148,7 @@ export function requestErrorOf(error: RequestError, call: Call): GrpcError {
       : new GrpcError(Code.ResourceExhausted, `etcdserver: ${message}`);
   }
   if (code === 'unauthenticated' && call.token === undefined) return userEmpty(call);
+  if (code === 'unauthenticated' || code === 'auth_outdated') call.noteRejectedToken(message);
   const gaveUp = code === 'timeout' || code === 'outcome_unknown' || code === 'no_leader';
   return gaveUp && call.isPastDeadline ? deadlineExceeded() : errorOfCode(code, message);
 }

@@ -79,6 +79,12 @@ export class Call {
     return this.metadata('token') ?? this.metadata('authorization')?.replace(/^Bearer +/i, '');
   }
 
+  /** Records for the log that the caller's token, if it has one, was rejected. */
+  noteRejectedToken(reason: string): void {
+    const { token } = this;
+    if (token !== undefined) this.request.authFailure = { kind: 'Token', token, reason };
+  }
+
   /** The common name of the client certificate, if the client CA issued it. */
   get certificateName(): string | null {
     return certificateNameOf(this.#stream.session?.socket);

@@ -48,9 +48,9 @@ export function authMethods(etcd: EtcdContext): Methods {
       authRevision: revision,
     })),
     '/etcdserverpb.Auth/Authenticate': authenticate(etcd),
-    '/etcdserverpb.Auth/UserAdd': change<Password>(etcd, 'AuthUserAdd', async (request) => {
+    '/etcdserverpb.Auth/UserAdd': change<Password>(etcd, 'AuthUserAdd', async (request, call) => {
       if (request.name === '') throw etcdError('userEmpty');
-      return { kind: 'AddUser', name: request.name, passwordHash: await hashOf(etcd, request) };
+      return { kind: 'AddUser', name: request.name, passwordHash: await hashOf(etcd, request, call) };
     }),
     '/etcdserverpb.Auth/UserGet': read<Named>(etcd, 'AuthUserGet', (state, { name }, caller) => {
       // Users may read their own record.
@@ -65,11 +65,15 @@ export function authMethods(etcd: EtcdContext): Methods {
       kind: 'DeleteUser',
       name,
     })),
-    '/etcdserverpb.Auth/UserChangePassword': change<Password>(etcd, 'AuthUserChangePassword', async (request) => ({
-      kind: 'ChangePassword',
-      name: request.name,
-      passwordHash: await hashOf(etcd, request),
-    })),
+    '/etcdserverpb.Auth/UserChangePassword': change<Password>(
+      etcd,
+      'AuthUserChangePassword',
+      async (request, call) => ({
+        kind: 'ChangePassword',
+        name: request.name,
+        passwordHash: await hashOf(etcd, request, call),
+      }),
+    ),
     '/etcdserverpb.Auth/UserGrantRole': change<UserAndRole>(etcd, 'AuthUserGrantRole', ({ user = '', role }) => ({
       kind: 'GrantRole',
       name: user,
@@ -176,20 +180,31 @@ function authenticate(etcd: EtcdContext): Method {
   const response = reflected<HeaderOnly & { token: string }>('etcdserverpb.AuthenticateResponse');
   return unary(request.decode, response.encode, async ({ name, password }, call) => {
     await etcd.tokens.prepare?.();
-    const state = await presentState(etcd, call);
-    if (!state.isEnabled) throw etcdError('authNotEnabled');
-    const user = state.users.find((one) => one.name === name);
-    // For an unknown user, verify the password against a decoy hash, so that the response time does not reveal which
-    // users exist (see decoy-user.ts). For the same reason, look up the decoy for existing users too.
-    const decoy = decoyUserFor(name, state);
-    const isWanted = (): boolean => !call.isOver && performance.now() - call.startedMs < call.timeoutMs;
-    const isRight = await isPassword(password, user?.passwordHash ?? decoy, isWanted);
-    // A match with the decoy's password must not authenticate.
-    if (!isRight || user === undefined || user.passwordHash === null) throw etcdError('authFailed');
-    const token = etcd.tokens.issue(state, user, Date.now());
-    if (token === null) throw new GrpcError(Code.Unknown, 'auth: token signing attempted with verify-only key');
+    if (!(await presentState(etcd, call)).isEnabled) throw etcdError('authNotEnabled');
+    const token = await call.request.runIn(etcd.member.admission.logins, () => logIn(etcd, name, password, call));
     return { header: headerMessage(etcd.header()), token };
   });
+}
+
+/** Verifies a password, and returns a token. */
+async function logIn(etcd: EtcdContext, name: string, password: string, call: Call): Promise<string> {
+  // The users may have changed while the login was queued.
+  const state = etcd.member.auth();
+  if (!state.isEnabled) throw etcdError('authNotEnabled');
+  const user = state.users.find((one) => one.name === name);
+  // For an unknown user, verify the password against a decoy hash, so that the response time does not reveal which
+  // users exist (see decoy-user.ts). For the same reason, look up the decoy for existing users too.
+  const decoy = decoyUserFor(name, state);
+  const isRight = await isPassword(password, user?.passwordHash ?? decoy);
+  // A match with the decoy's password must not authenticate.
+  if (!isRight || user === undefined || user.passwordHash === null) {
+    const reason = user === undefined ? 'unknown user' : 'wrong password';
+    call.request.authFailure = { kind: 'Login', user: name, reason };
+    throw etcdError('authFailed');
+  }
+  const token = etcd.tokens.issue(state, user, Date.now());
+  if (token === null) throw new GrpcError(Code.Unknown, 'auth: token signing attempted with verify-only key');
+  return token;
 }
 
 /** Reads the users and roles linearizably. */
@@ -210,10 +225,14 @@ function assertAdministers(state: AuthState, caller: string | null): void {
  * Hashes a password. Rejects a hash that the client computed: such hashes use bcrypt, which members of the previous
  * release cannot verify.
  */
-async function hashOf(etcd: EtcdContext, { password, hashedPassword, options }: Password): Promise<string | null> {
+async function hashOf(
+  etcd: EtcdContext,
+  { password, hashedPassword, options }: Password,
+  call: Call,
+): Promise<string | null> {
   if (options?.no_password) return null;
   if (hashedPassword !== '') throw etcdError('hashedPassword');
-  return hashPassword(password, etcd.policies.bcryptCost);
+  return call.request.runIn(etcd.member.admission.logins, () => hashPassword(password, etcd.policies.bcryptCost));
 }
 
 /** Whether a permission covers any keys. Granting an empty range is a user error. */

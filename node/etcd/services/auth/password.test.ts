@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import test from 'node:test';
+import { testAdmission, testClient } from '../../../admission/testing/test-admission.ts';
 import { hashPassword, isPassword } from './password.ts';
 
 test('only the correct password matches a hash, and no password matches a missing hash', async () => {
@@ -10,9 +11,11 @@ test('only the correct password matches a hash, and no password matches a missin
 });
 
 test('concurrent password checks leave threads free for disk I/O', async () => {
+  const admission = testAdmission();
+  const request = admission.begin(testClient(admission), 'Authenticate');
   let checked = 0;
   const all = Array.from({ length: 40 }, async () => {
-    await isPassword('secret', null);
+    await request.runIn(admission.logins, () => isPassword('secret', null));
     checked += 1;
   });
   await stat('.');
@@ -21,9 +24,13 @@ test('concurrent password checks leave threads free for disk I/O', async () => {
   assert.ok(before < 10, `${before} of 40 passwords were checked before a file could be looked at`);
 });
 
-test('a queued password check is skipped if its caller has gone', async () => {
-  const stored = await hashPassword('secret', 10);
-  assert.equal(await isPassword('secret', stored, () => false), false);
+test('consecutive bcrypt hashes share a thread', async () => {
+  let started = 0;
+  process.on('worker', () => {
+    started += 1;
+  });
+  for (let n = 0; n < 3; n += 1) await hashPassword('secret', 4);
+  assert.ok(started <= 1, `${started} threads were started`);
 });
 
 test('bcrypt hashes from etcd are verified, and new passwords include a bcrypt hash for etcd', async () => {

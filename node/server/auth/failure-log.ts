@@ -1,0 +1,32 @@
+/** Logs failed logins and rejected tokens. A line never contains a password or a token. */
+import type { Admission } from '../../admission/admission.ts';
+import type { Observer } from '../observer.ts';
+import { RateLimitedLog } from '../rate-limited-log.ts';
+
+const LINES_PER_HOST = 5;
+const MAX_NAME_CHARACTERS = 128;
+
+export function logAuthFailures(admission: Admission, log: Observer['log']): void {
+  const limited = (event: string) =>
+    new RateLimitedLog((line) => log('warn', event, line), admission.clock, LINES_PER_HOST);
+  const logs = { Login: limited('login_failed'), Token: limited('token_rejected') };
+  admission.onRequestEnd(({ authFailure: failure, client, method }) => {
+    if (failure === null) return;
+    logs[failure.kind].log(client.host.address, () => ({
+      client: client.address,
+      user: (failure.kind === 'Login' ? failure.user : claimedUserOf(failure.token))?.slice(0, MAX_NAME_CHARACTERS),
+      method,
+      reason: failure.reason,
+    }));
+  });
+}
+
+/** The user that a token names, without verifying it. */
+function claimedUserOf(token: string): string | undefined {
+  try {
+    const { username } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
+    return typeof username === 'string' ? username : undefined;
+  } catch {
+    return undefined;
+  }
+}
