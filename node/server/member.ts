@@ -60,6 +60,7 @@ import type {
 } from './types.ts';
 import { BackendQuota } from './writes/backend-quota.ts';
 import { withDefaults } from './writes/command-defaults.ts';
+import { LeaseLimit } from './writes/lease-limit.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
 import { submitInTurn } from './writes/write-cost.ts';
 
@@ -90,6 +91,7 @@ export class LocalMember implements Member {
   readonly #leaderCalls: LeaderCalls;
   readonly #renewals: LeaseRenewals;
   readonly #guard = new QuotaGuard();
+  readonly #leaseLimit: LeaseLimit;
   readonly #backendQuota: BackendQuota | null;
   #databaseBytes = 0;
 
@@ -102,6 +104,7 @@ export class LocalMember implements Member {
   private constructor(dependencies: LifecycleDependencies) {
     this.#with = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
+    this.#leaseLimit = new LeaseLimit(dependencies.options.admission.budgetBytes);
     this.admission = new Admission(dependencies.options.admission, dependencies.clock);
     this.responseBudget = new ResponseBudget(
       () => dependencies.clock.nowMs(),
@@ -220,6 +223,9 @@ export class LocalMember implements Member {
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
+      if (store !== null && whole.kind === 'LeaseGrant') {
+        this.#leaseLimit.admitGrant(options.request?.client ?? this.admission.clients.internal, store.leaseCount);
+      }
       if (store !== null && this.#backendQuota?.isExceededBy(whole, store.retainedBytes)) {
         return this.#backendQuota.refuse(store.retainedBytes, options);
       }

@@ -478,6 +478,10 @@ export class Store {
     return this.#leases.get(id) ?? null;
   }
 
+  get leaseCount(): number {
+    return this.#leases.size;
+  }
+
   leases(): Iterable<Lease> {
     return this.#leases.values();
   }

@@ -24,6 +24,11 @@ export class Heap<T> {
     items[at] = item;
   }
 
+  /** Removes all items that do not match. */
+  retain(isKept: (item: T) => boolean): void {
+    for (const item of this.#items.splice(0)) if (isKept(item)) this.push(item);
+  }
+
   pop(): T | null {
     const items = this.#items;
     const first = items[0];

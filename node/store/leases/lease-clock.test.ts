@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
+import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import type { Lease } from '../types.ts';
 import { CHECKPOINT_INTERVAL_MS, LeaseClock } from './lease-clock.ts';
 
@@ -173,4 +174,17 @@ test('a lease that is renewed after a failed expiry is still checkpointed', () =
   clock.retryExpiry(due, overMs);
   clock.renew(1n, overMs);
   assert.deepEqual(clock.checkpointsDue(overMs + CHECKPOINT_INTERVAL_MS), [{ id: 1n, remainingSeconds: 1 }]);
+});
+
+test('revoked leases are freed long before their TTL ends', () => {
+  const clock = started([lease(1n, 5)]);
+  collectGarbage();
+  const before = process.memoryUsage().heapUsed;
+  for (let id = 2n; id < 50_000n; id += 1n) {
+    clock.add(lease(id, 1_000_000), 0);
+    clock.remove(id);
+  }
+  collectGarbage();
+  assert.ok(process.memoryUsage().heapUsed - before < 1 << 20);
+  assert.deepEqual(clock.due(5000), [{ id: 1n, epoch: 101 }]);
 });

@@ -19,6 +19,8 @@ type Running = {
   readonly epoch: number;
   readonly ttlSeconds: number;
   expiresAtMs: number;
+  /** Whether the lease was removed, or granted again under the same ID. Its alarms are then ignored. */
+  isRemoved: boolean;
   /** Whether an entry that expires the lease is in flight. */
   isExpiring: boolean;
   /** Whether a checkpoint with less than the full TTL may be in the log. */
@@ -47,6 +49,8 @@ export class LeaseClock {
    */
   #over: Running[] = [];
   readonly #checkpoints = new Heap<Alarm>(isEarlier);
+  /** The number of removed leases that may still have alarms. */
+  #removedCount = 0;
 
   /** Call when this member becomes the leader. */
   start(leases: Iterable<Lease>, nowMs: number): void {
@@ -59,7 +63,17 @@ export class LeaseClock {
     const { id, epoch, ttlSeconds, remainingSeconds } = lease;
     const isShortened = remainingSeconds < ttlSeconds;
     const expiresAtMs = nowMs + remainingSeconds * 1000;
-    const running: Running = { id, epoch, ttlSeconds, expiresAtMs, isExpiring: false, isShortened, restoring: 0 };
+    const running: Running = {
+      id,
+      epoch,
+      ttlSeconds,
+      expiresAtMs,
+      isRemoved: false,
+      isExpiring: false,
+      isShortened,
+      restoring: 0,
+    };
+    this.remove(id);
     this.#leases.set(id, running);
     this.#expiries.push({ atMs: expiresAtMs, lease: running });
     if (ttlSeconds * 1000 > CHECKPOINT_INTERVAL_MS) {
@@ -69,7 +83,14 @@ export class LeaseClock {
 
   /** Forgets a lease that was revoked or has expired. */
   remove(id: LeaseId): void {
+    const removed = this.#leases.get(id);
+    if (removed === undefined) return;
+    removed.isRemoved = true;
     this.#leases.delete(id);
+    // Alarms can be years away. Sweeping them in proportion to the live leases costs constant time per removal.
+    if (++this.#removedCount <= this.#leases.size / 4) return;
+    this.#removedCount = 0;
+    for (const alarms of [this.#expiries, this.#checkpoints]) alarms.retain(({ lease }) => !lease.isRemoved);
   }
 
   /**
@@ -122,7 +143,7 @@ export class LeaseClock {
     while (due.length < MAX_EXPIRIES_PER_ENTRY) {
       const lease = this.#over.pop();
       if (lease === undefined) break;
-      if (!this.#isCurrent(lease)) continue;
+      if (lease.isRemoved) continue;
       if (lease.expiresAtMs > nowMs) {
         this.#expiries.push({ atMs: lease.expiresAtMs, lease });
         continue;
@@ -163,7 +184,7 @@ export class LeaseClock {
       if (alarm === null || alarm.atMs > nowMs) break;
       this.#checkpoints.pop();
       const { lease } = alarm;
-      if (!this.#isCurrent(lease)) continue;
+      if (lease.isRemoved) continue;
       // Reschedule even an expiring lease, because the expiry may fail and the holder may then renew it.
       this.#checkpoints.push({ atMs: nowMs + CHECKPOINT_INTERVAL_MS, lease });
       const checkpoint = lease.isExpiring ? null : checkpointOf(lease, nowMs);
@@ -187,11 +208,6 @@ export class LeaseClock {
       portion = [];
     }
     if (portion.length > 0) yield portion;
-  }
-
-  /** Whether the clock still tracks this lease. It may have been removed, or granted again under the same ID. */
-  #isCurrent(lease: Running): boolean {
-    return this.#leases.get(lease.id) === lease;
   }
 }
 

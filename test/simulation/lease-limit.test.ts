@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testClient } from '../../node/admission/testing/test-admission.ts';
+import type { Member } from '../../node/server/types.ts';
+import { scenario } from './scenario.ts';
+
+/** Requests leases on a new connection, and returns the number of refusals. */
+async function grantLeases(member: Member, count: number): Promise<number> {
+  const request = member.admission.begin(testClient(member.admission), 'LeaseGrant');
+  const grant = () => member.propose({ kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 }, { timeoutMs: 5000, request });
+  const outcomes = await Promise.allSettled(Array.from({ length: count }, grant));
+  request.end('OK');
+  const refusals = outcomes.filter((outcome) => outcome.status === 'rejected');
+  for (const { reason } of refusals) assert.match(reason.message, /limit of 3906 leases/);
+  return refusals.length;
+}
+
+test('beyond the lease limit, each connection gets only a few leases, until the reserve is spent', () =>
+  scenario({ founders: 1, machines: 1 }, async (scene) => {
+    const refusals: number[] = [];
+    for (let n = 0; n < 130; n += 1) {
+      const outcome = await scene.ask(scene.leader()!, (member) => grantLeases(member, 42));
+      assert.ok('answer' in outcome);
+      refusals.push(outcome.answer);
+    }
+    assert.deepEqual([...new Set(refusals)], [0, 26, 42]);
+    assert.equal(refusals.indexOf(26), 3906 / 42);
+  }));
