@@ -104,7 +104,10 @@ export async function encodeLeases(
 }
 
 /** Produces each chunk of a stream in its own turn. The consumer runs between turns, because it waits for the client. */
-export async function* pacedChunks(chunks: AsyncIterable<Buffer>, pacer: Pacer): AsyncGenerator<Buffer> {
+export async function* pacedChunks(
+  chunks: AsyncIterable<Buffer>,
+  pacer: Pick<Pacer, 'pace' | 'endTurn'>,
+): AsyncGenerator<Buffer> {
   try {
     for await (const chunk of chunks) {
       pacer.endTurn();
