@@ -23,6 +23,7 @@ const ownSettings: readonly SettingName[] = [
   'resumeFreeBytes',
   'adminTokenFile',
   'terminationLog',
+  'memoryLimitBytes',
 ];
 
 export const ownVariables: readonly string[] = ownSettings.map((name) => variableOf(aboutSetting(name).flag));
