@@ -24,6 +24,8 @@ export type HttpApiOptions = {
   readonly member: Member;
   readonly metrics: HttpMetrics;
   readonly adminAuth: AdminAuth;
+  /** `--require-auth`: only administrators are served while authentication is disabled. */
+  readonly requiresAuth?: boolean;
   readonly tokens: Tokens;
   readonly limits: ApiLimits;
   readonly logger: ApiLogger;

@@ -66,6 +66,7 @@ export class Exchange {
       certificateName: () => certificateNameOf(clientConnectionOf(this.request)),
       nowMs: Date.now,
       tokens: this.api.tokens,
+      areRequired: this.api.requiresAuth === true,
     });
     return this.#member;
   }
@@ -88,7 +89,7 @@ export class Exchange {
     if (this.member instanceof AuthorizedMember) this.member.assertUser();
   }
 
-  /** Whether the request identifies a user. Always true while authentication is disabled. */
+  /** Whether the request identifies a user. Also true if the member requires none. */
   get showsUser(): boolean {
     try {
       this.assertUser();

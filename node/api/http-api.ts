@@ -125,7 +125,7 @@ async function assertAdministrator(exchange: Exchange): Promise<void> {
 async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
   const { authorization } = request.headers;
-  if (authorization === undefined || !api.member.auth().isEnabled || exchange.showsUser) return;
+  if (authorization === undefined || exchange.showsUser) return;
   if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.logger)) exchange.isOfAdministrator();
 }
 

@@ -290,6 +290,12 @@ const shape = {
     placeholder: 'FILE',
     help: 'File that contains the token required for administrative calls. It is reloaded when it changes.',
   }),
+  requireAuth: always(bool, 'Security', 'require-auth', 'false', {
+    placeholder: null,
+    help:
+      'Reject clients while authentication is disabled, so that a new cluster is never open. Use it with ' +
+      '--admin-token-file: administrative calls still work, including those that enable authentication.',
+  }),
   authToken: always(authToken, 'Security', 'auth-token', 'simple', {
     placeholder: 'KIND',
     help:

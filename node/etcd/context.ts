@@ -71,6 +71,8 @@ export type EtcdOptions = {
   /** Whether an `authorization` header carries the admin token. */
   readonly hasAdminToken: (authorization: string | undefined) => Promise<boolean>;
   readonly tokens: Tokens;
+  /** `--require-auth`: only administrators are served while authentication is disabled. */
+  readonly requiresAuth?: boolean;
   readonly log: { error(fields: object, event: string): void };
   /** Called when a gRPC or gateway call ends, with its status code and duration. */
   readonly observe?: (path: string, code: string, seconds: number) => void;
@@ -87,6 +89,7 @@ export class EtcdContext {
   readonly peerScheme: 'http' | 'https';
   readonly tokens: Tokens;
   readonly reconfiguration: ReconfigurationRules | undefined;
+  readonly #requiresAuth: boolean;
   readonly #readiness: EtcdOptions['readiness'];
   readonly #assertAdmin: EtcdOptions['assertAdmin'];
   readonly #hasAdminToken: EtcdOptions['hasAdminToken'];
@@ -103,7 +106,9 @@ export class EtcdContext {
     hasAdminToken,
     tokens,
     reconfiguration,
+    requiresAuth = false,
   }: EtcdOptions) {
+    this.#requiresAuth = requiresAuth;
     this.#readiness = readiness;
     this.#assertAdmin = assertAdmin;
     this.#hasAdminToken = hasAdminToken;
@@ -124,6 +129,7 @@ export class EtcdContext {
       certificateName: () => call.certificateName,
       nowMs: Date.now,
       tokens: this.tokens,
+      areRequired: this.#requiresAuth,
     });
     return call.kept as AuthorizedMember;
   }
@@ -144,6 +150,7 @@ export class EtcdContext {
     }
     try {
       await this.#assertAdmin({ headers: { authorization }, socket: call.socket });
+      this.memberOf(call).admitAdministrator();
     } catch (error) {
       // Use neither of etcd's usual messages. "user name is empty" would mislead, because there are no users. Clients
       // treat "invalid auth token" as an expired token, so etcdctl would retry a snapshot forever.

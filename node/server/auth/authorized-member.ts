@@ -1,7 +1,7 @@
 /**
  * Wraps a member with the permissions of one caller. All client requests go through it, on every protocol. While
- * authentication is disabled, everything is allowed. Otherwise, calls require an authenticated user or the root role,
- * with a few exceptions such as `status`.
+ * authentication is disabled, everything is allowed, unless `--require-auth` is set. Otherwise, calls require an
+ * authenticated user or the root role, with a few exceptions such as `status`.
  *
  * A lagging member may not know yet that a permission was revoked. A write therefore carries the auth revision that
  * authorized it, and is checked against the current revision at apply time. A read is authorized again when it
@@ -18,7 +18,7 @@ import type { Lineage } from '../../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
 import type { RevisionAt } from '../../store/reads/revision-at.ts';
-import type { Replication } from '../../store/replication/state.ts';
+import { type Replication, sourceOf } from '../../store/replication/state.ts';
 import type { StateHash } from '../../store/store.ts';
 import type {
   Command,
@@ -60,6 +60,8 @@ export type Credentials = {
   /** The wall-clock time, which is comparable between members. Token expiry is based on it. */
   readonly nowMs: () => number;
   readonly tokens: Tokens;
+  /** `--require-auth`: the caller is rejected while authentication is disabled. */
+  readonly areRequired?: boolean;
 };
 
 export class AuthorizedMember implements Member {
@@ -70,6 +72,7 @@ export class AuthorizedMember implements Member {
    * expires.
    */
   #userName: string | null = null;
+  #isAdministrator = false;
 
   constructor(inner: Member, credentials: Credentials) {
     this.#inner = inner;
@@ -93,6 +96,12 @@ export class AuthorizedMember implements Member {
   /** Gives root's permissions to a caller that presented the admin token instead of root's credentials. */
   becomeRoot(): void {
     this.#userName = ROOT;
+    this.#isAdministrator = true;
+  }
+
+  /** Exempts the caller from `--require-auth`. It grants nothing while authentication is enabled. */
+  admitAdministrator(): void {
+    this.#isAdministrator = true;
   }
 
   /** @throws RequestError unless the caller is an authenticated user */
@@ -136,6 +145,7 @@ export class AuthorizedMember implements Member {
   propose(command: Command, options: WriteOptions): Promise<Result> {
     const state = this.#inner.auth();
     if (state.isEnabled) return this.#proposeAuthorized(state, command, options);
+    if (this.#awaitsAuth) return Promise.reject(authRequired());
     const user = this.#credentials.certificateName();
     return this.#inner.propose(command, user === null ? options : { ...options, user });
   }
@@ -208,10 +218,8 @@ export class AuthorizedMember implements Member {
   }
 
   async keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }> {
-    if (this.#inner.auth().isEnabled) {
-      this.#check(userNeeds);
-      await this.#checkLease(lease, options);
-    }
+    this.#check(userNeeds);
+    if (this.#inner.auth().isEnabled) await this.#checkLease(lease, options);
     return this.#inner.keepAlive(lease, options);
   }
 
@@ -330,7 +338,11 @@ export class AuthorizedMember implements Member {
   /** @throws RequestError unauthenticated, permission_denied */
   #check({ rank, keys }: Needs, describe: (keys: Keys) => string = describeKeys): void {
     const state = this.#inner.auth();
-    if (!state.isEnabled) return;
+    if (!state.isEnabled) {
+      // A standby cannot enable authentication. It serves the reads that its source would serve.
+      if (this.#awaitsAuth && sourceOf(this.#inner.replication()) === null) throw authRequired();
+      return;
+    }
     const name = this.#nameIn(state, keys.length > 0);
     if (rank === 'Root' && !isRoot(state, name)) throw rootRequired(name);
     const missing = keys.find((need) => !permits(state, name, need));
@@ -358,6 +370,10 @@ export class AuthorizedMember implements Member {
       return [];
     };
     await this.#inner.leaseKeys(lease, check, { ...options, consistency: 'linearizable' });
+  }
+
+  get #awaitsAuth(): boolean {
+    return this.#credentials.areRequired === true && !this.#isAdministrator;
   }
 
   get #mayDoAll(): boolean {
@@ -392,6 +408,12 @@ function toAll(ranges: readonly Keys[], right: Need['right']): Needs {
 
 function alone(key: Buffer): Keys {
   return { key, rangeEnd: null };
+}
+
+function authRequired(): RequestError {
+  return unauthenticated(
+    'this member serves no clients until an administrator enables authentication (--require-auth)',
+  );
 }
 
 function unauthenticated(message: string): RequestError {
