@@ -17,8 +17,6 @@ import {
   persistentVolumeKind,
   podDisruptionBudgetKind,
   podKind,
-  type Secret,
-  type Service,
   secretKind,
   serviceKind,
   statefulSetKind,
@@ -36,8 +34,6 @@ import { trimmingApi, trimNode, trimPersistentVolume, trimPod } from './trim-obj
 import { clusterKeyOf } from './users/raft-user.ts';
 
 export type OperatorCaches = Caches & {
-  readonly secrets: Cache<Secret>;
-  readonly services: Cache<Service>;
   readonly endpointSlices: Cache<EndpointSlice>;
   /** Null if the operator lacks permission for this kind, because its RBAC role comes from an older release. */
   readonly deployments: Cache<Deployment> | null;

@@ -1,6 +1,7 @@
 /** Assembles the operator's components. The operator acts from the time it becomes leader until it is stopped. */
 import { randomBytes } from 'node:crypto';
 import { VERSION } from '../node/process/version.ts';
+import { NEWEST_FORMAT } from '../node/store/formats.ts';
 import type { RaftCluster } from './api/types.ts';
 import { BackupController } from './backup-controller.ts';
 import { type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './caches.ts';
@@ -70,6 +71,7 @@ export class Operator {
         clock,
         operatorImage: image,
         operatorVersion: VERSION.quorate,
+        operatorFormat: NEWEST_FORMAT,
         templateHashes: (cluster) => hashesOf(cluster, image),
         membersOf,
         monitoring: () => ({

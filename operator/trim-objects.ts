@@ -57,7 +57,13 @@ export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status })
   kind,
   metadata: trimMetadata(metadata),
   spec: {
-    ...definedOf({ nodeName: spec?.nodeName }),
+    ...definedOf({
+      nodeName: spec?.nodeName,
+      initContainers: spec?.initContainers?.map(({ name, restartPolicy }) => ({
+        name,
+        ...definedOf({ restartPolicy }),
+      })),
+    }),
     containers: (spec?.containers ?? []).map(({ name, image }) => ({ name, ...definedOf({ image }) })),
   },
   status: definedOf({

@@ -8,6 +8,7 @@ import {
 } from '../operator/api/backup.ts';
 import { group } from '../operator/api/types.ts';
 import { column, pageOf, schemaOf } from './crd.ts';
+import { crdMetadata } from './crd-metadata.ts';
 
 export const backupCrdFile: string = `crds/${group}_${backupPlural}.yaml`;
 
@@ -18,7 +19,7 @@ export function backupCrdPage(): string {
 const crd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: `${backupPlural}.${group}` },
+  metadata: crdMetadata(backupPlural),
   spec: {
     group,
     scope: 'Namespaced',

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { raftClusterRules, raftClusterSpec } from '../operator/api/spec.ts';
 import { raftClusterStatus } from '../operator/api/status.ts';
 import { group, kind, plural } from '../operator/api/types.ts';
+import { crdMetadata } from './crd-metadata.ts';
 import { structural } from './structural-schema.ts';
 
 export const crdFile: string = `crds/${group}_${plural}.yaml`;
@@ -34,7 +35,7 @@ const ready = '.status.conditions[?(@.type=="Ready")]';
 const crd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: `${plural}.${group}` },
+  metadata: crdMetadata(plural),
   spec: {
     group,
     scope: 'Namespaced',

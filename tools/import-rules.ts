@@ -141,6 +141,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/decide/authentication.ts',
       'operator/decide/begin-upgrade.ts',
       'operator/decide/blocked-actions.ts',
+      'operator/decide/foreign-volumes.ts',
       'operator/decide/lost-members.ts',
       'operator/decide/moved-cluster.ts',
       'operator/decide/restore-conflict.ts',
@@ -161,12 +162,21 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/members/types.ts',
       'operator/observe/types.ts',
       'operator/observe/cluster-kind.ts',
+      'operator/observe/origin.ts',
+      'operator/observe/ownership.ts',
       'client/',
     ],
   },
   // The rest of operator/ assembles the parts.
   'operator/': {
-    allowed: ['operator/', 'client/', 'node/config/', 'node/process/logging.ts', 'node/process/version.ts'],
+    allowed: [
+      'operator/',
+      'client/',
+      'node/config/',
+      'node/process/logging.ts',
+      'node/process/version.ts',
+      'node/store/formats.ts',
+    ],
   },
   // This module may access a running member only through the client.
   'backup/': { allowed: ['client/', 'node/raft/types.ts', 'node/storage/', 'node/store/'] },
@@ -216,6 +226,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/storage/sync-file.ts',
       'node/storage/verified-chunks.ts',
       'node/process/version.ts',
+      'node/store/formats.ts',
       'operator/actions/merge-patch.ts',
       'operator/api/',
       'operator/decide/',

@@ -28,7 +28,11 @@ const STALE_MESSAGE = 'is not up to date';
 
 writeGeneratedFile(CHART_METADATA, chartMetadata(), STALE_MESSAGE);
 for (const file of [crdFile, backupCrdFile, userCrdFile]) {
-  writeGeneratedFile(`charts/quorate/files/${path.basename(file)}`, crdWithKeepPolicy(file), STALE_MESSAGE);
+  writeGeneratedFile(
+    `charts/quorate/files/${path.basename(file)}`,
+    readFileSync(file, { encoding: 'utf8' }),
+    STALE_MESSAGE,
+  );
 }
 const objects = operatorObjects('charts/quorate');
 if (objects !== null) writeGeneratedFile(MANIFEST, `${HEADER}${namespaceObject}${objects}`, STALE_MESSAGE);
@@ -40,13 +44,4 @@ function chartMetadata(): string {
   const document = parseDocument(readFileSync(CHART_METADATA, { encoding: 'utf8' }));
   for (const field of ['version', 'appVersion']) document.set(field, version);
   return document.toString({ lineWidth: 0, flowCollectionPadding: false });
-}
-
-/**
- * The CRD with Helm's keep policy. Otherwise, uninstalling the chart would delete the CRD and every cluster with it.
- */
-function crdWithKeepPolicy(file: string): string {
-  const document = parseDocument(readFileSync(file, { encoding: 'utf8' }));
-  document.setIn(['metadata', 'annotations', 'helm.sh/resource-policy'], 'keep');
-  return document.toString({ lineWidth: 0 });
 }

@@ -2,6 +2,7 @@
 import { group } from '../operator/api/types.ts';
 import { raftUserRules, raftUserSpec, raftUserStatus, userKindName, userPlural } from '../operator/api/user.ts';
 import { column, pageOf, schemaOf } from './crd.ts';
+import { crdMetadata } from './crd-metadata.ts';
 
 export const userCrdFile: string = `crds/${group}_${userPlural}.yaml`;
 
@@ -14,7 +15,7 @@ const ready = '.status.conditions[?(@.type=="Ready")]';
 const crd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: `${userPlural}.${group}` },
+  metadata: crdMetadata(userPlural),
   spec: {
     group,
     scope: 'Namespaced',

@@ -15,6 +15,8 @@ export function afterAction(now: Observed, action: Action): Observed | null {
       const status = Object.fromEntries(merged.filter(([, value]) => value !== undefined)) as RaftClusterStatus;
       return { ...now, cluster: { ...cluster, status } };
     }
+    case 'ClusterMarked':
+      return { ...now, origin: { kind: 'Marked' } };
     case 'FinalizerAdded': {
       const finalizers = [...(cluster.metadata.finalizers ?? []), finalizer];
       return { ...now, cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers } } };

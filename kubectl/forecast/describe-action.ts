@@ -10,6 +10,7 @@ export function describeAction(action: Action, cluster: string): string {
     case 'AddFinalizer':
       return 'add the finalizer';
     case 'StopCascade':
+    case 'MarkCluster':
       return "stop the cascading deletion of the cluster's resources";
     case 'RemoveFinalizer':
       return 'remove the finalizer';

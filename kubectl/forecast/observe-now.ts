@@ -1,5 +1,6 @@
 /** Observes a RaftCluster once, as a reconciliation would, optionally with a different spec. */
 import { VERSION } from '../../node/process/version.ts';
+import { NEWEST_FORMAT } from '../../node/store/formats.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { type Node, nodeKind, persistentVolumeKind, storageClassKind } from '../../operator/kube/kinds.ts';
@@ -43,6 +44,7 @@ export async function observeNow(
     // The operator does not publish its version, so assume that it equals the plugin's. If the two differ, only the
     // forecast for a change of spec.version is wrong.
     operatorVersion: VERSION.quorate,
+    operatorFormat: NEWEST_FORMAT,
     templateHashes: ownHashes,
     membersOf: async () => members,
     // These values only affect child objects, which are not created here.

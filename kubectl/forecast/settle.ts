@@ -35,7 +35,15 @@ function apply(now: Observed, { desired }: Decision): Observed {
     const live = now.sets[set];
     const templateHash = now.templateHashes[set];
     const snapshot = set === 'Voters' ? snapshotIn(now.cluster) : null;
-    if (live !== null) return { ...live, templateHash, snapshot, isObserved: true };
+    if (live !== null) {
+      const { requiresAuth: _, ...lenient } = live;
+      return {
+        ...(now.cluster.spec.authentication === 'Enabled' ? live : lenient),
+        templateHash,
+        snapshot,
+        isObserved: true,
+      };
+    }
     const replicas = desired.setReplicas[set];
     if (set === 'Readers' && replicas === 0) return null;
     const ownerUid = now.cluster.metadata.uid;

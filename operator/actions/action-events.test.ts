@@ -41,6 +41,7 @@ const actions: { readonly [Kind in Action['kind']]: Extract<Action, { kind: Kind
   LetStop: { kind: 'LetStop', slots: ['db-1', 'db-2'] },
   LeaveServices: { kind: 'LeaveServices', slot: 'db-1' },
   AddFinalizer: { kind: 'AddFinalizer' },
+  MarkCluster: { kind: 'MarkCluster' },
   StopCascade: { kind: 'StopCascade' },
   RemoveFinalizer: { kind: 'RemoveFinalizer', toShield: [object], podsStay: false },
 };

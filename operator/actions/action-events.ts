@@ -152,6 +152,10 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
           'Added the finalizer: deletion waits until the volumes are retained or deleted according to ' +
           'the reclaim policy',
       };
+    case 'MarkCluster': {
+      const task = 'the RaftCluster as bootstrapped';
+      return { reason: 'ClusterMarked', task: `mark ${task}`, done: `Marked ${task}: ${why}` };
+    }
     case 'StopCascade': {
       const task = "the cascading deletion of the cluster's resources";
       return { type: 'Warning', reason: 'DeletionHeldBack', task: `stop ${task}`, done: `Stopped ${task}: ${why}` };

@@ -8,6 +8,8 @@ import { annotations, labels } from '../api/names.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { statefulSetKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } from '../kube/types.ts';
+import { raftClusterKind } from '../observe/cluster-kind.ts';
+import { ownerUidOf } from '../observe/ownership.ts';
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
 import type { Fence } from './fence.ts';
@@ -109,15 +111,15 @@ export function contentOf({ kind, object }: ChildWrite, stored: Stored<KubeObjec
  * @throws KubeError, NameTaken
  */
 async function refuseForeign(kind: Kind<KubeObject>, object: ChildWrite['object'], api: KubeApi): Promise<void> {
-  const { name, namespace = '', ownerReferences = [], labels: wanted } = object.metadata;
+  const { name, namespace = '', labels: wanted } = object.metadata;
   const present = await api.get(kind, { namespace, name });
   if (present === null) return;
   const owner = controllerOf(present.metadata);
   const isLabelled = present.metadata.labels?.[labels.cluster] === wanted?.[labels.cluster];
-  if (owner === undefined ? isLabelled : owner.uid === ownerReferences[0]?.uid) return;
+  if (ownerUidOf(present.metadata) === ownerUidOf(object.metadata) || (owner === undefined && isLabelled)) return;
   // The object is left over from a deleted RaftCluster. Report that instead of waiting for garbage collection. Deletion
   // can hang, as with a Service whose load balancer is never removed.
-  if (isLabelled && owner?.kind === ownerReferences[0]?.kind) {
+  if (isLabelled && owner?.kind === raftClusterKind.kind) {
     throw new NameTaken(`${kind.kind} ${name} still belongs to a deleted RaftCluster`);
   }
   throw new NameTaken(
@@ -144,12 +146,20 @@ async function undoAdditions(
   if (isAsWanted(kind, applied, object)) return applied;
   const { name, namespace = '' } = applied.metadata;
   const { apiVersion: _, kind: __, metadata: ___, ...content } = object as Record<string, unknown>;
-  const patch = withoutAdditions(applied, content) as Record<string, unknown>;
+  const patch = {
+    ...(withoutAdditions(applied, content) as Record<string, unknown>),
+    ...(hasUnwantedOwner(applied, object) ? { metadata: { ownerReferences: null } } : {}),
+  };
   return api.patch(kind, { namespace, name }, patch, { ...versionOf(applied), ...fence.options });
 }
 
 function isAsWanted(kind: Kind<KubeObject>, live: Stored<KubeObject>, wanted: KubeObject): boolean {
-  return isApplied(live, wanted) && holds(live, withoutSize(kind, wanted));
+  return isApplied(live, wanted) && holds(live, withoutSize(kind, wanted)) && !hasUnwantedOwner(live, wanted);
+}
+
+/** An apply does not remove an owner reference that another field manager has also set. */
+function hasUnwantedOwner(live: Stored<KubeObject>, wanted: KubeObject): boolean {
+  return wanted.metadata?.ownerReferences === undefined && controllerOf(live.metadata) !== undefined;
 }
 
 /** Whether the last applied state equals the desired state. */

@@ -5,13 +5,15 @@
 
 import { QuorateError } from '../../client/errors.ts';
 import type { ApiBootstrap } from '../../client/types.ts';
-import { setName } from '../api/names.ts';
+import { annotations, setName } from '../api/names.ts';
 import { finalizer, foregroundFinalizer } from '../api/types.ts';
 import type { Action, PodRef } from '../decide/types.ts';
 import { isStaleView } from '../kube/errors.ts';
 import { podKind, statefulSetKind } from '../kube/kinds.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
+import { bootstrappedMark } from '../observe/origin.ts';
 import type { Observed } from '../observe/types.ts';
+import { attachChildren } from './attach-children.ts';
 import type { ActionContext, Outcome } from './context.ts';
 import { reachableMembers } from './reachable-members.ts';
 import {
@@ -149,10 +151,17 @@ async function attempt(
       return;
     case 'AddFinalizer':
       return setFinalizers(observed, context, (present) => [...present.filter(isOther), finalizer]);
+    case 'MarkCluster': {
+      const { metadata } = observed.cluster;
+      const patch = { metadata: { annotations: { [annotations.bootstrapped]: bootstrappedMark(metadata) } } };
+      await api.patch(raftClusterKind, { namespace, name }, patch, { ...only(metadata), ...fence.options });
+      return;
+    }
     case 'StopCascade':
       return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
       await shieldWhereAllowed(action.toShield, observed, context);
+      if (!action.podsStay && !observed.isNamespaceTerminating) await attachChildren(observed.cluster, context);
       // Kubernetes deletes the StatefulSets with the RaftCluster, so first tell the members that all of them are
       // stopping. Orphaned pods keep running and are not notified. If a drain stops an orphaned member later, that
       // member must still delay its shutdown until the others have a quorum without it.

@@ -27,8 +27,10 @@ import {
 import { controllerOf } from '../kube/controller-of.ts';
 import { type Secret, secretKind } from '../kube/kinds.ts';
 import type { KubeApi, Stored } from '../kube/types.ts';
+import { isDetachedFrom } from '../observe/ownership.ts';
 import { adminTokenSecretOf } from '../resources/admin-token-secret.ts';
 import { childMeta } from '../resources/child-meta.ts';
+import { detachedAnnotations, detachedIfProtected } from '../resources/deletion-protection.ts';
 import { metadataPatch, templateMetadata } from '../resources/secret-template.ts';
 import type { Fence } from './fence.ts';
 
@@ -66,7 +68,7 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Env
   const due: DueSecrets[] = [];
   const token = read(adminTokenSecret(name));
   const needsPatch = (secret: Stored<Secret> | null): boolean =>
-    isReleased(secret) || templatePatch(cluster, secret) !== null;
+    hasWrongOwner(cluster, secret) || templatePatch(cluster, secret) !== null;
   if (token === null || needsPatch(token)) due.push({ group: 'token', names: [adminTokenSecret(name)] });
   const certificates: { name: string; notAfter: string }[] = [];
   for (const use of managedUses(cluster)) {
@@ -100,13 +102,14 @@ export async function writeSecrets(
   const present = new Map<string, Stored<Secret>>();
   for (const secret of group === 'token' ? [adminTokenSecret(name)] : [caSecret(name, group), tlsSecret(name, group)]) {
     const found = await api.get(secretKind, { namespace, name: secret });
-    if (found !== null) present.set(secret, isReleased(found) ? await takeOver(cluster, found, api, fence) : found);
+    if (found !== null)
+      present.set(secret, hasWrongOwner(cluster, found) ? await setOwner(cluster, found, api, fence) : found);
   }
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
   if (group === 'token') {
     if (present.size > 0) return applyTemplate(cluster, present.values(), api, fence);
     const token = randomBytes(TOKEN_BYTES).toString('hex');
-    await api.create(secretKind, adminTokenSecretOf(cluster, token), fence.options);
+    await api.create(secretKind, detachedIfProtected(cluster, adminTokenSecretOf(cluster, token)), fence.options);
     return;
   }
   const { ca, certificate, isCaChanged, isCertificateChanged } = await freshCertificates(
@@ -124,27 +127,28 @@ export async function writeSecrets(
 }
 
 /**
- * Whether the Secret was orphaned when its RaftCluster was deleted with `--cascade=orphan`. Without a new owner, the
- * Secret would never be garbage collected.
+ * Whether a generated Secret must be adopted, because it was orphaned or restored, or whether its owner reference does
+ * not match `spec.deletionProtection`.
  */
-function isReleased(secret: Stored<Secret> | null): boolean {
-  return (
-    secret !== null &&
-    controllerOf(secret.metadata) === undefined &&
-    secret.metadata.labels?.[labels.managedBy] === operatorName
-  );
+function hasWrongOwner(cluster: RaftCluster, secret: Stored<Secret> | null): boolean {
+  if (secret?.metadata.labels?.[labels.managedBy] !== operatorName) return false;
+  const owner = controllerOf(secret.metadata);
+  if (!cluster.spec.deletionProtection) return owner === undefined;
+  return owner === undefined ? !isDetachedFrom(cluster, secret.metadata) : owner.uid === cluster.metadata.uid;
 }
 
-function takeOver(
+function setOwner(
   cluster: RaftCluster,
   { metadata }: Stored<Secret>,
   api: KubeApi,
   fence: Fence,
 ): Promise<Stored<Secret>> {
   const { name, namespace = '', uid, resourceVersion } = metadata;
-  const { ownerReferences } = childMeta(cluster, name);
+  const owner = cluster.spec.deletionProtection
+    ? { ownerReferences: null, annotations: detachedAnnotations(cluster, metadata.annotations) }
+    : { ownerReferences: childMeta(cluster, name).ownerReferences };
   const version = { uid, resourceVersion, ...fence.options };
-  return api.patch(secretKind, { namespace, name }, { metadata: { ownerReferences } }, version);
+  return api.patch(secretKind, { namespace, name }, { metadata: owner }, version);
 }
 
 /**
@@ -228,7 +232,7 @@ async function write(
   const present = read(name);
   if (present === null) {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: childMeta(cluster, name), type, data };
-    await api.create(secretKind, secret, fence.options);
+    await api.create(secretKind, detachedIfProtected(cluster, secret), fence.options);
     return;
   }
   const { uid, resourceVersion } = present.metadata;

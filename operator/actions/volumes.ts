@@ -22,7 +22,7 @@ export async function markVolume(
     [annotations.memberId]: action.memberId === null ? null : String(action.memberId),
     [annotations.restoredFrom]: action.restoredFrom,
     // An adopted volume now belongs to this RaftCluster.
-    [annotations.ownerUid]: observed.cluster.metadata.uid,
+    [annotations.ownerUid]: action.isBorrowed ? null : observed.cluster.metadata.uid,
     [annotations.home]: `${observed.cluster.metadata.namespace}/${observed.cluster.metadata.name}`,
     ...argoCdProtection,
   };

@@ -43,7 +43,10 @@ export const annotations = {
   incarnation: 'quorate.dev/incarnation',
   clusterId: 'quorate.dev/cluster-id',
   memberId: 'quorate.dev/member-id',
-  /** On volumes: the UID of the RaftCluster that they were created for. */
+  /**
+   * On volumes and pods: the UID of the RaftCluster that they were created for. On the child objects of a RaftCluster
+   * with deletion protection, it takes the place of the owner reference.
+   */
   ownerUid: 'quorate.dev/owner-uid',
   /** On volumes: `true` if they were retained after a scale-down. */
   released: 'quorate.dev/released',
@@ -56,6 +59,10 @@ export const annotations = {
   restoredFrom: 'quorate.dev/restored-from',
   /** On the pods of the initial members: the snapshot to restore. On a restore pod: the backup archive to restore. */
   snapshot: 'quorate.dev/snapshot',
+  /** On a RaftCluster that has data: its own NAMESPACE/NAME/UID. Unlike the status, it survives a restore. */
+  bootstrapped: 'quorate.dev/bootstrapped',
+  /** On pods: `true` if the member rejects clients while authentication is disabled. */
+  requiresAuth: 'quorate.dev/requires-auth',
   /** On RaftBackups: their scheduled time. */
   backupDue: 'quorate.dev/backup-due',
   /** On finished RaftBackups: their result. See backup-result.ts. */
@@ -112,6 +119,8 @@ export const peerService = (cluster: string): string => `${cluster}-peers`;
 export const clientService = (cluster: string): string => cluster;
 export const leaderService = (cluster: string): string => `${cluster}-leader`;
 export const readService = (cluster: string): string => `${cluster}-read`;
+/** The Service that shows how a protected RaftCluster was deleted. See resources/deletion-protection.ts. */
+export const deletionMarker = (cluster: string): string => `${cluster}-deletion-marker`;
 /** The Deployment that turns a backup archive into the snapshot that the initial members start from. */
 export const restorer = (cluster: string): string => `${cluster}-restore`;
 /** The name of a cluster's PodMonitor, PrometheusRule and GrafanaDashboard. */

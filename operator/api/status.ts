@@ -159,6 +159,9 @@ export const raftClusterStatus = z.object({
     .describe('The operator that manages this cluster. No other operator changes it.'),
   leader: z.string().optional().describe('Name of the leader.'),
   currentVersion: z.string().optional().describe('The lowest version of Quorate that a member runs.'),
+  dataFormat: count
+    .optional()
+    .describe('Data format of the cluster. The members do not follow the operator to an image that lacks it.'),
   volumeSize: z
     .string()
     .max(20)

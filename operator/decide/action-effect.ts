@@ -13,6 +13,7 @@ export type Effect =
   /** These status fields are replaced; undefined ones are removed. */
   | { readonly kind: 'StatusWritten'; readonly fields: Partial<RaftClusterStatus> }
   | { readonly kind: 'FinalizerAdded' }
+  | { readonly kind: 'ClusterMarked' }
   /** The RaftCluster is deleted, unless it has another finalizer. */
   | { readonly kind: 'ClusterGone' }
   /**
@@ -51,6 +52,8 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
       return { kind: 'StatusWritten', fields: action.status };
     case 'AddFinalizer':
       return { kind: 'FinalizerAdded' };
+    case 'MarkCluster':
+      return { kind: 'ClusterMarked' };
     case 'RemoveFinalizer':
       return { kind: 'ClusterGone' };
     case 'Bootstrap': {
@@ -89,7 +92,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
         memberId,
         home,
         restoredFrom,
-        ownerUid: cluster.uid,
+        ownerUid: action.isBorrowed ? null : cluster.uid,
         hasArgoCdProtection: true,
       };
       return { kind: 'VolumesChanged', names: [action.volume.name], fields: marks };

@@ -2,23 +2,42 @@
  * Enables or disables authentication according to the spec. The current state comes from the members, because it can
  * originate elsewhere: retained volumes, a backup or `quorate auth enable`.
  */
+
+import type { ApiStatus } from '../../client/types.ts';
 import type { ClusterView, ConfiguredView, Instance } from './cluster-view.ts';
 import { action, externalBlocker, type Rule, skip } from './rule.ts';
 
 export const authentication: Rule<ConfiguredView> = (view) => {
   const { spec, leader, cluster } = view;
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
-  // A standby replicates its users and its authentication setting from its source.
-  if (leader.status.following !== undefined || leader.status.replication?.state === 'AwaitingSource') return skip;
+  if (isStandby(leader.status)) return skip;
   const isEnabled = spec.authentication === 'Enabled';
   if (leader.status.auth_enabled === isEnabled) return skip;
   const delay = authenticationDelay(view);
   if (delay !== null) return externalBlocker(delay);
+  const strict = isEnabled ? [] : view.instances.filter(({ pod }) => pod?.requiresAuth).map(({ name }) => name);
+  // With authentication disabled, these members would reject every client.
+  if (strict.length > 0)
+    return {
+      ...externalBlocker(`authentication is disabled after the restart of ${strict.join(', ')}`),
+      isConsequence: true,
+    };
   const reason = isEnabled
     ? 'spec.authentication is Enabled, so unauthenticated clients will be rejected'
     : 'spec.authentication is Disabled, so any client that can reach the members will have full access';
   return action({ kind: 'SetAuthentication', isEnabled }, cluster.metadata.name, reason);
 };
+
+/** Whether the spec requires authentication, but the cluster has not enabled it yet. */
+export function isAuthenticationPending({ spec, instances }: ClusterView): boolean {
+  const reports = instances.flatMap(({ status }) => (status?.auth_enabled === undefined ? [] : [status]));
+  return spec.authentication === 'Enabled' && reports.some((status) => !status.auth_enabled && !isStandby(status));
+}
+
+/** A standby replicates its users and its authentication setting from its source. */
+function isStandby({ following, replication }: ApiStatus): boolean {
+  return following !== undefined || replication?.state === 'AwaitingSource';
+}
 
 /**
  * Why `spec.authentication` cannot be applied yet; null if it can. Every member must support the setting first. A

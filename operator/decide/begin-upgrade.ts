@@ -65,6 +65,8 @@ function whyAtOnce(view: ClusterView): string | null {
   if (spec.image !== undefined) return 'spec.image has changed';
   if (status.hasFormed !== true && needsAnotherImage(view))
     return "it is the operator's image, and the previous image does not start";
+  if (view.instances.some((instance) => instance.answer?.reason === 'NewerFormat' && !runsOtherImage(view, instance)))
+    return "it is the operator's image, and the previous image is too old for the data";
   return status.lastGoodImage === wantedImage(view) ? 'it is the last image with which all members were healthy' : null;
 }
 

@@ -244,8 +244,13 @@ export function endOfMembers(view: ClusterView, set: SetName): number {
  */
 export function endOfData(view: ClusterView, set: SetName): number {
   const mayHoldData = ({ pod, volume }: Instance): boolean =>
-    pod !== null || (volume !== null && !volume.isReleased && !volume.isTerminating);
+    pod !== null || (volume !== null && !volume.isReleased && !volume.isTerminating && !isForeign(volume));
   return Math.max(0, ...instancesOf(view, set).map((instance) => (mayHoldData(instance) ? instance.ordinal + 1 : 0)));
+}
+
+/** Whether the volume belongs to another application and has never been given to a member. */
+export function isForeign(volume: VolumeView | null): boolean {
+  return volume?.otherApplication !== undefined && volume.incarnation === null;
 }
 
 export function ref(object: { readonly name: string; readonly uid: string; readonly resourceVersion: string }): {
@@ -310,6 +315,8 @@ function leaderOf(instances: readonly BareInstance[], configuration: ApiCluster 
 
 function isOutdated({ pod, set }: BareInstance, { templateHashes, sets }: Observed): boolean {
   if (pod === null || pod.deletionDueMs !== null) return false;
+  // The hash omits this setting, because only its removal needs a restart.
+  if (pod.requiresAuth && sets[set] !== null && !sets[set].requiresAuth) return true;
   // `kubectl rollout restart` only annotates the StatefulSet's pod template. The operator must restart the pods.
   const restartedAt = sets[set]?.restartedAt ?? pod.restartedAt;
   return pod.templateHash !== templateHashes[set] || pod.restartedAt !== restartedAt;

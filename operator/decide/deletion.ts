@@ -24,9 +24,10 @@ export const deletion: Rule = (view) => {
   }
   if (isHeldBack(view.cluster)) {
     // A foreground deletion, as used by Argo CD, makes Kubernetes delete the dependents first. Kubernetes would delete
-    // the StatefulSet and its pods each time the operator recreated them.
+    // the deletion marker and the RaftBackups each time the operator recreated them.
     if (metadata.finalizers.includes(foregroundFinalizer)) {
-      const reason = 'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its pods';
+      const reason =
+        'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its dependents';
       return action({ kind: 'StopCascade' }, metadata.name, reason);
     }
     // Kubernetes is removing the children's owner references one by one. Do not write any child object, because the

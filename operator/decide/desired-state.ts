@@ -5,6 +5,7 @@
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData, endOfMembers, quorumOf } from './cluster-view.ts';
+import { usableSize } from './foreign-volumes.ts';
 import type { DesiredState } from './types.ts';
 
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
@@ -49,14 +50,15 @@ function roleLabels({ instances, configuration }: ClusterView): DesiredState['ro
  * must include all of those pods, or it would stop members.
  */
 function replicasOf(view: ClusterView, set: SetName): number {
-  const { status, spec, target } = view;
+  const { status, spec } = view;
   const { hibernation, quorumRecovery, hasFormed, founding } = status;
   if (quorumRecovery !== undefined && ['StoppingOthers', 'Recovering', 'WipingOthers'].includes(quorumRecovery.step))
     return 0;
   const hasMembers = hasFormed === true || founding !== undefined;
   if (hasMembers && spec.replicas === 0) return 0;
   if (hibernation !== undefined) return set === 'Voters' ? hibernation.replicas : hibernation.readReplicas;
-  return hasMembers ? Math.max(target[set], endOfMembers(view, set), endOfData(view, set)) : target[set];
+  const size = usableSize(view, set);
+  return hasMembers ? Math.max(size, endOfMembers(view, set), endOfData(view, set)) : size;
 }
 
 /**

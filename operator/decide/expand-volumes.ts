@@ -4,7 +4,7 @@
  */
 import { bytesText, quantityValue } from '../api/quantity.ts';
 import type { VolumeView } from '../observe/types.ts';
-import { isoTime, ref } from './cluster-view.ts';
+import { isForeign, isoTime, ref } from './cluster-view.ts';
 import { action, externalBlocker, firstOf, note, type Rule, record, skip } from './rule.ts';
 import { growthOf, smallestOfMembers, wantedSizeIn } from './volume-size.ts';
 
@@ -36,6 +36,7 @@ export const growVolumes: Rule = (view) =>
   firstOf(
     view.instances.map((instance) => {
       const { volume, isWanted } = instance;
+      if (isForeign(volume)) return skip;
       if (volume === null || !isWanted || volume.isTerminating || volume.isReleased || volume.phase !== 'Bound')
         return skip;
       const size = wantedSizeIn(view, instance);
@@ -69,7 +70,7 @@ export const takeBackGrowth: Rule = (view) =>
   firstOf(
     view.instances.map((instance) => {
       const { volume } = instance;
-      if (volume === null || volume.isTerminating || volume.isReleased) return skip;
+      if (volume === null || volume.isTerminating || volume.isReleased || isForeign(volume)) return skip;
       const size = wantedSizeIn(view, instance);
       if (!isBeyond(volume, quantityValue(size))) return skip;
       return action(

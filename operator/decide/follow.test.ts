@@ -78,7 +78,7 @@ test('the source decides on authentication while the cluster follows', () => {
   };
   assert.equal(actionWhile({ following: SOURCE }), null);
   assert.equal(actionWhile({ revision: 1, replication: awaiting }), null);
-  assert.equal(actionWhile({})?.kind, 'Record');
+  assert.equal(actionWhile({})?.kind, 'SetAuthentication');
 });
 
 test('the switchover starts only after the source is recorded in the status', () => {

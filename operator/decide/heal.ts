@@ -18,6 +18,7 @@ import {
 } from './cluster-view.ts';
 import { lostForMs, lostTimeoutMs } from './lost-members.ts';
 import { eventsOfSet, lacksObject, whyUnresponsive } from './pod-diagnosis.ts';
+import { fileRestoreBlocker } from './restored-objects.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 import { nodeFencingAdvice } from './stuck-pods.ts';
 
@@ -138,6 +139,8 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     };
   }
   if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${unavailable}, and its pod is still terminating` };
+  const restoring = fileRestoreBlocker(view, instance);
+  if (restoring !== null) return { kind: 'Await', why: restoring };
   // The wait for a member that is opening its data also has a timeout, because a hung disk would keep it in that state
   // forever.
   if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {

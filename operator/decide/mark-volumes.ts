@@ -3,7 +3,10 @@
  * incarnation (data directory ID), the cluster ID and the member ID. A volume is marked before its member is added.
  * Otherwise the operator could not identify the data later, and could not delete the volume safely.
  */
-import { type ClusterView, type Instance, ref } from './cluster-view.ts';
+
+import type { ApiStatus } from '../../client/types.ts';
+import type { VolumeView } from '../observe/types.ts';
+import { type ClusterView, type Instance, isForeign, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';
 import { originIn } from './restore-conflict.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
@@ -14,6 +17,8 @@ function mark(view: ClusterView, instance: Instance): Outcome {
   const { volume, status } = instance;
   if (volume === null || volume.isTerminating || volume.isReleased) return skip;
   if (status === null || status.incarnation === '') return skip;
+  if (isForeign(volume) && status.cluster_id === undefined) return skip;
+  const isOwned = isOwnable(volume, status);
   const clusterId = status.cluster_id ?? (instance.isMember ? (view.configuration?.cluster_id ?? null) : null);
   const memberId = status.member_id ?? idOf(instance) ?? (clusterId === null ? null : volume.memberId);
   const restoredFrom = clusterId === null ? null : originIn(view, clusterId);
@@ -23,13 +28,30 @@ function mark(view: ClusterView, instance: Instance): Outcome {
     volume.memberId === memberId &&
     volume.restoredFrom === restoredFrom &&
     volume.home === homeOf(view.cluster) &&
-    volume.ownerUid === view.cluster.metadata.uid;
+    (!isOwned || volume.ownerUid === view.cluster.metadata.uid);
   if (isMarked) return skip;
   return action(
-    { kind: 'MarkVolume', volume: ref(volume), incarnation: status.incarnation, clusterId, memberId, restoredFrom },
+    {
+      kind: 'MarkVolume',
+      volume: ref(volume),
+      incarnation: status.incarnation,
+      clusterId,
+      memberId,
+      restoredFrom,
+      ...(isOwned ? {} : { isBorrowed: true }),
+    },
     volume.name,
     `it holds incarnation ${status.incarnation}${memberId === null ? '' : `, member ${memberId}`}`,
   );
+}
+
+/**
+ * Whether the volume was created for a RaftCluster, was handed over with the cluster's label, or is the copy of a
+ * member's volume. A matching name proves nothing, and neither does an empty member: it ignores files that are not its own.
+ */
+function isOwnable(volume: VolumeView, status: ApiStatus): boolean {
+  if (volume.ownerUid !== null || volume.isLabelled) return true;
+  return volume.otherApplication === undefined && volume.incarnation === null && status.cluster_id !== undefined;
 }
 
 function idOf({ member, isMember }: Instance): number | null {

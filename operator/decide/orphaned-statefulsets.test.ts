@@ -10,6 +10,7 @@ import {
   settledOf,
   slotOf,
   startMs,
+  volumeOf,
   votersSet,
 } from '../status/testing/healthy.ts';
 import { viewOf } from './cluster-view.ts';
@@ -62,4 +63,10 @@ test('a RaftCluster does not readopt a StatefulSet that it is orphaning', () => 
     const { action, desired } = releaseResources(finalizers);
     assert.deepEqual([action, desired.mayApply], [null, false]);
   }
+});
+
+test('restored pods of an older operator are adopted with the owner that their volumes name', () => {
+  const slots = [slotOf(0, { volume: volumeOf(0, { ownerUid: 'former' }) })];
+  const { action } = decide(viewOf(observedOf({ cluster: { ...clusterOf(), status: {} }, slots })));
+  assert.deepEqual(action?.kind === 'Record' && action.status, { adoptedUID: 'former' });
 });

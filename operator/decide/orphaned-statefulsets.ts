@@ -29,9 +29,19 @@ function podsOfFormer(view: ClusterView, set: SetName): Outcome {
       pod.setUid !== null &&
       (pod.deletionDueMs === null || view.nowMs < pod.deletionDueMs + OVERDUE_MS),
   );
-  if (former === undefined) return skip;
+  if (former === undefined) return adoptPods(view, set);
   const reason = `pod ${former.name} of a deleted StatefulSet is still terminating`;
   return wait(reason, [], { mayApply: false, requeueAfterMs: SOON_MS });
+}
+
+/** Like `takeOver`, for pods that were restored before their StatefulSet. */
+function adoptPods(view: ClusterView, set: SetName): Outcome {
+  const { name, uid } = view.cluster.metadata;
+  const orphan = instancesOf(view, set).find(({ pod }) => pod?.setUid === null);
+  const madeForUid = orphan?.pod?.madeForUid ?? orphan?.volume?.ownerUid ?? uid;
+  if (madeForUid === uid || view.status.adoptedUID !== undefined || view.status.hasFormed === true) return skip;
+  const message = 'Adopting the pods of an earlier RaftCluster without a restart';
+  return record({ adoptedUID: madeForUid }, 'Normal', 'Adopted', message, name);
 }
 
 function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {

@@ -18,6 +18,7 @@ import { digest } from './digest.ts';
 import { lostForMs, lostTimeoutMs } from './lost-members.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
 import { problemsOf } from './pod-diagnosis.ts';
+import { fileRestoreBlocker } from './restored-objects.ts';
 import { type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { startMembersWithData } from './start-members-with-data.ts';
 
@@ -55,8 +56,12 @@ export const quorumLoss: Rule = (view) => {
     `${lost.length} of ${voters.length} voters are unavailable: ${names.join(', ')}`,
     ...opening.map((name) => `${name} is running and still opening its data`),
     ...problemsOf(view, names),
+    ...names.flatMap((name) => whyDataReturns(view, name) ?? damageOf(view, name) ?? []),
   ];
-  const lostForLong = lost.filter((voter) => isGone(view, voter) || isAwayForLong(view, voter));
+
+  const lostForLong = lost.filter(
+    (voter) => isGone(view, voter) || (isAwayForLong(view, voter) && whyDataReturns(view, voter.name) === null),
+  );
   if (hasQuorumWithout(halves, lostForLong)) return wait(reason, blockers);
 
   const survivors = survivorsOf(view, voters);
@@ -91,6 +96,20 @@ function mayStartAll({ spec, status }: ClusterView): boolean {
   if (status.quorumRecovery !== undefined) return true;
   const knowsVoters = status.members?.some(({ role }) => role === 'Leader' || role === 'Follower') === true;
   return knowsVoters && spec.quorumRecovery.acknowledge === undefined;
+}
+
+/** Why an unavailable member will return with its data, so that neither a recovery nor a restore is needed; or null. */
+function whyDataReturns(view: ClusterView, name: string): string | null {
+  const instance = instanceNamed(view, name);
+  if (instance?.pod?.node?.isReady !== true) return null;
+  if (instance.status?.reason !== 'NewerFormat') return fileRestoreBlocker(view, instance);
+  return `the data of ${name} is intact, but its image is too old for it: upgrade the operator, or set spec.image to a newer image`;
+}
+
+function damageOf(view: ClusterView, name: string): string | null {
+  return instanceNamed(view, name)?.status?.reason === 'Damaged'
+    ? `${name} is damaged, and keeps its volume because there is no quorum to copy from (runbook QuorateMemberDamaged)`
+    : null;
 }
 
 type Voter = { readonly name: string; readonly incarnation: string };

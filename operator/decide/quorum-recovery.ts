@@ -100,7 +100,7 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
     // The operator marks (annotates) a volume before its member is added, so an unmarked volume never held member data.
     else if (volume.incarnation === null) continue;
     else if (volume.ownerUid !== cluster.metadata.uid) {
-      blockers.push(`volume ${volume.name} was created for another RaftCluster: delete it manually`);
+      blockers.push(`volume ${volume.name} was not created for this RaftCluster: delete it manually`);
     } else if (!holds(configuration, volume.incarnation)) {
       return action(
         { kind: 'DeleteVolume', volume: ref(volume), incarnation: volume.incarnation, clusterId: clusterID },

@@ -3,7 +3,8 @@
  * recovers from the rollout of a broken image once the spec is reverted.
  */
 import { type ClusterView, type Instance, isEmpty, ref } from './cluster-view.ts';
-import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
+import { fileRestoreBlocker } from './restored-objects.ts';
+import { action, firstOf, note, type Outcome, type Rule, skip } from './rule.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') return skip;
@@ -15,6 +16,8 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
   if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) return skip;
   if (status !== null && status.state !== 'Parked') return skip;
   if (isLateInitialMember(view, instance)) return skip;
+  const blocker = fileRestoreBlocker(view, instance);
+  if (blocker !== null) return note(blocker);
   return action(
     { kind: 'DeletePod', pod: ref(pod) },
     pod.name,

@@ -13,6 +13,7 @@ import {
   ref,
   restartBlocker,
 } from './cluster-view.ts';
+import { usableSize } from './foreign-volumes.ts';
 import { problemOf, whyUnresponsive } from './pod-diagnosis.ts';
 import { unprotectedRestartBlocker } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
@@ -62,6 +63,7 @@ function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeV
 function settled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
+  if (member === null && instance.ordinal >= usableSize(view, instance.set)) return skip;
   if (pod === null && instance.warning !== null)
     return isRefusedNewVolume(view, instance) ? skip : note(whyUnresponsive(instance));
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);

@@ -19,6 +19,7 @@ import { deletion } from './deletion.ts';
 import { chooseLargerSize, growVolumes, takeBackGrowth } from './expand-volumes.ts';
 import { finishJoins } from './finish-joins.ts';
 import { follow } from './follow.ts';
+import { foreignVolumes } from './foreign-volumes.ts';
 import { heal } from './heal.ts';
 import { hibernate } from './hibernate.ts';
 import { initialize } from './initialize.ts';
@@ -33,6 +34,7 @@ import { replaceBrokenPods } from './replace-broken-pods.ts';
 import { continueReplacement } from './replace-member.ts';
 import { restoreArchive } from './restore-archive.ts';
 import { restoreConflict } from './restore-conflict.ts';
+import { awaitRestoredData, awaitRestoredObjects, markCluster } from './restored-objects.ts';
 import { rollingUpdate } from './rolling-update.ts';
 import type { Rule } from './rule.ts';
 import { scaleDown } from './scale-down.ts';
@@ -48,6 +50,7 @@ import { wipeStaleVolumes } from './wipe-stale-volumes.ts';
 export const rules: readonly Rule[] = [
   deletion,
   paused,
+  awaitRestoredObjects,
   orphanedStatefulSets,
   initialize,
   // Establish the cluster's identity before any rule touches its members.
@@ -55,6 +58,8 @@ export const rules: readonly Rule[] = [
   restoreConflict,
   moved,
   adopt,
+  foreignVolumes,
+  awaitRestoredData,
   skippable(beginUpgrade),
   skippable(markVolumes),
   skippable(stuckPods),
@@ -78,6 +83,8 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   quorumBack,
   jointConsensus,
   handleDataMismatch,
+  // New members reject all clients until authentication is enabled.
+  skippable(authentication),
   skippable(updateTargetSize),
   skippable(continueReplacement),
   skippable(finishJoins),
@@ -95,5 +102,5 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(shieldVolumes),
   skippable(takeBackGrowth),
   follow,
-  skippable(authentication),
+  skippable(markCluster),
 ];

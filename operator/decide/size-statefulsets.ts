@@ -3,7 +3,15 @@
  * ensures that no voter stops. This rule also reverts external scaling.
  */
 import type { SetName } from '../api/names.ts';
-import { type ClusterView, type ConfiguredView, endOfMembers, instancesOf, setNames } from './cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  endOfMembers,
+  instancesOf,
+  isForeign,
+  setNames,
+} from './cluster-view.ts';
+import { foreignVolumeProblem } from './foreign-volumes.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
@@ -39,6 +47,7 @@ function firstObstacle(
     if (volume.isTerminating) {
       return { ordinal, why: `${name} starts after volume ${volume.name} is deleted`, requeueAfterMs: SOON_MS };
     }
+    if (isForeign(volume)) return { ordinal, why: foreignVolumeProblem(view, volume), requeueAfterMs: null };
     if (volume.isReleased) {
       const why = `volume ${volume.name} was retained after a scale-down: delete it to let ${name} start`;
       return { ordinal, why, requeueAfterMs: null };

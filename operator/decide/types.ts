@@ -102,6 +102,8 @@ export type Action =
       readonly memberId: number | null;
       /** The cluster's restore source; null if the cluster started empty. */
       readonly restoredFrom: string | null;
+      /** The volume may hold other data too. It does not become the RaftCluster's, and is therefore never deleted. */
+      readonly isBorrowed?: true;
     }
   /**
    * Deletes a volume only if a fresh linearizable read shows that cluster `clusterId` has no member with `incarnation`.
@@ -144,6 +146,8 @@ export type Action =
   | { readonly kind: 'LeaveServices'; readonly slot: string }
   /** Adds the finalizer. This is the first action, before there is anything to clean up. */
   | { readonly kind: 'AddFinalizer' }
+  /** Annotates the RaftCluster as bootstrapped, so that the operator recognizes a restored copy of it. */
+  | { readonly kind: 'MarkCluster' }
   /** Stops Kubernetes from deleting the dependents of a deleted RaftCluster that has deletion protection. */
   | { readonly kind: 'StopCascade' }
   /**

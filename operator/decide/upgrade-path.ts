@@ -3,12 +3,26 @@ import type { ClusterView, Instance } from './cluster-view.ts';
 
 /**
  * The image that the members should eventually run. The operator's image is not used if the cluster requires another
- * version: the rollout would stop halfway and block all other clusters.
+ * version: the rollout would stop halfway and block all other clusters. Nor is it used if it cannot read the data.
  */
-export function wantedImage({ spec, status, observed }: ClusterView): string {
+export function wantedImage(view: ClusterView): string {
+  const { spec, status, observed } = view;
   if (spec.image !== undefined) return spec.image;
   const isOperatorsRight = spec.version === undefined || spec.version === observed.operatorVersion;
-  return isOperatorsRight ? observed.operatorImage : (status.image ?? observed.operatorImage);
+  return isOperatorsRight && !isOperatorTooOld(view)
+    ? observed.operatorImage
+    : (status.image ?? observed.operatorImage);
+}
+
+/** Whether the operator's image lacks the cluster's data format, as after a rollback of the operator. */
+export function isOperatorTooOld(view: ClusterView): boolean {
+  return (dataFormatOf(view) ?? 0) > view.observed.operatorFormat;
+}
+
+/** The cluster's data format according to its members, or the last known one if none reports it. */
+export function dataFormatOf({ instances, status }: ClusterView): number | undefined {
+  const reported = instances.flatMap(({ answer }) => answer?.cluster_format ?? []);
+  return reported.length === 0 ? status.dataFormat : Math.max(...reported);
 }
 
 /** Why `spec.version` blocks the desired image; null if it does not or the image is already selected. */

@@ -78,6 +78,7 @@ function parts(members: Partial<Members>): ObserverParts {
     clock: { wallMs: () => 5 },
     operatorImage: 'quorate:1',
     operatorVersion: '1.0.0',
+    operatorFormat: 1,
     templateHashes: () => ({ Voters: 'v', Readers: 'r' }),
     membersOf: async () => members as Members,
     refused: () => [],
@@ -221,11 +222,12 @@ test("a member's claim without labels is found by name", async () => {
     ...source({ cluster, pods: [pod(0)] }),
     claim: async ({ name: claimed }) => {
       asked.push(claimed);
+      if (claimed !== 'data-db-1') return null;
       return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...bare };
     },
   };
   const observed = await observe(name, from, parts(wellMembers));
-  assert.deepEqual(asked, ['data-db-1']);
+  assert.deepEqual(asked, ['data-db-1', 'data-db-2']);
   const labelled = observed?.slots.map(({ volume }) => volume?.isLabelled);
   assert.deepEqual(labelled, [true, false, true, true]);
 });

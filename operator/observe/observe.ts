@@ -1,8 +1,7 @@
 /** Reads the state of one RaftCluster into a frozen value, from either the caches or the API server. */
 
 import type { ApiCluster } from '../../client/types.ts';
-import type { SetName } from '../api/names.ts';
-import { restorer as restorerName, setName, volumeName } from '../api/names.ts';
+import { podName, restorer as restorerName, type SetName, setName, volumeName } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import { archiveToRestore } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
@@ -14,7 +13,9 @@ import { readCluster } from './cluster-kind.ts';
 import { crowdedNode, nodesFor } from './critical-node.ts';
 import { type NodeLabel, nodeOfDisk } from './disk.ts';
 import { comparisonOf } from './hash-check.ts';
+import { originOf } from './origin.ts';
 import { rollingElsewhere } from './other-rollouts.ts';
+import { isDetachedFrom, orphansDetachedObjects } from './ownership.ts';
 import { nodeView, podView } from './pod-view.ts';
 import { queryMembers, readConfiguration } from './query-members.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
@@ -39,6 +40,7 @@ export type ObserverParts = {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly operatorImage: string;
   readonly operatorVersion: string;
+  readonly operatorFormat: number;
   /** The pod template hashes. They come from the builders in `resources`, which this module does not import. */
   templateHashes(cluster: RaftCluster): Readonly<Record<SetName, string>>;
   membersOf(cluster: RaftCluster): Promise<Members>;
@@ -76,7 +78,10 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     viewPods(pods, nodeOf),
     viewVolumes([...claims, ...unlabelled], name.name, canExpandOf, (claim) => diskOf(claim, pods, source)),
   ]);
-  const sets = { Voters: viewSet(statefulSets, name, 'Voters'), Readers: viewSet(statefulSets, name, 'Readers') };
+  const sets = {
+    Voters: await viewSet(statefulSets, cluster, 'Voters', source),
+    Readers: await viewSet(statefulSets, cluster, 'Readers', source),
+  };
   const members = await parts.membersOf(cluster);
   const answered = await queryMembers(members, slotsOf(name, { sets, pods: podViews, volumes: volumeViews }));
   const nowMs = parts.clock.wallMs();
@@ -92,6 +97,8 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     cluster,
     operatorImage: parts.operatorImage,
     operatorVersion: parts.operatorVersion,
+    operatorFormat: parts.operatorFormat,
+    origin: await originOf(cluster, source),
     templateHashes: parts.templateHashes(cluster),
     sets,
     slots,
@@ -174,16 +181,23 @@ async function viewVolumes(
 }
 
 /**
- * Finds the claims of known members that lack the operator's labels, such as manually copied claims. The StatefulSet
- * matches claims by name, so an unlabeled claim is still the member's volume and must not be treated as missing.
+ * Finds the claims of current and future members that lack the operator's labels, such as manually copied claims or
+ * those of another application. The StatefulSet matches claims by name, so a pod mounts them regardless.
  */
 async function claimsByName(
-  { metadata: { namespace }, status }: RaftCluster,
+  { metadata: { namespace, name: cluster }, spec, status }: RaftCluster,
   listed: readonly Stored<PersistentVolumeClaim>[],
   source: Source,
 ): Promise<readonly Stored<PersistentVolumeClaim>[]> {
   const known = new Set(listed.map(({ metadata }) => metadata.name));
-  const missing = (status.members ?? []).map(({ name }) => volumeName(name)).filter((name) => !known.has(name));
+  const podsOf = (set: SetName, length: number): readonly string[] =>
+    Array.from({ length }, (_, ordinal) => podName(cluster, set, ordinal));
+  const pods = new Set([
+    ...(status.members ?? []).map(({ name }) => name),
+    ...podsOf('Voters', spec.replicas),
+    ...podsOf('Readers', spec.readReplicas),
+  ]);
+  const missing = [...pods].map(volumeName).filter((name) => !known.has(name));
   const found = await Promise.all(missing.map((name) => source.claim({ namespace, name })));
   return found.filter((claim) => claim !== null);
 }
@@ -246,7 +260,14 @@ async function canExpand(source: Source, name: string): Promise<boolean> {
   return found === 'NotKnown' || (found !== 'Absent' && found.allowVolumeExpansion === true);
 }
 
-function viewSet(sets: readonly Stored<StatefulSet>[], cluster: ObjectName, set: SetName): SetView | null {
-  const found = sets.find(({ metadata }) => metadata.name === setName(cluster.name, set));
-  return found === undefined ? null : setView(found);
+async function viewSet(
+  sets: readonly Stored<StatefulSet>[],
+  cluster: RaftCluster,
+  set: SetName,
+  source: Source,
+): Promise<SetView | null> {
+  const found = sets.find(({ metadata }) => metadata.name === setName(cluster.metadata.name, set));
+  if (found === undefined) return null;
+  const isOwned = isDetachedFrom(cluster, found.metadata) && !(await orphansDetachedObjects(cluster, source));
+  return isOwned ? { ...setView(found), ownerUid: cluster.metadata.uid } : setView(found);
 }

@@ -1,6 +1,7 @@
 /** Extracts the pod and node fields that decisions depend on. */
 
 import { annotations, labels, memberContainer } from '../api/names.ts';
+import { fetchContainer } from '../api/restore.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { Node, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
@@ -32,11 +33,16 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const image = metadata.annotations?.[annotations.image] ?? container?.image ?? null;
   const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
   const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
+  const madeForUid = metadata.annotations?.[annotations.ownerUid];
+  const foreignInitContainer = foreignInitContainerOf(pod);
   return {
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
     setUid: controllerOf(metadata)?.uid ?? null,
+    ...(madeForUid === undefined ? {} : { madeForUid }),
+    ...(metadata.annotations?.[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
+    ...(foreignInitContainer === undefined ? {} : { foreignInitContainer }),
     templateHash: metadata.annotations?.[annotations.templateHash] ?? null,
     restartedAt: metadata.annotations?.[annotations.kubectlRestartedAt] ?? null,
     image,
@@ -59,6 +65,16 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     snapshot: metadata.annotations?.[annotations.snapshot] ?? null,
     fetched: fetchedSnapshot(pod),
   };
+}
+
+function foreignInitContainerOf({ spec, status }: Stored<Pod>): string | undefined {
+  if (status?.phase === 'Running') return undefined;
+  const hasFinished = (name: string): boolean =>
+    status?.initContainerStatuses?.find((one) => one.name === name)?.state?.terminated?.exitCode === 0;
+  // An init container with a restart policy is a sidecar, which never finishes.
+  return spec?.initContainers?.find(
+    ({ name, restartPolicy }) => name !== fetchContainer && restartPolicy === undefined && !hasFinished(name),
+  )?.name;
 }
 
 export function nodeView(name: string, node: NodeObject): NodeView {

@@ -1,6 +1,6 @@
 /** The sources of a RaftCluster's objects: the caches or the API server. */
 
-import { labels, setName } from '../api/names.ts';
+import { annotations, labels, setName } from '../api/names.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { isKubeError } from '../kube/errors.ts';
 import {
@@ -15,8 +15,12 @@ import {
   persistentVolumeClaimKind,
   podDisruptionBudgetKind,
   podKind,
+  type Secret,
+  type Service,
   type StatefulSet,
   type StorageClass,
+  secretKind,
+  serviceKind,
   statefulSetKind,
 } from '../kube/kinds.ts';
 import type { Cache, Kind, KubeApi, KubeObject, ObjectName, Stored } from '../kube/types.ts';
@@ -37,6 +41,8 @@ export interface Source {
   claim(name: ObjectName): Promise<Stored<PersistentVolumeClaim> | null>;
   /** The PodDisruptionBudget, which has the name of the RaftCluster. */
   budget(cluster: ObjectName): Promise<Stored<PodDisruptionBudget> | null>;
+  service(name: ObjectName): Promise<Found<Service>>;
+  secret(name: ObjectName): Promise<Found<Secret>>;
   node(name: string): Promise<Found<Node>>;
   nodes(): Promise<readonly Stored<Node>[]>;
   nodesWith(label: NodeLabel): Promise<readonly Stored<Node>[] | 'NotKnown'>;
@@ -52,6 +58,8 @@ export type Caches = {
   readonly pods: Cache<Pod>;
   readonly claims: Cache<PersistentVolumeClaim>;
   readonly budgets: Cache<PodDisruptionBudget>;
+  readonly services: Cache<Service>;
+  readonly secrets: Cache<Secret>;
   readonly nodes: Cache<Node> | null;
   readonly persistentVolumes: Cache<PersistentVolume> | null;
   readonly storageClasses: Cache<StorageClass> | null;
@@ -67,6 +75,8 @@ export function cacheSource(caches: Caches): Source {
     claims: async (cluster) => ofCluster(caches.claims, cluster),
     claim: async ({ namespace, name }) => caches.claims.get(namespace, name),
     budget: async ({ namespace, name }) => caches.budgets.get(namespace, name),
+    service: async ({ namespace, name }) => caches.services.get(namespace, name) ?? 'Absent',
+    secret: async ({ namespace, name }) => caches.secrets.get(namespace, name) ?? 'Absent',
     node: async (name) => found(caches.nodes, name),
     nodes: async () => caches.nodes?.list() ?? [],
     nodesWith: async ({ key, value }) =>
@@ -109,8 +119,8 @@ export function ownObjects(api: KubeApi): Omit<Source, 'clusters' | 'nodes' | 'p
       throw error;
     }
   };
-  const read = async <T extends KubeObject>(kind: Kind<T>, name: string): Promise<Found<T>> =>
-    (await allowed(api.get(kind, { namespace: '', name }))) ?? 'Absent';
+  const read = async <T extends KubeObject>(kind: Kind<T>, name: string, namespace = ''): Promise<Found<T>> =>
+    (await allowed(api.get(kind, { namespace, name }))) ?? 'Absent';
   return {
     cluster: (name) => api.get(raftClusterKind, name),
     statefulSets: async (cluster) => {
@@ -122,6 +132,8 @@ export function ownObjects(api: KubeApi): Omit<Source, 'clusters' | 'nodes' | 'p
     claims: (cluster) => listed(persistentVolumeClaimKind, cluster),
     claim: (name) => api.get(persistentVolumeClaimKind, name),
     budget: (cluster) => api.get(podDisruptionBudgetKind, cluster),
+    service: ({ namespace, name }) => read(serviceKind, name, namespace),
+    secret: ({ namespace, name }) => read(secretKind, name, namespace),
     node: (name) => read(nodeKind, name),
     nodesWith: async ({ key, value }) => {
       const nodes = await allowed(api.list(nodeKind, { labelSelector: `${key}=${value}` }));
@@ -146,7 +158,11 @@ export async function clustersOf(
 function isOfCluster({ metadata }: Stored<KubeObject>, cluster: string): boolean {
   if (metadata.labels?.[labels.cluster] === cluster) return true;
   const owner = controllerOf(metadata);
-  return owner?.kind === raftClusterKind.kind && owner.name === cluster;
+  if (owner === undefined)
+    return (
+      metadata.labels?.[labels.cluster] === undefined && metadata.annotations?.[annotations.ownerUid] !== undefined
+    );
+  return owner.kind === raftClusterKind.kind && owner.name === cluster;
 }
 
 function ofCluster<T extends KubeObject>(cache: Cache<T>, { namespace, name }: ObjectName): readonly Stored<T>[] {

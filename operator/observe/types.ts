@@ -19,10 +19,13 @@ export type Observed = {
   /** The wall-clock time of the observation. Thresholds compare it with timestamps in objects. */
   readonly nowMs: number;
   readonly cluster: RaftCluster;
+  readonly origin: Origin;
   /** The operator's image. Clusters without `spec.image` upgrade to it one at a time. */
   readonly operatorImage: string;
   /** The version of that image. */
   readonly operatorVersion: string;
+  /** The newest data format that this image supports. */
+  readonly operatorFormat: number;
   /**
    * The hashes of the desired pod templates, built with the image in the status. A pod with another hash is outdated.
    */
@@ -59,6 +62,13 @@ export type Observed = {
    */
   readonly rollingElsewhere: string | null;
 } & MonitoringContext;
+
+/** What the annotation `quorate.dev/bootstrapped` says about a RaftCluster. */
+export type Origin =
+  | { readonly kind: 'Marked' }
+  | { readonly kind: 'Unmarked' }
+  /** It is the restored copy of a RaftCluster that had data, and the operator has not found that data yet. */
+  | { readonly kind: 'Restored'; readonly missingSecrets: readonly string[] };
 
 export type BlockedAction = {
   /** Identifies the action: see `actionKey`. */
@@ -140,7 +150,9 @@ export type SetView = {
   readonly isObserved: boolean;
   /** The UID of the controlling RaftCluster; null if there is none. */
   readonly ownerUid: string | null;
-  /** The UID of the RaftCluster that created it, as recorded in the immutable claim template. */
+  /** Set if new pods reject clients while authentication is disabled. */
+  readonly requiresAuth?: true;
+  /** The UID of the RaftCluster that its pod template was made for. */
   readonly madeForUid: string | null;
   readonly isTerminating: boolean;
 };
@@ -171,6 +183,12 @@ export type PodView = {
   readonly resourceVersion: string;
   /** The UID of the controlling StatefulSet, which may no longer exist; null if there is none. */
   readonly setUid: string | null;
+  /** The UID of the RaftCluster that its template was made for. Operators before 0.3.0 did not record it. */
+  readonly madeForUid?: string;
+  /** Set if the member rejects clients while authentication is disabled. */
+  readonly requiresAuth?: true;
+  /** The name of an unfinished init container that another program has added to the pod. */
+  readonly foreignInitContainer?: string;
   /** The hash of the pod's template. The pod is outdated if this differs from the desired hash. */
   readonly templateHash: string | null;
   /** The last `kubectl rollout restart` that the pod reflects; null for none. */
@@ -246,6 +264,8 @@ export type VolumeView = {
   readonly phase: 'Pending' | 'Bound' | 'Lost';
   /** Whether the claim's label names this RaftCluster. If not, it was found by its name alone. */
   readonly isLabelled: boolean;
+  /** The other application that the claim's labels name, unless they also name this RaftCluster. */
+  readonly otherApplication?: string;
   readonly requestedBytes: number;
   readonly capacityBytes: number | null;
   /**

@@ -1,6 +1,6 @@
 /** Extracts the claim and StatefulSet fields that decisions depend on. */
 
-import { annotations, argoCdProtection, labels } from '../api/names.ts';
+import { annotations, argoCdProtection, labels, operatorName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../kube/kinds.ts';
@@ -15,6 +15,10 @@ export function volumeView(
 ): VolumeView {
   const { metadata, spec, status } = claim;
   const known = metadata.annotations ?? {};
+  const isLabelled = metadata.labels?.[labels.cluster] === cluster;
+  // A StatefulSet copies its selector to its claims, and charts select by one of these labels.
+  const application = metadata.labels?.[labels.name] ?? metadata.labels?.['app'] ?? operatorName;
+  const isOfOther = !isLabelled && application !== operatorName;
   const memberId = Number(known[annotations.memberId]);
   const capacity = status?.capacity?.['storage'];
   const resizePending = status?.conditions?.find(
@@ -25,7 +29,8 @@ export function volumeView(
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
     phase: status?.phase === 'Bound' || status?.phase === 'Lost' ? status.phase : 'Pending',
-    isLabelled: metadata.labels?.[labels.cluster] === cluster,
+    isLabelled,
+    ...(isOfOther ? { otherApplication: application } : {}),
     requestedBytes: quantityValue(spec?.resources?.requests?.['storage'] ?? '0') ?? 0,
     capacityBytes: capacity === undefined ? null : quantityValue(capacity),
     resizePendingSinceMs:
@@ -42,22 +47,28 @@ export function volumeView(
     memberId: Number.isSafeInteger(memberId) ? memberId : null,
     home: known[annotations.home] ?? null,
     restoredFrom: known[annotations.restoredFrom] ?? null,
-    ownerUid: known[annotations.ownerUid] ?? null,
+    // Operators before 0.3.0 annotated every claim with a matching name as their own.
+    ownerUid: isOfOther ? null : (known[annotations.ownerUid] ?? null),
   };
 }
 
 export function setView(set: Stored<StatefulSet>): SetView {
+  const template = set.spec?.template.metadata?.annotations ?? {};
   return {
     uid: set.metadata.uid,
     resourceVersion: set.metadata.resourceVersion,
     replicas: set.spec?.replicas ?? 1,
     start: set.spec?.ordinals?.start ?? 0,
-    templateHash: set.spec?.template.metadata?.annotations?.[annotations.templateHash] ?? null,
-    restartedAt: set.spec?.template.metadata?.annotations?.[annotations.kubectlRestartedAt] ?? null,
-    snapshot: set.spec?.template.metadata?.annotations?.[annotations.snapshot] ?? null,
+    templateHash: template[annotations.templateHash] ?? null,
+    restartedAt: template[annotations.kubectlRestartedAt] ?? null,
+    snapshot: template[annotations.snapshot] ?? null,
     isObserved: (set.status?.observedGeneration ?? 0) >= (set.metadata.generation ?? 0),
     ownerUid: controllerOf(set.metadata)?.uid ?? null,
-    madeForUid: set.spec?.volumeClaimTemplates?.[0]?.metadata?.annotations?.[annotations.ownerUid] ?? null,
+    ...(template[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
+    madeForUid:
+      template[annotations.ownerUid] ??
+      set.spec?.volumeClaimTemplates?.[0]?.metadata?.annotations?.[annotations.ownerUid] ??
+      null,
     isTerminating: set.metadata.deletionTimestamp !== undefined,
   };
 }

@@ -1,13 +1,13 @@
 /** Compares the desired and live child objects of a RaftCluster. */
 
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
-import type { SetName } from '../api/names.ts';
-import { annotations, setName } from '../api/names.ts';
+import { annotations, deletionMarker, type SetName, setName } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../caches.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import type { Cache, KubeObject, Stored } from '../kube/types.ts';
+import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
@@ -26,10 +26,19 @@ export function pendingChildren(
   operatorNamespace: string,
 ): readonly ChildWrite[] {
   const owned = ownedChildren(observed.cluster, caches);
-  return childWrites(wantedChildren(observed, desired, sets, caches, operatorNamespace), owned, (kind, name) => {
-    if (kind.kind === 'StatefulSet') return sets.find(({ metadata }) => metadata.name === name) ?? null;
-    return owned.find((child) => child.kind.kind === kind.kind && child.object.metadata.name === name)?.object ?? null;
-  });
+  const writes = childWrites(
+    wantedChildren(observed, desired, sets, caches, operatorNamespace),
+    owned,
+    (kind, name) => {
+      if (kind.kind === 'StatefulSet') return sets.find(({ metadata }) => metadata.name === name) ?? null;
+      return (
+        owned.find((child) => child.kind.kind === kind.kind && child.object.metadata.name === name)?.object ?? null
+      );
+    },
+  );
+  // Never restore the marker's owner reference: the user may have orphaned it since the cluster was observed.
+  const marker = deletionMarker(observed.cluster.metadata.name);
+  return writes.filter(({ verb, object }) => object.metadata.name !== marker || verb === 'Create' || verb === 'Delete');
 }
 
 function wantedChildren(
@@ -51,7 +60,7 @@ function wantedChildren(
 }
 
 /** The RaftCluster's existing objects that are deleted when the spec no longer requires them. */
-function ownedChildren({ metadata: { uid } }: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
+function ownedChildren({ metadata: { namespace, uid } }: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
   const pruned = [
     caches.services,
     caches.endpointSlices,
@@ -62,7 +71,13 @@ function ownedChildren({ metadata: { uid } }: RaftCluster, caches: OperatorCache
     caches.prometheusRules,
     caches.grafanaDashboards,
   ] as unknown as readonly (Cache<KubeObject> | null)[];
-  return pruned.flatMap((cache) => cache?.ownedBy(uid).map((object) => ({ kind: cache.kind, object })) ?? []);
+  return pruned.flatMap(
+    (cache) =>
+      cache
+        ?.list(namespace)
+        .filter(({ metadata }) => ownerUidOf(metadata) === uid)
+        .map((object) => ({ kind: cache.kind, object })) ?? [],
+  );
 }
 
 function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set: SetName): LiveSet | null {

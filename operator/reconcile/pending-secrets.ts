@@ -3,6 +3,7 @@ import { checkSecrets, type DueSecrets } from '../actions/secrets.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../caches.ts';
 import type { Clock } from '../kube/types.ts';
+import { ownerUidOf } from '../observe/ownership.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 
 /** The interval between certificate checks. */
@@ -20,8 +21,11 @@ export function pendingSecrets(
   { caches: { secrets }, clock, clusterDomain }: PendingSecretsParts,
 ): readonly DueSecrets[] {
   const { uid, namespace, generation } = cluster.metadata;
-  const stored = secrets.ownedBy(uid).map(({ metadata }) => metadata.resourceVersion);
-  const versions = `${generation} ${stored.sort().join(' ')}`;
+  const stored = secrets
+    .list(namespace)
+    .filter(({ metadata }) => ownerUidOf(metadata) === uid)
+    .map(({ metadata }) => metadata.resourceVersion);
+  const versions = `${uid} ${generation} ${stored.sort().join(' ')}`;
   const known = memory.goodSecrets;
   if (known?.versions === versions && clock.nowMs() < known.untilMs) return [];
   const { due, certificates } = checkSecrets(cluster, (secret) => secrets.get(namespace, secret), {

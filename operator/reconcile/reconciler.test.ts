@@ -84,6 +84,7 @@ function partsOf(
       clock: { wallMs: () => 0 },
       operatorImage: 'i',
       operatorVersion: '1.0.0',
+      operatorFormat: 1,
       templateHashes: () => observed.templateHashes,
       membersOf: async () => ({ cluster: async () => Promise.reject(new Error('nobody')) }),
       monitoring: () => ({}),

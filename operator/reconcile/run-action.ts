@@ -31,6 +31,7 @@ const patches: ReadonlySet<Action['kind']> = new Set([
   'GrowVolume',
   'ScaleSet',
   'AddFinalizer',
+  'MarkCluster',
 ]);
 
 export type RunActionParts = {

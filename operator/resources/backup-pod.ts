@@ -7,6 +7,7 @@ import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token
 import { destinationParts } from './backup-destination.ts';
 import { childMeta } from './child-meta.ts';
 import { commandPod } from './command-pod.ts';
+import { detachedIfProtected } from './deletion-protection.ts';
 import { clientScheme, paths } from './member-arguments.ts';
 import { type Container, clientTlsFiles, clientTlsVariables, type Variables } from './quorate-container.ts';
 
@@ -67,12 +68,12 @@ export function backupAccountOf(cluster: RaftCluster, { serviceAccountName }: Ba
  * audit logs.
  */
 export function backupAccount(cluster: RaftCluster): ServiceAccount {
-  return {
+  return detachedIfProtected(cluster, {
     apiVersion: 'v1',
     kind: 'ServiceAccount',
     metadata: childMeta(cluster, names.backupAccount(cluster.metadata.name)),
     automountServiceAccountToken: false,
-  };
+  });
 }
 
 /** The addresses, token and certificates that a pod needs to connect to the members. */

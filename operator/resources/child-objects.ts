@@ -12,6 +12,7 @@ import {
   statefulSetKind,
 } from '../kube/kinds.ts';
 import type { Kind, KubeObject } from '../kube/types.ts';
+import { deletionMarkerService, detachedIfProtected } from './deletion-protection.ts';
 import { follower } from './follower.ts';
 import { grafanaDashboard, grafanaDashboardKind } from './grafana-dashboard.ts';
 import { logArchiver } from './log-archiver.ts';
@@ -41,7 +42,7 @@ export function childObjects(
   const archiving = logArchiver(cluster, desired);
   const following = follower(cluster, desired);
   const hasReaders = cluster.spec.readReplicas > 0 || desired.setReplicas.Readers > 0 || context.sets.Readers !== null;
-  return [
+  const children: readonly ChildObject[] = [
     ...services(cluster).map((object) => ({ kind: serviceKind, object })),
     ...(cluster.spec.services.leader.enabled
       ? [{ kind: endpointSliceKind, object: leaderEndpoints(cluster, context.leader) }]
@@ -67,6 +68,10 @@ export function childObjects(
       ? []
       : [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Voters', context) }]),
     ...(hasReaders ? [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Readers', context) }] : []),
+  ];
+  return [
+    ...(cluster.spec.deletionProtection ? [{ kind: serviceKind, object: deletionMarkerService(cluster) }] : []),
+    ...children.map(({ kind, object }) => ({ kind, object: detachedIfProtected(cluster, object) })),
   ];
 }
 

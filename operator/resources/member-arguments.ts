@@ -45,8 +45,13 @@ export const podVariables: NonNullable<NonNullable<Pod['spec']>['containers'][nu
  * created the pods. It therefore never changes and needs no Secret, and only users who can read the namespace's objects
  * can learn it.
  */
-export function prestopKey({ metadata, status }: RaftCluster): string {
-  return hashOf({ prestop: status.adoptedUID ?? metadata.uid });
+export function prestopKey(cluster: RaftCluster): string {
+  return hashOf({ prestop: podOwnerUid(cluster) });
+}
+
+/** The UID of the RaftCluster that first created the pods. */
+export function podOwnerUid({ metadata, status }: RaftCluster): string {
+  return status.adoptedUID ?? metadata.uid;
 }
 
 export function clientScheme({ spec }: RaftCluster): 'http' | 'https' {

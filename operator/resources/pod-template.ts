@@ -15,6 +15,7 @@ import {
   logArchiveVariable,
   memberArguments,
   paths,
+  podOwnerUid,
   podVariables,
   prestopKey,
   snapshotTransferVariable,
@@ -42,6 +43,7 @@ type TemplateState = Pick<DesiredState, 'image'>;
  * - the restore configuration, which only initial members need
  * - settings derived from the volume size, which apply at the next restart
  * - variables that only commands under `kubectl exec` read
+ * - QUORATE_REQUIRE_AUTH, which a running member does not need, because the operator enables authentication for it
  */
 export function templateHash(cluster: RaftCluster, desired: TemplateState, set: names.SetName): string {
   const storage = { ...cluster.spec.storage, size: '1Gi' };
@@ -57,7 +59,10 @@ export function podTemplate(
   set: names.SetName,
 ): PodTemplate {
   const restore = set === 'Voters' ? restoreParts(cluster, desired) : nothingToRestore;
-  const template = templateWith(cluster, desired, set, restore, execVariables(cluster));
+  const requiresAuth = cluster.spec.authentication === 'Enabled';
+  // An older image ignores the variable, but would reject an unknown flag.
+  const auth = requiresAuth ? [{ name: 'QUORATE_REQUIRE_AUTH', value: 'true' }] : [];
+  const template = templateWith(cluster, desired, set, restore, [...execVariables(cluster), ...auth]);
   const hash = templateHash(cluster, desired, set);
   return {
     ...template,
@@ -66,6 +71,8 @@ export function podTemplate(
       annotations: {
         ...template.metadata?.annotations,
         ...restore.annotations,
+        ...(requiresAuth ? { [names.annotations.requiresAuth]: 'true' } : {}),
+        [names.annotations.ownerUid]: podOwnerUid(cluster),
         [names.annotations.image]: desired.image,
         [names.annotations.templateHash]: hash,
       },
@@ -78,7 +85,7 @@ function templateWith(
   { image }: TemplateState,
   set: names.SetName,
   restore: RestoreParts,
-  forExec: Variables,
+  variables: Variables,
 ): PodTemplate {
   const { spec } = cluster;
   const given = spec.podTemplate;
@@ -105,7 +112,7 @@ function templateWith(
       ...scheduling(cluster, set),
       ...(fetch.length > 0 ? { initContainers: fetch } : {}),
       containers: [
-        memberContainer(cluster, image, restore.mounts, forExec),
+        memberContainer(cluster, image, restore.mounts, variables),
         ...(given.sidecars as readonly Container[]),
       ],
       volumes: [...ownVolumes(cluster), ...restore.volumes, ...(given.volumes as readonly Volume[])],
@@ -117,7 +124,7 @@ function memberContainer(
   cluster: RaftCluster,
   image: string,
   restoreMounts: RestoreParts['mounts'],
-  forExec: Variables,
+  variables: Variables,
 ): Container {
   const { spec } = cluster;
   return {
@@ -126,7 +133,7 @@ function memberContainer(
     args: memberArguments(cluster),
     env: [
       ...podVariables,
-      ...forExec,
+      ...variables,
       ...heapVariable(spec.resources),
       ...logArchiveVariable(spec),
       ...adminCertificatesVariable(spec),

@@ -30,7 +30,8 @@ function statusOfInstance(view: ClusterView, instance: Instance, before: MemberS
   const incarnation = instance.incarnation ?? member?.incarnation;
   const memberId = member?.id ?? answer?.member_id ?? volume?.memberId ?? undefined;
   const version = answer?.version ?? (pod === null ? undefined : before?.version);
-  const ready = pod?.isReady === true && pod.deletionDueMs === null;
+  // The readiness probe takes some seconds to notice that a member has parked.
+  const ready = pod?.isReady === true && pod.deletionDueMs === null && answer?.state !== 'Parked';
   const reason = ready ? undefined : notReadyReason(instance);
   return {
     name,

@@ -14,6 +14,7 @@ import {
 } from '../api/types.ts';
 import type { ClusterView } from '../decide/cluster-view.ts';
 import type { Decision } from '../decide/types.ts';
+import { dataFormatOf } from '../decide/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { available } from './conditions/available.ts';
 import { backedUp } from './conditions/backed-up.ts';
@@ -64,6 +65,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const { cluster, observed, voters, now } = facts;
   const { name, generation } = cluster.metadata;
   const version = lowestVersion(members) ?? previous.currentVersion;
+  const dataFormat = dataFormatOf(view);
   const goodImage = lastGoodImage(facts);
   const volumeSize = smallestVolume(facts);
   const requestedSize = revertibleSize(facts);
@@ -78,6 +80,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
     learners: observed.configuration?.members.filter(({ role }) => role === 'Learner').length ?? previous.learners ?? 0,
     ...(view.leader === null ? {} : { leader: view.leader.name }),
     ...(version === undefined ? {} : { currentVersion: version }),
+    ...(dataFormat === undefined ? {} : { dataFormat }),
     ...(goodImage === undefined ? {} : { lastGoodImage: goodImage }),
     ...(volumeSize === null ? {} : { volumeSize: bytesText(volumeSize) }),
     ...(requestedSize === null ? {} : { requestedSize: bytesText(requestedSize) }),

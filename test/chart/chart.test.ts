@@ -19,7 +19,7 @@ describe('the chart', () => {
     }
   });
 
-  test('renders the CRDs in crds/, and keeps them on uninstall', () => {
+  test('renders the CRDs in crds/, and protects them from uninstalling and pruning', () => {
     const made = render().filter(({ kind }) => kind === 'CustomResourceDefinition');
     const directory = fileURLToPath(new URL('../../crds/', import.meta.url));
     const files = readdirSync(directory).map((file) => parse(readFileSync(`${directory}${file}`, 'utf8')) as Manifest);
@@ -28,6 +28,9 @@ describe('the chart', () => {
       const { metadata, ...content } = made.find(({ metadata: { name } }) => name === original.name)!;
       assert.deepEqual(content, expected);
       assert.equal(metadata.annotations?.['helm.sh/resource-policy'], 'keep');
+      assert.equal(metadata.annotations?.['argocd.argoproj.io/sync-options'], 'Prune=false,Delete=false');
+      assert.equal(metadata.annotations?.['kustomize.toolkit.fluxcd.io/prune'], 'disabled');
+      assert.deepEqual(metadata, original);
     }
     assert.equal(render('crds.install=false').filter(({ kind }) => kind === 'CustomResourceDefinition').length, 0);
   });

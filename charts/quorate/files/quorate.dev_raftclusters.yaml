@@ -5,6 +5,9 @@ metadata:
   name: raftclusters.quorate.dev
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: quorate.dev
   scope: Namespaced
@@ -1650,6 +1653,12 @@ spec:
                 currentVersion:
                   description: The lowest version of Quorate that a member runs.
                   type: string
+                dataFormat:
+                  description: Data format of the cluster. The members do not follow the operator to an image that lacks it.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 1000
                 volumeSize:
                   description: Capacity of the smallest volume. spec.storage.size cannot be set below it.
                   maxLength: 20

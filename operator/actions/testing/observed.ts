@@ -34,6 +34,8 @@ export function observedCluster(change: Partial<Observed> = {}): Observed {
     },
     operatorImage: 'quorate:1',
     operatorVersion: '1.0.0',
+    operatorFormat: 1,
+    origin: { kind: 'Marked' },
     templateHashes: { Voters: 'v', Readers: 'r' },
     sets: { Voters: null, Readers: null },
     slots: names.map((name, ordinal) => ({

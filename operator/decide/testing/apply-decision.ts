@@ -42,6 +42,8 @@ function apply(world: World, effect: Effect): void {
     case 'FinalizerAdded':
       world.hasFinalizer = true;
       return;
+    case 'ClusterMarked':
+      return;
     case 'ClusterGone':
       world.isGone = true;
       return;

@@ -102,6 +102,7 @@ export function violationsOf(action: Action, world: World): string[] {
         ? []
         : ['authentication is set as nobody has asked for'];
     case 'AddFinalizer':
+    case 'MarkCluster':
     case 'LeaveServices':
     case 'ShieldVolumes':
     case 'GrowVolume':

@@ -49,6 +49,8 @@ export function observeWorld(world: World): Observed {
     },
     operatorImage: 'operator:1',
     operatorVersion: '1.0.0',
+    operatorFormat: 1,
+    origin: { kind: 'Marked' },
     templateHashes: { Voters: template, Readers: template },
     sets: { Voters: setView(world, 'Voters'), Readers: setView(world, 'Readers') },
     slots,

@@ -1,6 +1,7 @@
 /** ClusterIDConsistent: whether all members and volumes hold the data of this cluster. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
+import { foreignVolumeProblems } from '../../decide/foreign-volumes.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from '../../decide/moved-cluster.ts';
 import { conflictingVolumes, restoreConflictAdvice } from '../../decide/restore-conflict.ts';
 import type { Slot } from '../../observe/types.ts';
@@ -15,6 +16,8 @@ export const clusterIdConsistent: Finder = ({ view, observed, previous }) => {
         `are started: ${restoreConflictAdvice(conflicting)}.`,
     );
   }
+  const [foreignVolume] = foreignVolumeProblems(view);
+  if (foreignVolume !== undefined) return no('ForeignData', `${capitalized(foreignVolume)}.`);
   const home = originalLocation(view);
   if (home !== null) return no('MembersMoved', `${capitalized(movedClusterReason)}: ${movedClusterAdvice(home)}.`);
   const held = observed.slots.flatMap((slot) => {

@@ -3,6 +3,7 @@ import type { ApiMember } from '../../../client/types.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import { parsePodName } from '../../api/names.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
+import { isAuthenticationPending } from '../../decide/authentication.ts';
 import { type Facts, reasonOf } from '../facts.ts';
 import { available } from './available.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
@@ -29,6 +30,7 @@ export const ready: Finder = (facts) =>
   scaling(facts) ??
   outdated(facts) ??
   notReady(facts) ??
+  authenticationPending(facts) ??
   falseOf(storageReady(facts)) ??
   yes(
     isHeldBack(facts.cluster) ? 'DeletionProtected' : 'Healthy',
@@ -65,6 +67,12 @@ function recovering({ previous }: Facts): Finding | null {
 function unavailable(facts: Facts): Finding | null {
   const finding = available(facts);
   return finding.status === 'True' ? null : finding;
+}
+
+function authenticationPending({ view }: Facts): Finding | null {
+  return isAuthenticationPending(view)
+    ? no('EnablingAuthentication', 'spec.authentication is Enabled, but authentication is not on yet.')
+    : null;
 }
 
 function replacing({ previous }: Facts): Finding | null {

@@ -1,7 +1,7 @@
 /** MembersUpToDate: whether all pods match the spec and run the current image. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
-import { otherVersion, refusedVersion, wantedImage } from '../../decide/upgrade-path.ts';
+import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 /** The reasons that block the rollout until the user changes `spec.version` or `spec.image`. */
@@ -36,5 +36,11 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
     );
   }
   if (observed.slots.every(({ pod }) => pod === null)) return unknown('NoPods', 'There are no pods.');
+  if (spec.image === undefined && isOperatorTooOld(view)) {
+    return yes(
+      'OperatorTooOld',
+      `The members keep running ${previous.image}: the operator's image ${observed.operatorImage} does not support their data format.`,
+    );
+  }
   return yes('UpToDate', 'All pods match the spec.');
 };

@@ -141,6 +141,8 @@ export function observedOf(change: Partial<Observed> = {}): Observed {
     cluster: clusterOf(),
     operatorImage: image,
     operatorVersion: '1.0.0',
+    operatorFormat: 1,
+    origin: { kind: 'Marked' },
     templateHashes: { Voters: 'now', Readers: 'now' },
     sets: { Voters: null, Readers: null },
     slots: Array.from({ length: voters }, (_, ordinal) => slotOf(ordinal)),

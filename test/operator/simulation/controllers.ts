@@ -3,17 +3,21 @@
  */
 import { memberContainer } from '../../../operator/api/names.ts';
 import { restoreDirectory } from '../../../operator/api/restore.ts';
-import { orphanFinalizer } from '../../../operator/api/types.ts';
+import { foregroundFinalizer, orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { bytesOf, type DiskGrowth, requestedSize, storageClass } from './disk-growth.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
-import type { Policies } from './policies.ts';
+import { memberContainerOf, type Policies } from './policies.ts';
 
 /** An image with this name does not start. */
 export const BROKEN = 'broken';
+/** An image with this name supports only data format 1. */
+export const OLD_IMAGE = 'operator:0';
+/** A pod with this annotation stays in its init container, as it does while Velero restores its files. */
+export const RESTORING = 'restoring';
 
 /** The output of `quorate snapshot fetch` for the snapshot that the initial members restore. */
 const fetched = JSON.stringify({ cluster_id: 'ff', revision: 7, backup: 'b', as_of: '2029-12-24T00:00:00Z' });
@@ -57,6 +61,7 @@ export class Controllers {
     for (const claim of this.#store.list('PersistentVolumeClaim')) this.#growth.step(claim);
     for (const budget of this.#store.list('PodDisruptionBudget')) this.#budget(budget);
     for (const cluster of this.#store.list(raftClusterKind.kind)) this.#orphans(cluster);
+    for (const cluster of this.#store.list(raftClusterKind.kind)) this.#foreground(cluster);
     this.#garbage();
   }
 
@@ -85,6 +90,10 @@ export class Controllers {
         running.set(pod.metadata.name, claim.metadata.uid);
       if (JSON.stringify(pod['spec']).includes(`"${restoreDirectory}"`)) withSnapshot.add(pod.metadata.name);
     }
+    const old = this.#store
+      .list('Pod')
+      .filter((pod) => memberContainerOf(pod['spec'] as Fields).image.endsWith(OLD_IMAGE));
+    this.#members.withOldImage = new Set(old.map(({ metadata }) => metadata.name));
     this.#members.runningAre(running, withSnapshot);
   }
 
@@ -104,9 +113,16 @@ export class Controllers {
       volumeClaimTemplates: { metadata: { name: string; labels: Fields; annotations: Fields }; spec: Fields }[];
     };
     const start = spec.ordinals?.start ?? 0;
+    const ownerReferences = [
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: set.metadata.uid, controller: true },
+    ];
     for (let ordinal = start; ordinal < start + spec.replicas; ordinal++) {
       const podName = `${name}-${ordinal}`;
-      if (this.#store.get('Pod', namespace, podName) !== null) continue;
+      const pod = this.#store.get('Pod', namespace, podName);
+      if (pod !== null) {
+        if (pod.metadata.ownerReferences === undefined) this.#patch(pod, { metadata: { ownerReferences } });
+        continue;
+      }
       const template = spec.volumeClaimTemplates[0]!;
       const claimName = `${template.metadata.name}-${podName}`;
       let claim = this.#store.get('PersistentVolumeClaim', namespace, claimName);
@@ -135,9 +151,7 @@ export class Controllers {
           name: podName,
           namespace,
           annotations: { ...copy(spec.template.metadata.annotations), 'volume-uid': claim.metadata.uid },
-          ownerReferences: [
-            { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: set.metadata.uid, controller: true },
-          ],
+          ownerReferences,
         },
         spec: this.#policies.mutatePod(copy(spec.template.spec)),
         status: { phase: 'Pending' },
@@ -200,7 +214,7 @@ export class Controllers {
     }
     const status = (pod['status'] ?? {}) as { phase?: string };
     if (status.phase === 'Running' && this.#policies.isOutOfMemory(pod)) this.#oomKill(pod);
-    if (status.phase !== 'Pending') return;
+    if (status.phase !== 'Pending' || pod.metadata.annotations?.[RESTORING] !== undefined) return;
     const container = ((pod['spec'] as Fields)['containers'] as { name: string; image: string }[])[0]!;
     if (container.image.endsWith(BROKEN)) {
       const waiting = { reason: 'ImagePullBackOff' };
@@ -251,6 +265,18 @@ export class Controllers {
     const owned = [...this.#store.objects.values()].find(isOwned);
     if (owned !== undefined) this.#patch(owned, { metadata: { ownerReferences: null } });
     else this.#patch(cluster, { metadata: { finalizers: finalizers.filter((name) => name !== orphanFinalizer) } });
+  }
+
+  /** Deletes all dependents of a RaftCluster that was deleted with `--cascade=foreground`, despite its finalizers. */
+  #foreground(cluster: Live): void {
+    const { uid, finalizers = [], deletionTimestamp } = cluster.metadata;
+    if (deletionTimestamp === undefined || !finalizers.includes(foregroundFinalizer)) return;
+    const dependents = [...this.#store.objects.values()].filter(({ metadata }) =>
+      metadata.ownerReferences?.some((owner) => owner.uid === uid),
+    );
+    for (const { kind, metadata } of dependents) this.#store.delete(kind, metadata.namespace ?? '', metadata.name);
+    if (dependents.length === 0)
+      this.#patch(cluster, { metadata: { finalizers: finalizers.filter((name) => name !== foregroundFinalizer) } });
   }
 
   /** Deletes objects whose owners are gone. */

@@ -1,6 +1,7 @@
 /** Checks a simulated cluster: safety invariants after each step, and liveness in the steady state. */
 import type { ApiMember } from '../../../client/types.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
+import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { BROKEN } from './controllers.ts';
 import { asksForLess, capacityOf, wrongSize } from './disk-growth.ts';
@@ -19,6 +20,8 @@ export class InvariantChecker {
   readonly #nodes: Nodes;
   /** The start time of the most recently checked replacement. */
   #judged = '';
+  /** The objects that must not be deleted, with the reason. */
+  readonly #guarded = new Map<Live, string>();
 
   constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes) {
     this.#cluster = cluster;
@@ -33,6 +36,34 @@ export class InvariantChecker {
     if (problems.length > 0) throw new Error(problems.join('; '));
     this.#checkVolumes();
     this.#checkReplacement();
+    for (const [{ kind, metadata }, reason] of this.#guarded) {
+      const now = this.#store.get(kind, NAMESPACE, metadata.name)?.metadata;
+      if (now?.uid !== metadata.uid || now.deletionTimestamp !== undefined)
+        throw new Error(`${kind} ${metadata.name} is deleted although ${reason}`);
+    }
+  }
+
+  /** From now on, fails if one of these objects is deleted. */
+  guard(objects: readonly Live[], reason: string): void {
+    for (const object of objects) this.#guarded.set(object, reason);
+  }
+
+  releaseGuards(): void {
+    this.check();
+    this.#guarded.clear();
+  }
+
+  /** Checks a status at the time that it is computed: if it says Ready, the cluster really serves as specified. */
+  checkReady(spec: RaftClusterSpec, { conditions = [], clusterID = '' }: RaftClusterStatus): void {
+    if (!conditions.some(({ type, status }) => type === 'Ready' && status === 'True')) return;
+    const members = this.#members;
+    // Until the pod turns unready, a stopped member looks like one that only the operator cannot reach.
+    const alive = members
+      .votersOf(clusterID)
+      .filter((voter) => members.isAlive(clusterID, voter) || members.directoryOf(voter.name) === null).length;
+    if (alive !== spec.replicas) members.problems.push(`Ready is True with ${alive} of ${spec.replicas} voters`);
+    if (spec.authentication === 'Enabled' && members.rafts.get(clusterID)?.isAuthEnabled !== true)
+      members.problems.push('Ready is True while authentication is disabled');
   }
 
   /** Checks that an intact member is replaced only after the node with its disk has been gone for a while. */
@@ -58,7 +89,7 @@ export class InvariantChecker {
     const id = this.#cluster.status().clusterID ?? '';
     for (const claim of this.#store.list('PersistentVolumeClaim')) {
       if (asksForLess(claim)) throw new Error(`${claim.metadata.name} requests less than its capacity`);
-      if (claim.metadata.deletionTimestamp === undefined) continue;
+      if (claim.metadata.deletionTimestamp === undefined || this.#cluster.isDiscarded()) continue;
       const incarnation = this.#members.directories.get(claim.metadata.uid)?.incarnation;
       const member = this.#members.rafts.get(id)?.members.find((one) => one.incarnation === incarnation);
       if (member !== undefined) throw new Error(`the volume of member ${member.name} is deleted`);

@@ -39,6 +39,10 @@ export class ModelMembers {
   recoveries = 0;
   /** The data size of each member; null if members do not report disk usage. */
   dataBytes: number | null = null;
+  /** The data format of the cluster. */
+  dataFormat = 1;
+  /** The names of the pods whose image supports only data format 1. */
+  withOldImage: ReadonlySet<string> = new Set();
   /** Volume sizes by UID. */
   diskBytes: ReadonlyMap<string, number> = new Map();
   /** The volume UID of each pod with a running process, by pod name. */
@@ -78,8 +82,13 @@ export class ModelMembers {
       directory.incarnation === member.incarnation &&
       directory.grant?.clusterId === id &&
       directory.hasState &&
-      !directory.isDamaged
+      !directory.isDamaged &&
+      !this.lacksFormat(member.name)
     );
+  }
+
+  lacksFormat(name: string): boolean {
+    return this.dataFormat > 1 && this.withOldImage.has(name);
   }
 
   hasQuorum(id: string): boolean {
@@ -93,7 +102,7 @@ export class ModelMembers {
 
   isServing(name: string): boolean {
     const directory = this.directoryOf(name);
-    if (this.#left.has(name)) return false;
+    if (this.#left.has(name) || this.lacksFormat(name)) return false;
     return (
       directory?.grant != null &&
       directory.hasState &&
@@ -149,6 +158,7 @@ export class ModelMembers {
     status.cluster_id = grant.clusterId;
     if (grant.founding !== undefined) status.founding = grant.founding;
     if (directory.isDamaged) return { ...status, reason: 'Damaged', message: 'bad bytes' };
+    if (this.lacksFormat(name)) return { ...status, reason: 'NewerFormat', message: 'too new' };
     const raft = this.rafts.get(grant.clusterId);
     const member = this.#memberOf(directory);
     if (raft === undefined || member === undefined) return { ...status, reason: 'Removed', message: 'removed' };
@@ -164,6 +174,7 @@ export class ModelMembers {
       last_index: 10,
       config_index: raft.configIndex,
       members: raft.members,
+      cluster_format: this.dataFormat,
       auth_enabled: raft.isAuthEnabled === true,
     });
     if (leader === grant.id) {

@@ -24,8 +24,8 @@ export type Stage = {
   readonly editSpec: (change: Fields) => void;
   /** Advances time by `afterMs`, then runs until the cluster is steady. The operator is not restarted. */
   readonly settle: (afterMs?: number) => Promise<void>;
-  /** Restarts the operator with another image, then runs until the cluster is steady. */
-  readonly upgradeOperator: (image: string) => Promise<void>;
+  /** Restarts the operator with another image and its newest data format, then runs until the cluster is steady. */
+  readonly upgradeOperator: (image: string, format?: number) => Promise<void>;
   /** @returns `whole`, or a valid reason why the cluster is not fully healthy */
   readonly mustBeWhole: () => string;
 };

@@ -26,7 +26,8 @@ import type { Observed } from '../../../operator/observe/types.ts';
 import { ClusterMemories } from '../../../operator/reconcile/cluster-memory.ts';
 import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
 import { templateHash } from '../../../operator/resources/pod-template.ts';
-import { statusOf } from '../../../operator/status/status-of.ts';
+import { statusOf as realStatusOf } from '../../../operator/status/status-of.ts';
+import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { BROKEN, Controllers } from './controllers.ts';
 import {
   bytesOf,
@@ -80,11 +81,16 @@ type Refusable = (typeof refusable)[number];
 
 const metrics = createOperatorMetrics();
 
-type Options = {
+export type Options = {
   readonly decide?: Decide;
   readonly trace?: string[];
   /** By default, the seed decides. A run with an injected bug has no policies unless it asks for them. */
   readonly withPolicies?: boolean;
+  /** Performs only this administrator's task, on a cluster that has had no faults. */
+  readonly task?: TaskName;
+  /** Injects a bug into the objects that the operator writes. */
+  readonly mutated?: Admission['mutated'];
+  readonly statusOf?: typeof realStatusOf;
 };
 
 export class SimulationFailure extends Error {
@@ -104,10 +110,18 @@ export class SimulationFailure extends Error {
  */
 export async function simulate(
   seed: number,
-  { decide = realDecide, trace = [], withPolicies = decide === realDecide && hasPolicies(seed) }: Options = {},
+  {
+    decide = realDecide,
+    trace = [],
+    withPolicies = decide === realDecide && hasPolicies(seed),
+    task,
+    statusOf = realStatusOf,
+    mutated = seed % MUTATED_EVERY === 0 ? withOtherContainer : (_, written) => written,
+  }: Options = {},
 ): Promise<string> {
   try {
-    const run = new Run(seeded(seed), decide, seed % MUTATED_EVERY === 0, trace);
+    const run = new Run(seeded(seed), { decide, statusOf, mutated, trace });
+    if (task !== undefined) return await run.administer(task);
     if (seed % SECOND_EVERY === 0) run.installSecond();
     if (seed % FILLING_EVERY === 0) run.fillVolumes();
     if (withPolicies) run.enablePolicies(seeded(-seed), hasMirror(seed));
@@ -120,6 +134,7 @@ export async function simulate(
     if (end === 'whole' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
     if (end === 'whole' && withPolicies)
       await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
+    else if (end === 'whole' && decide === realDecide) await run.administer();
     return end;
   } catch (error) {
     throw new SimulationFailure(seed, trace, error);
@@ -139,6 +154,7 @@ class Run {
   readonly #trace: string[];
   readonly #random: () => number;
   readonly #decide: Decide;
+  readonly #statusOf: typeof realStatusOf;
   #nowMs = 0;
   /** When the next requeued reconciliation is due. */
   #dueMs = 0;
@@ -149,6 +165,7 @@ class Run {
   /** The source of all choices about policies; null in a run without any. */
   #policyRandom: (() => number) | null = null;
   #operatorImage = 'operator:1';
+  #operatorFormat = Number.POSITIVE_INFINITY;
   readonly #hashes = new Map<string, Observed['templateHashes']>();
   readonly #nodes: Nodes;
   readonly #checker: InvariantChecker;
@@ -170,14 +187,17 @@ class Run {
 
   readonly #awaitedGrowths = new Set<string>();
 
-  /** @param isMutated whether a webhook changes StatefulSets as they are written */
-  constructor(random: () => number, decide: Decide, isMutated: boolean, trace: string[]) {
+  constructor(
+    random: () => number,
+    { decide, statusOf, mutated, trace }: Required<Omit<Options, 'withPolicies' | 'task'>>,
+  ) {
+    this.#statusOf = statusOf;
     this.#trace = trace;
     this.#random = random;
     this.#decide = decide;
     this.#nodes = new Nodes(this.#store, this.#pick(['Local', 'Zonal', 'Anywhere']), () => this.#nowMs);
     this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
-    this.#mutated = isMutated ? withOtherContainer : (_, written) => written;
+    this.#mutated = mutated;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
     this.#controllers = new Controllers(this.#store, this.#members, this.#nodes, growth, this.#policies, nowIso);
@@ -253,13 +273,14 @@ class Run {
       members: this.#members,
       policies: this.#policies,
       trace: this.#trace,
-      pick: (items) => this.#pick(items, this.#policyRandom!),
+      pick: (items) => this.#pick(items, this.#policyRandom ?? this.#random),
       editSpec: (change) => this.#editSpec(change),
       settle: (afterMs = 0) => {
         this.#nowMs += afterMs;
         return this.#settle(() => this.#letTimePass());
       },
-      upgradeOperator: (image) => {
+      upgradeOperator: (image, format = Number.POSITIVE_INFINITY) => {
+        this.#operatorFormat = format;
         this.#trace.push(`the operator is upgraded to ${image}`);
         this.#operatorImage = image;
         this.#startProcess(null);
@@ -267,6 +288,34 @@ class Run {
       },
       mustBeWhole: () => this.#checker.mustBeWhole(),
     };
+  }
+
+  /** Lets the administrator perform a task on a healthy cluster. The cluster must end up healthy again. */
+  async administer(task: TaskName = this.#pick(taskNames)): Promise<string> {
+    const settle = (afterMs = 0): Promise<void> => {
+      this.#nowMs += afterMs;
+      return this.#untilRest();
+    };
+    await settle();
+    this.#trace.push(`administrator: ${task}`);
+    await tasks[task]({ ...this.stage(), settle, checker: this.#checker, proceed: (steps) => this.#proceed(steps) });
+    await settle();
+    this.#checker.releaseGuards();
+    const end = this.#checker.mustBeWhole();
+    if (end !== 'whole') throw new Error(`not recovered after ${task}: ${end}`);
+    return end;
+  }
+
+  async #proceed(steps: number): Promise<void> {
+    for (let step = 0; step < steps; step++) {
+      this.#nowMs += 1_000;
+      const chance = this.#random();
+      if (chance < 0.4) this.#world();
+      else if (chance < 0.95) await this.#reconcile();
+      else this.#exchangeProcess();
+      this.#hearSomething();
+      this.#check();
+    }
   }
 
   /** Occasionally imposes a policy or lifts all policies, so that rejected actions coincide with other faults. */
@@ -645,6 +694,7 @@ class Run {
         clock,
         operatorImage: this.#operatorImage,
         operatorVersion: '1.0.0',
+        operatorFormat: this.#operatorFormat,
         templateHashes: (cluster) => this.#templateHashes(cluster),
         membersOf: async () => members,
         monitoring: () => ({
@@ -658,7 +708,12 @@ class Run {
       clusterDomain: 'cluster.local',
       operatorNamespace: operatorName.split('/')[0]!,
       decide: this.#decide,
-      statusOf,
+      statusOf: (view, decision, previous) => {
+        const status = this.#statusOf(view, decision, previous);
+        // A process that was paused or slow reports the past.
+        if (leadership.isLeader && view.nowMs === clock.wallMs()) this.#checker.checkReady(view.spec, status);
+        return status;
+      },
       memories,
       operatorName,
       forget: (key) => memories.forget(key),
@@ -796,8 +851,9 @@ class Run {
   /** Acknowledges the quorum recovery offered in the steady state. Returns true if that creates work. */
   #consented(): boolean {
     const { quorumRecovery } = this.#cluster.status();
+    if (quorumRecovery?.step !== 'Offered') return false;
     const spec = this.#cluster.spec()['quorumRecovery'] as { acknowledge?: string };
-    if (quorumRecovery?.step !== 'Offered' || spec.acknowledge === quorumRecovery.nonce) return false;
+    if (spec.acknowledge === quorumRecovery.nonce) return false;
     this.#members.consents += 1;
     this.#editSpec({ quorumRecovery: { acknowledge: quorumRecovery.nonce } });
     return true;

@@ -55,8 +55,8 @@ export class StaleCache<T extends KubeObject> implements Cache<T> {
 
 /** A cache that is always current, and therefore consumes no randomness. */
 export class PromptCache<T extends KubeObject> extends StaleCache<T> {
-  override ownedBy(owner: string): readonly Stored<T>[] {
+  override list(namespace?: string): readonly Stored<T>[] {
     this.catchUp();
-    return super.ownedBy(owner);
+    return super.list(namespace);
   }
 }

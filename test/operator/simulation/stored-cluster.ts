@@ -20,6 +20,14 @@ export class StoredCluster {
     return this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)!['spec'] as Fields;
   }
 
+  /** Whether the RaftCluster is gone, or is being deleted together with its volumes. */
+  isDiscarded(): boolean {
+    const object = this.#store.get(raftClusterKind.kind, NAMESPACE, NAME);
+    if (object === null) return true;
+    const { storage } = object['spec'] as { storage: { reclaimPolicy: string } };
+    return object.metadata.deletionTimestamp !== undefined && storage.reclaimPolicy === 'Delete';
+  }
+
   status(): RaftClusterStatus {
     return (this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)?.['status'] ?? {}) as RaftClusterStatus;
   }

@@ -1,0 +1,36 @@
+/**
+ * Keeps members off another application's volumes. A StatefulSet mounts any claim with the right name, and etcd's
+ * charts name their claims as the operator does.
+ */
+import { labels, type SetName } from '../api/names.ts';
+import type { VolumeView } from '../observe/types.ts';
+import { type ClusterView, instancesOf, isForeign } from './cluster-view.ts';
+import { type Rule, skip, wait } from './rule.ts';
+
+/** Blocks the bootstrap. A running cluster is still managed, but does not scale out onto such a volume. */
+export const foreignVolumes: Rule = (view) => {
+  const problems = foreignVolumeProblems(view);
+  if (problems.length === 0 || view.status.hasFormed === true || view.status.founding !== undefined) return skip;
+  return wait("another application's volumes have the names of the members' volumes", problems, { mayApply: false });
+};
+
+export function foreignVolumeProblems(view: ClusterView): readonly string[] {
+  const size = { Voters: view.spec.replicas, Readers: view.spec.readReplicas };
+  return view.instances.flatMap(({ set, ordinal, volume }) =>
+    volume !== null && isForeign(volume) && ordinal < size[set] ? [foreignVolumeProblem(view, volume)] : [],
+  );
+}
+
+export function foreignVolumeProblem({ cluster }: ClusterView, { name, otherApplication }: VolumeView): string {
+  return (
+    `volume ${name} belongs to the application "${otherApplication}": use another name for the RaftCluster, and ` +
+    'migrate any etcd data with spec.bootstrap; or, to let the operator use and delete the volume, label its claim ' +
+    `${labels.cluster}=${cluster.metadata.name}`
+  );
+}
+
+/** The target size of a StatefulSet, reduced so that no pod mounts a foreign volume. */
+export function usableSize(view: ClusterView, set: SetName): number {
+  const foreign = instancesOf(view, set).filter(({ volume }) => isForeign(volume));
+  return Math.min(view.target[set], ...foreign.map(({ ordinal }) => ordinal));
+}

@@ -1,0 +1,46 @@
+/** What an administrator's task can do to a simulated cluster. */
+import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
+import type { InvariantChecker } from '../invariant-checker.ts';
+import { type Fields, keyOf, type Live } from '../object-store.ts';
+import type { Stage } from '../policy-scenario.ts';
+import { NAME, NAMESPACE } from '../stored-cluster.ts';
+
+export type AdminStage = Stage & {
+  readonly checker: InvariantChecker;
+  /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */
+  readonly proceed: (steps: number) => Promise<void>;
+};
+
+/** Longer than every timeout after which the operator gives up on a member. */
+export const LONG_MS = 900_000;
+
+export function namespaceObjects({ store }: AdminStage): Live[] {
+  return [...store.objects.values()].filter(
+    ({ kind, metadata }) => metadata.namespace === NAMESPACE && kind !== 'Event',
+  );
+}
+
+export async function deleteNamespace(stage: AdminStage): Promise<void> {
+  for (const { kind, metadata } of namespaceObjects(stage))
+    stage.store.objects.delete(keyOf(kind, NAMESPACE, metadata.name));
+  await stage.settle();
+}
+
+export function createCluster({ store }: AdminStage, spec: Fields): void {
+  const { apiVersion, kind } = raftClusterKind;
+  store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name: NAME }, spec });
+}
+
+/** @param cascade the finalizer that `--cascade` adds; null for a background deletion */
+export function deleteCluster({ store, trace }: AdminStage, cascade: string | null): void {
+  const { kind } = raftClusterKind;
+  const { finalizers = [] } = store.get(kind, NAMESPACE, NAME)!.metadata;
+  trace.push(`administrator: deletes the RaftCluster (${cascade ?? 'background'})`);
+  if (cascade !== null) store.patch(kind, NAMESPACE, NAME, { metadata: { finalizers: [...finalizers, cascade] } });
+  store.delete(kind, NAMESPACE, NAME);
+}
+
+/** The reason of the Ready condition. */
+export function readyReason({ cluster }: AdminStage): string | undefined {
+  return cluster.status().conditions?.find(({ type }) => type === 'Ready')?.reason;
+}

@@ -1,0 +1,124 @@
+/** Runs each of the administrator's tasks, and checks that the tasks find injected bugs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { annotations } from '../../../../operator/api/names.ts';
+import { viewOf } from '../../../../operator/decide/cluster-view.ts';
+import { decide } from '../../../../operator/decide/decide.ts';
+import type { ObjectMeta } from '../../../../operator/kube/types.ts';
+import type { Observed } from '../../../../operator/observe/types.ts';
+import { statusOf } from '../../../../operator/status/status-of.ts';
+import { type Options, simulate } from '../run.ts';
+import { KEY } from '../stored-cluster.ts';
+import { type TaskName, taskNames } from './tasks.ts';
+
+for (const task of taskNames) {
+  test(`the cluster survives the administrator's task ${task}`, async () => {
+    for (let seed = 1; seed <= 4; seed++) await simulate(seed, { task });
+  });
+}
+
+/** An operator that decides on a distorted observation. */
+function seeing(distort: (observed: Observed) => Partial<Observed>): Options {
+  return { decide: ({ observed }) => decide(viewOf({ ...observed, ...distort(observed) })) };
+}
+
+/** An operator that sees these fields in every pod or volume. */
+function seeingIn(part: 'pod' | 'volume', fields: (observed: Observed) => object): Options {
+  return seeing((observed) => ({
+    slots: observed.slots.map((slot) =>
+      slot[part] === null ? slot : { ...slot, [part]: { ...slot[part], ...fields(observed) } },
+    ),
+  }));
+}
+
+const keepsOwnerReferences: Options = {
+  mutated: (kind, written) => {
+    const metadata = written['metadata'] as ObjectMeta | undefined;
+    if (kind !== 'Secret' || metadata?.ownerReferences !== null) return written;
+    const uid = metadata.annotations?.[annotations.ownerUid];
+    return { ...written, metadata: { ...metadata, ownerReferences: [{ kind: 'RaftCluster', uid }] } };
+  },
+};
+
+const deletesDamagedVolumes: Options = {
+  decide: (view) => {
+    const volume = view.instances.find(({ status }) => status?.reason === 'Damaged')?.volume ?? null;
+    if (volume === null) return decide(view);
+    return { ...decide(view), action: { kind: 'DisposeVolume', volume, ownerUid: view.cluster.metadata.uid } };
+  },
+};
+
+const ignoresRestore = seeing(() => ({ origin: { kind: 'Marked' } }));
+
+const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, problem: RegExp])[] = [
+  ['does not wait for restored objects', 'restoreNamespace', ignoresRestore, /displaces the original|just restored/],
+  ['bootstraps a restored RaftCluster', 'restoreVolumesLate', ignoresRestore, /starts on empty volumes/],
+  [
+    'restarts restored pods',
+    'restoreNamespace',
+    seeingIn('pod', ({ cluster }) => ({ madeForUid: cluster.metadata.uid })),
+    /just restored/,
+  ],
+  [
+    'interrupts a file restore',
+    'restoreNamespace',
+    seeingIn('pod', () => ({ foreignInitContainer: undefined })),
+    /just restored/,
+  ],
+  ['starts a clone', 'cloneCluster', seeingIn('volume', () => ({ home: KEY })), /clone are started/],
+  ['keeps owner references under protection', 'deleteInForeground', keepsOwnerReferences, /has deletion protection/],
+  [
+    "ignores another application's labels",
+    'reuseClaimName',
+    seeingIn('volume', () => ({ otherApplication: undefined })),
+    /etcd's volume/,
+  ],
+  [
+    'owns every claim with a matching name',
+    'reuseClaimName',
+    seeingIn('volume', () => ({ isLabelled: true })),
+    /foreign data/,
+  ],
+  ['wipes damaged members without a quorum', 'damageMajority', deletesDamagedVolumes, /is deleted/],
+  [
+    'follows its image to an older data format',
+    'rollOperatorBack',
+    seeing(() => ({ operatorFormat: 2 })),
+    /too old for its data/,
+  ],
+  [
+    'waits for a member that its image has parked',
+    'rollOperatorBack',
+    seeing(({ slots }) => ({
+      slots: slots.map((slot) =>
+        slot.report?.kind === 'Answered' && slot.report.status.reason === 'NewerFormat'
+          ? { ...slot, report: null }
+          : slot,
+      ),
+    })),
+    /not recovered|steady state has/,
+  ],
+  [
+    'disables authentication too early',
+    'requireAuthentication',
+    seeingIn('pod', () => ({ requiresAuth: undefined })),
+    /reject all clients|not opened/,
+  ],
+  [
+    'reports Ready before authentication is on',
+    'requireAuthentication',
+    { statusOf: (view, ...rest) => statusOf({ ...view, spec: { ...view.spec, authentication: 'Disabled' } }, ...rest) },
+    /Ready is True/,
+  ],
+];
+
+for (const [name, task, bug, problem] of bugs) {
+  test(`detects an injected bug: ${name}`, async () => {
+    await assert.rejects(
+      async () => {
+        for (let seed = 1; seed <= 50; seed++) await simulate(seed, { ...bug, task });
+      },
+      { problem },
+    );
+  });
+}

@@ -1,0 +1,33 @@
+/** The administrator's tasks. Each starts with a healthy cluster, and leaves one that the operator can make healthy. */
+
+import { deleteInForeground, reuseClaimName } from './deletions.ts';
+import { damageMajority, rollBackOneDisk } from './disks.ts';
+import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
+import { requireAuthentication, rollOperatorBack } from './settings.ts';
+import type { AdminStage } from './stage.ts';
+
+export const taskNames = [
+  'restoreNamespace',
+  'restoreVolumesLate',
+  'cloneCluster',
+  'deleteInForeground',
+  'reuseClaimName',
+  'rollBackOneDisk',
+  'damageMajority',
+  'rollOperatorBack',
+  'requireAuthentication',
+] as const;
+
+export type TaskName = (typeof taskNames)[number];
+
+export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<void>>> = {
+  restoreNamespace,
+  restoreVolumesLate,
+  cloneCluster,
+  deleteInForeground,
+  reuseClaimName,
+  rollBackOneDisk,
+  damageMajority,
+  rollOperatorBack,
+  requireAuthentication,
+};
