@@ -68,6 +68,18 @@ const definitions: readonly Definition[] = [
     load: () => import('./commands/status.ts'),
   },
   {
+    name: 'top',
+    summary: 'show the clients and key prefixes that cause the most load',
+    group: CLUSTER,
+    load: () => import('./commands/top.ts'),
+  },
+  {
+    name: 'profile',
+    summary: 'record a CPU profile of a member',
+    group: CLUSTER,
+    load: () => import('./commands/profile.ts'),
+  },
+  {
     name: 'health',
     summary: 'check whether a member is alive',
     group: CLUSTER,

@@ -4,6 +4,7 @@ import type { Bytes } from './bytes.ts';
 import { type Caller, type CallOptions, callOptions } from './caller.ts';
 import * as cluster from './cluster-calls.ts';
 import { createCaller } from './create-caller.ts';
+import * as diagnostics from './diagnostic-calls.ts';
 import { QuorateError } from './errors.ts';
 import { type FollowOptions, follow } from './follow.ts';
 import type { HistoryOptions, KeyChange } from './history.ts';
@@ -47,6 +48,7 @@ import type {
   ApiReplicationChange,
   ApiRevisionAt,
   ApiStatus,
+  ApiTop,
   ApiTransfer,
   ApiTransferAnswer,
   ApiTxn,
@@ -291,6 +293,21 @@ export class Client {
         }
       }),
     );
+  }
+
+  /** Measures one member's load by client and key prefix. Use `at` to choose the member. */
+  top(options: diagnostics.TopOptions = {}): Promise<ApiTop> {
+    return diagnostics.top(this.#caller, options);
+  }
+
+  /** Closes one member's connections from `IP:PORT` or `IP`, and returns their number. */
+  disconnectClient(address: string, options: CallOptions = {}): Promise<number> {
+    return diagnostics.disconnectClient(this.#caller, address, options);
+  }
+
+  /** Records a CPU profile of one member. Save it as JSON in a `.cpuprofile` file. */
+  cpuProfile(seconds: number, options: CallOptions = {}): Promise<object> {
+    return diagnostics.cpuProfile(this.#caller, seconds, options);
   }
 
   /** Returns the versions of the first member that responds. */

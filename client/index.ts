@@ -4,6 +4,7 @@ export { type FormOptions, type Founder, formCluster, foundingRecord } from './b
 export type { Bytes } from './bytes.ts';
 export type { CallOptions } from './caller.ts';
 export { Client, createClient, type EndpointStatus } from './client.ts';
+export type { TopOptions } from './diagnostic-calls.ts';
 export { campaign } from './election.ts';
 export { CompactedError, QuorateError, type QuorateErrorCode } from './errors.ts';
 export type { FollowOptions } from './follow.ts';

@@ -15,6 +15,8 @@
  *   DELETE /v1/leases/ID         -> ApiLeaseRevokeAnswer
  *   POST /v1/compact             ApiCompact -> ApiCompactAnswer
  *   GET /v1/hash?revision=N      -> ApiHash
+ *   GET /v1/top                  -> ApiTop
+ *   DELETE /v1/top?client=A      -> ApiDisconnected
  *   GET /v1/revision?at=TIME     -> ApiRevisionAt
  *   GET /v1/history?key=KEY      -> ApiHistory
  *   GET /readyz?verbose          -> ApiReadiness
@@ -498,3 +500,32 @@ export type ApiErrorCode =
   | 'outcome_unknown'
   // 507
   | 'no_space';
+
+/** The totals of one measurement. */
+export type ApiLoad = { requests: number; rows_scanned: number; request_bytes: number; response_bytes: number };
+
+/** Keys for display: truncated, with invisible characters, backslashes and invalid UTF-8 shown as `\xNN`. */
+export type ApiShownRange = { key: string | null; range_end: string | null };
+
+/** `client` is the IP address and port of a connection. */
+export type ApiCaller = { client: string; user: string | null };
+
+export type ApiTopRequest = ApiCaller &
+  ApiShownRange &
+  Omit<ApiLoad, 'requests'> & { method: string; duration_ms: number; queued_ms: number };
+
+/** One member's load. Each list starts with its heaviest, oldest or most lagging item. */
+export type ApiTop = {
+  /** The actual duration of the measurement. */
+  seconds: number;
+  connections: number;
+  memory_bytes: number;
+  memory_budget_bytes: number;
+  hosts: (ApiLoad & { host: string; connections: number; memory_bytes: number })[];
+  clients: (ApiCaller & ApiLoad & { open_requests: number; memory_bytes: number })[];
+  prefixes: (ApiLoad & { prefix: string })[];
+  running_requests: ApiTopRequest[];
+  lagging_watches: (ApiCaller & ApiShownRange & { revisions_behind: number })[];
+};
+
+export type ApiDisconnected = { disconnected: number };

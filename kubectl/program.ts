@@ -5,9 +5,11 @@ import { VERSION } from '../node/process/version.ts';
 import * as drill from './commands/drill.ts';
 import * as logs from './commands/logs.ts';
 import * as plan from './commands/plan.ts';
+import * as profile from './commands/profile.ts';
 import * as report from './commands/report.ts';
 import * as snapshot from './commands/snapshot.ts';
 import * as status from './commands/status.ts';
+import * as top from './commands/top.ts';
 import * as transferLeader from './commands/transfer-leader.ts';
 import { addCommonOptions } from './common-options.ts';
 
@@ -23,6 +25,8 @@ const definitions: readonly {
   },
   { name: 'plan', summary: "show the operator's next steps, or preview a change", define: plan.define },
   { name: 'logs', summary: 'print the merged logs of the members and the operator', define: logs.define },
+  { name: 'top', summary: 'show the clients and key prefixes that cause the most load', define: top.define },
+  { name: 'profile', summary: 'record a CPU profile of a member', define: profile.define },
   { name: 'snapshot', summary: 'back up a cluster to a snapshot file', define: snapshot.define },
   { name: 'transfer-leader', summary: 'transfer leadership to another voter', define: transferLeader.define },
   { name: 'drill', summary: 'inject faults and verify that no data is lost', define: drill.define },

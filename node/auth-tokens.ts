@@ -14,8 +14,12 @@ import { privateKeyIn } from './transport/pem-files.ts';
 type JwtSetting = Extract<AuthTokenSetting, { kind: 'Jwt' }>;
 
 /** @throws ConfigError if a key cannot be read or does not match the signing method */
-export function authTokens(setting: AuthTokenSetting, simpleTtlMs: number | null = null): Tokens {
-  if (setting.kind === 'Simple') return new SimpleTokens(simpleTtlMs);
+export function authTokens(
+  setting: AuthTokenSetting,
+  simpleTtlMs: number | null = null,
+  clockLeadMs?: () => number,
+): Tokens {
+  if (setting.kind === 'Simple') return new SimpleTokens(simpleTtlMs, clockLeadMs);
   const { signMethod: method, ttlMs } = setting;
   if (method.startsWith('HS')) {
     const secret = secretOf(setting);

@@ -15,6 +15,7 @@ import { type ApiLimits, defaultApiLimits } from './api/limits.ts';
 import { assertSameOrigin } from './api/same-origin.ts';
 import { statusOverHttp } from './api/status-over-http.ts';
 import type { Config } from './config/config.ts';
+import { logSlowRequests } from './diagnostics/slow-log.ts';
 import { type EtcdLimits, fixedLimits } from './etcd/context.ts';
 import { createEtcdApi } from './etcd/etcd-api.ts';
 import { etcdSnapshotOf } from './etcd/snapshot-file/to-etcd.ts';
@@ -74,8 +75,11 @@ export async function startClientPort({
     ],
     peers: () => member.replica?.peers.states() ?? [],
     counts: () => member.counts(),
+    admission: member.admission,
+    engineBacklog: () => member.engineBacklog(),
   });
   logAuthFailures(member.admission, log);
+  logSlowRequests(member.admission, config.slowRequestMs, log);
   health?.watch({ member, metrics: shownMetrics });
   const logger = { error: (fields: object, event: string) => log('error', event, { ...fields }) };
   const adminAuth: AdminAuth = {
@@ -94,6 +98,7 @@ export async function startClientPort({
       tokens,
       limits: apiLimits(config),
       logger,
+      audit: (event, fields) => log('info', event, fields),
       version: VERSION,
       disk: lastMeasured(disk),
       statusOf: statusOverHttp(() => clientTls?.requestOptions() ?? null),

@@ -21,6 +21,7 @@ import { ConfigError, type Environment, type Flags, parseConfig } from './config
 import { readRootPassword } from './config/root-password.ts';
 import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
+import { withSlowApplyLog } from './diagnostics/slow-log.ts';
 import { ownerHint } from './file-owner-hint.ts';
 import { memberOptions } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
@@ -91,7 +92,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
  */
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
-  const configuredTokens = authTokens(config.authToken, config.simpleTokenTtlMs);
+  const clockLeadMs = (): number => member.replica?.peers.clockLeadMs() ?? 0;
+  const configuredTokens = authTokens(config.authToken, config.simpleTokenTtlMs, clockLeadMs);
   const rootPassword = readRootPassword(process.env, readText);
   const destination = logOutputs(hooks.openLogOutputs?.());
   const logger = createLogger({ level: config.logLevel, member: addresses.name, destination });
@@ -303,7 +305,7 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
     createNetwork: () => createTcpNetwork(network),
     clock: systemClock,
     random: Math.random,
-    observer: { ...metricsObserver(metrics), log },
+    observer: withSlowApplyLog({ ...metricsObserver(metrics), log }, config.slowApplyMs, systemClock),
     onFatal,
   });
   noteDamage(member, config.terminationLog);

@@ -30,15 +30,24 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/store/': { allowed: ['node/admission/'], packages: pureNode },
   'node/storage/': { allowed: ['node/store/', 'node/raft/types.ts'] },
-  'node/transport/': { allowed: ['node/raft/types.ts', 'node/storage/types.ts', 'node/file-error-reason.ts'] },
+  'node/transport/': {
+    allowed: [
+      'node/raft/types.ts',
+      'node/server/rate-limited-log.ts',
+      'node/storage/types.ts',
+      'node/file-error-reason.ts',
+    ],
+  },
   'node/server/': {
     allowed: ['node/admission/', 'node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
   // This module implements only the protocol. The APIs import it, and it imports none of them.
   'node/http2/': { allowed: ['node/admission/'] },
+  'node/diagnostics/': { allowed: ['node/admission/', 'node/server/', 'node/store/', 'client/types.ts'] },
   'node/api/': {
     allowed: [
       'node/admission/',
+      'node/diagnostics/',
       'node/http2/',
       'node/server/',
       'node/store/',
@@ -85,6 +94,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/config/': { allowed: ['node/store/txn-size.ts', 'node/file-error-reason.ts'] },
   'node/metrics/': {
     allowed: [
+      'node/admission/',
+      'node/store/engine.ts',
       'node/server/',
       'node/etcd/grpc/method.ts',
       'node/etcd/grpc/status.ts',
@@ -209,6 +220,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'client/',
       'cli/atomic-files.ts',
+      'cli/diagnostics/',
       'cli/drill/gaps.ts',
       'cli/drill/events.ts',
       'cli/drill/report-file.ts',

@@ -32,7 +32,6 @@ const CORRUPTION = 'Quorate always verifies checksums, and compares the members 
 const KEEPALIVE = 'Quorate uses fixed keepalive settings.';
 const SOCKETS = 'Quorate always sets SO_REUSEADDR, and never shares a port with another process.';
 const TRACING = 'Quorate does not export traces.';
-const SLOW_REQUESTS = 'Quorate reports latency in its metrics.';
 const ROTATION = 'Quorate does not rotate log files. Use logrotate with copytruncate.';
 const LEASES = 'Quorate has no settings for lease checkpoints.';
 const DOWNGRADE = "Quorate does not use etcd's downgrade protocol.";
@@ -192,10 +191,10 @@ const current = {
   logger: ignored(text('NAME'), 'zap', 'Quorate always logs JSON.'),
   'enable-log-rotation': ignored(bool, 'false', ROTATION),
   'log-rotation-config-json': ignored(text('JSON'), '', ROTATION),
-  'warning-apply-duration': ignored(duration, '100ms', SLOW_REQUESTS),
-  'warning-unary-request-duration': ignored(duration, '300ms', SLOW_REQUESTS),
+  'warning-apply-duration': mapped(duration, '100ms', 'Log batches of entries that take this long to apply.'),
+  'warning-unary-request-duration': mapped(duration, '300ms', 'Log requests that take this long.'),
   metrics: mapped(text('basic|extensive'), 'basic', 'extensive adds histograms of gRPC latency.'),
-  'enable-pprof': ignored(bool, 'false', 'Quorate is not a Go program, and has no pprof endpoints.'),
+  'enable-pprof': ignored(bool, 'false', 'Quorate has no pprof endpoints. Use quorate profile.'),
   'enable-distributed-tracing': ignored(bool, 'false', TRACING),
   'distributed-tracing-address': ignored(text('ADDRESS'), 'localhost:4317', TRACING),
   'distributed-tracing-instance-id': ignored(text('ID'), '', TRACING),

@@ -170,3 +170,8 @@ test('QUORATE_* variables set only what etcd has no flag for', () => {
   assert.deepEqual([config.minFreeBytes, config.dataDir], [1 << 20, 'default.etcd']);
   assertRefused('', /^QUORATE_CLIENT_TLS_CA cannot be combined/, { env: { QUORATE_CLIENT_TLS_CA: 'ca' } });
 });
+
+test('the warning durations set the thresholds of the slow log, and 0 selects the default', () => {
+  const config = configOf('--warning-apply-duration=2s --warning-unary-request-duration=0s');
+  assert.deepEqual([config.slowApplyMs, config.slowRequestMs], [2000, 300]);
+});

@@ -52,6 +52,9 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
     // etcd treats any other value as basic.
     etcdMetrics: values.metrics === 'extensive' ? 'extensive' : 'basic',
     logLevel: logLevel(flags),
+    // In etcd, 0 selects the default.
+    slowRequestMs: values['warning-unary-request-duration'] || base.slowRequestMs,
+    slowApplyMs: values['warning-apply-duration'] || base.slowApplyMs,
   };
   return { config, warnings: [...network.warnings, ...cappedLimits(flags)] };
 }

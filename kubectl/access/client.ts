@@ -22,7 +22,7 @@ const TIMEOUT_MS = 60_000;
 export async function withClient<T>(
   kubernetes: Kubernetes,
   cluster: RaftCluster,
-  work: (client: Client) => Promise<T>,
+  work: (client: Client, endpointNames: readonly string[]) => Promise<T>,
 ): Promise<T> {
   const names = reachableMembers(cluster);
   if (names.length === 0) throw new UserError(`RaftCluster ${cluster.metadata.name} has no running members`);
@@ -35,7 +35,7 @@ export async function withClient<T>(
       attemptTimeoutMs: Math.min(ATTEMPT_TIMEOUT_MS, kubernetes.deadlineMs),
       fetch: access.fetch,
     });
-    return await work(client);
+    return await work(client, names);
   } catch (error) {
     warn(access.obstacles());
     throw error;

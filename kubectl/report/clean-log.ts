@@ -1,5 +1,5 @@
 /**
- * Sanitizes log lines for `kubectl quorate report`. Quorate never logs keys or values on purpose, but the message of an
+ * Sanitizes log lines for `kubectl quorate report`. The keys of slow requests are omitted. The message of an
  * unexpected error may quote a key or value. Quoted text is therefore removed from members' messages. Of the lines that
  * are not JSON, only stack frames and error names are kept. Pure.
  */
@@ -14,7 +14,9 @@ export function cleanLogLine(line: string, source: LogSource, scrub: Scrub): str
   const { time, text, entry } = parseLogLine('', line);
   if (entry === null) return `${time} ${foreignText(text)}`;
   const clean: Scrub = source === 'Member' ? (words) => withoutQuotes(scrub(words)) : scrub;
-  const { level, event, fields } = entry;
+  const { level, event } = entry;
+  const { key: _key, range_end: _rangeEnd, ...withoutKeys } = entry.fields;
+  const fields = source === 'Member' ? withoutKeys : entry.fields;
   return `${time} ${JSON.stringify({ level, event, ...(scrubbed(fields, clean) as object) })}`;
 }
 

@@ -77,3 +77,11 @@ test("Quorate log lines are kept without a member's quoted text, and other lines
   assert.equal(clean(frame), `T ${frame}`);
   assert.equal(clean('abc'), 'T (3 characters of unstructured output omitted)');
 });
+
+test('the keys of a slow request are omitted', () => {
+  const line = 'T {"level":"warn","event":"slow_request","key":"a/","range_end":"a0","rows_scanned":5}';
+  assert.equal(
+    cleanLogLine(line, 'Member', nothingKnown),
+    'T {"level":"warn","event":"slow_request","rows_scanned":5}',
+  );
+});

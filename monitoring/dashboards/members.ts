@@ -1,4 +1,5 @@
 /** The members dashboard, for one cluster or all clusters. */
+import { FAST_CALLS, SERVER_ERRORS } from '../alerts/grpc.ts';
 import { CLUSTER_LABEL, MEMBER_LABEL } from '../labels.ts';
 import { graph, number, query } from './panels.ts';
 import type { Dashboard, Query } from './types.ts';
@@ -18,6 +19,8 @@ const quantiles = (histogram: string): Query[] =>
       `histogram_quantile(${q}, sum by (${MEMBER_LABEL}, le) (${rate(`${histogram}_bucket`)}))`,
     ),
   );
+const fastCalls = byMember(rate('quorate_grpc_requests_total', FAST_CALLS));
+const failedCalls = byMember(rate('quorate_grpc_requests_total', FAST_CALLS, SERVER_ERRORS));
 
 export const membersDashboard: Dashboard = {
   uid: 'quorate-members',
@@ -358,6 +361,12 @@ export const membersDashboard: Dashboard = {
           query('{{code}}', `sum by (code) (${rate('quorate_grpc_requests_total')})`),
         ),
         graph(
+          'etcd API server errors',
+          'percentunit',
+          'Fraction of reads, writes and lease calls that fail with a server error or time out.',
+          query(MEMBER, `(${failedCalls} or 0 * ${fastCalls}) / ${fastCalls}`),
+        ),
+        graph(
           'etcd API latency (p99)',
           's',
           'Excludes streams, which stay open until the client closes them.',
@@ -372,6 +381,56 @@ export const membersDashboard: Dashboard = {
           'Slow watchers have fallen behind and are served from history.',
           query(`open ${MEMBER}`, series('quorate_watchers')),
           query(`slow ${MEMBER}`, series('quorate_slow_watchers')),
+        ),
+      ],
+    },
+    {
+      title: 'Saturation',
+      panels: [
+        graph(
+          'Memory budget',
+          'bytes',
+          'Memory that clients hold. Run quorate top to see which clients.',
+          query(`{{use}} ${MEMBER}`, series('quorate_memory_budget_used_bytes')),
+          query(`budget ${MEMBER}`, series('quorate_memory_budget_bytes')),
+        ),
+        graph(
+          'Queued requests',
+          'none',
+          'Requests that wait for memory or for their turn.',
+          query(`{{queue}} ${MEMBER}`, series('quorate_queued_requests')),
+        ),
+        graph(
+          'Load shedding',
+          'ops',
+          'Requests refused for lack of memory, and connections closed at the connection limit.',
+          query(`requests ${MEMBER}`, rate('quorate_memory_budget_refusals_total')),
+          query(`connections ${MEMBER}`, rate('quorate_client_connections_evicted_total')),
+        ),
+        graph(
+          'Connections and file descriptors',
+          'percentunit',
+          'Fraction of each limit that is in use.',
+          query(
+            `connections ${MEMBER}`,
+            `${series('quorate_client_connections')} / ${series('quorate_client_connections_limit')}`,
+          ),
+          query(`file descriptors ${MEMBER}`, `${series('process_open_fds')} / ${series('process_max_fds')}`),
+        ),
+        graph(
+          'RocksDB pending compaction',
+          'bytes',
+          'Steady growth means that the disk cannot keep up with writes.',
+          query(MEMBER, series('quorate_rocksdb_pending_compaction_bytes')),
+        ),
+        graph(
+          'RocksDB backlog',
+          'none',
+          'RocksDB stalls writes when level 0 files or memtables accumulate.',
+          query(`level 0 files ${MEMBER}`, series('quorate_rocksdb_level0_files')),
+          query(`memtables ${MEMBER}`, series('quorate_rocksdb_unflushed_memtables')),
+          query(`write stall ${MEMBER}`, series('quorate_rocksdb_write_stall')),
+          query(`errors ${MEMBER}`, series('quorate_rocksdb_background_errors')),
         ),
       ],
     },
@@ -391,6 +450,12 @@ export const membersDashboard: Dashboard = {
           'none',
           'Open file descriptors, including connections.',
           query(MEMBER, series('process_open_fds')),
+        ),
+        graph(
+          'Clock skew',
+          's',
+          'Largest difference between the clock of a member and those of its peers.',
+          query(MEMBER, `max by (${MEMBER_LABEL}) (abs(${series('quorate_peer_clock_skew_seconds')}))`),
         ),
         graph(
           'Certificates',

@@ -1,5 +1,6 @@
 /** The dependencies of the route handlers: the member, limits, metrics and admission control. */
 import type { ApiStatus, ApiVersion } from '../../client/types.ts';
+import type { LoadSampler } from '../diagnostics/load-sampler.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
@@ -29,6 +30,8 @@ export type HttpApiOptions = {
   readonly tokens: Tokens;
   readonly limits: ApiLimits;
   readonly logger: ApiLogger;
+  /** Records the actions of administrators. */
+  readonly audit: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   readonly version: ApiVersion;
   readonly drain: Drain;
   /** Size and free space of the file system that holds the data directory, or null if unavailable. */
@@ -44,4 +47,5 @@ export type ApiContext = HttpApiOptions & {
   readonly streams: OpenStreams;
   readonly clusterView: ClusterView;
   readonly memberEvents: MemberEvents;
+  readonly loadSampler: LoadSampler;
 };

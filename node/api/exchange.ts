@@ -61,13 +61,17 @@ export class Exchange {
 
   /** The member, restricted to the caller's permissions. */
   get member(): Member {
-    this.#member ??= new AuthorizedMember(this.api.member, {
-      token: () => bearerToken(this.request.headers.authorization) ?? undefined,
-      certificateName: () => certificateNameOf(clientConnectionOf(this.request)),
-      nowMs: Date.now,
-      tokens: this.api.tokens,
-      areRequired: this.api.requiresAuth === true,
-    });
+    this.#member ??= new AuthorizedMember(
+      this.api.member,
+      {
+        token: () => bearerToken(this.request.headers.authorization) ?? undefined,
+        certificateName: () => certificateNameOf(clientConnectionOf(this.request)),
+        nowMs: Date.now,
+        tokens: this.api.tokens,
+        areRequired: this.api.requiresAuth === true,
+      },
+      this.clientRequest,
+    );
     return this.#member;
   }
 

@@ -1,6 +1,7 @@
 /** The HTTP API of a member: Express with the routes of routes.ts, plus a fast path for single keys. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
+import { LoadSampler } from '../diagnostics/load-sampler.ts';
 import { assertAdmin, bearerToken, hasAdminToken } from './admin-auth.ts';
 import { ClusterView } from './cluster-view.ts';
 import type { ApiContext, HttpApiOptions } from './context.ts';
@@ -30,6 +31,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
     streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
     clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
     memberEvents: new MemberEvents(member),
+    loadSampler: new LoadSampler(member.admission),
   };
   const app = express();
   app.disable('x-powered-by');
@@ -94,7 +96,7 @@ async function serve(
     if (route.access === 'Administrator') await assertAdministrator(exchange);
     else if (route.access === 'Open' && method === 'GET') await recognizeAdministrator(exchange);
     authorize?.(exchange, route);
-    if (route.access !== 'Probe') exchange.admit();
+    if (route.access !== 'Probe' && !route.isDiagnostic) exchange.admit();
     await handler(exchange, parameters);
   } catch (error) {
     await exchange.failExplained(error);

@@ -12,6 +12,7 @@ import {
   stopTogether,
   transferLeader,
 } from './cluster.ts';
+import { disconnectClient, profile, top } from './diagnostics.ts';
 import { events } from './events.ts';
 import type { Exchange } from './exchange.ts';
 import { changeReplication, follow, followed, replay } from './follow.ts';
@@ -43,6 +44,8 @@ export type Route = {
    * - `Probe`: like `Open`, and exempt from the request limit so that an overloaded member can still be monitored.
    */
   readonly access: 'Open' | 'Administrator' | 'Probe';
+  /** Exempts an administrative route from the limits, so that it works on an overloaded member. */
+  readonly isDiagnostic?: true;
 };
 
 /** All routes except `/v1/kv/KEY`, which `serveKeyInPath` handles. */
@@ -73,6 +76,8 @@ export const routes: readonly Route[] = [
   { path: '/v1/join', methods: { POST: join }, access: 'Administrator' },
   { path: '/v1/recover', methods: { POST: recover }, access: 'Administrator' },
   { path: '/v1/stop-together', methods: { POST: stopTogether }, access: 'Administrator' },
+  { path: '/v1/top', methods: { GET: top, DELETE: disconnectClient }, access: 'Administrator', isDiagnostic: true },
+  { path: '/v1/profile', methods: { POST: profile }, access: 'Administrator', isDiagnostic: true },
 
   { path: '/v1/status', methods: { GET: status }, access: 'Probe' },
   { path: '/v1/events', methods: { GET: events }, access: 'Open' },

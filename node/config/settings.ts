@@ -310,6 +310,14 @@ const shape = {
     placeholder: 'LEVEL',
     help: 'Minimum log level. Logs are written to standard error as JSON.',
   }),
+  slowRequestMs: always(durationMs('0s', '24h'), 'Operation', 'warning-unary-request-duration', '300ms', {
+    placeholder: 'TIME',
+    help: 'Log requests that take at least this long, with their client and keys. 0s disables these lines.',
+  }),
+  slowApplyMs: always(durationMs('0s', '24h'), 'Operation', 'warning-apply-duration', '100ms', {
+    placeholder: 'TIME',
+    help: 'Log batches of Raft log entries that take at least this long to apply. 0s disables these lines.',
+  }),
   etcdMetrics: always(oneOf(['off', 'basic', 'extensive'] as const), 'Operation', 'etcd-metrics', 'off', {
     placeholder: 'LEVEL',
     help:

@@ -124,13 +124,17 @@ export class EtcdContext {
   /** The member, restricted to the caller's permissions. */
   memberOf(call: Call): AuthorizedMember {
     // Cache the wrapper for the whole call, because the caller's identity cannot change during a stream.
-    call.kept ??= new AuthorizedMember(this.member, {
-      token: () => call.token,
-      certificateName: () => call.certificateName,
-      nowMs: Date.now,
-      tokens: this.tokens,
-      areRequired: this.#requiresAuth,
-    });
+    call.kept ??= new AuthorizedMember(
+      this.member,
+      {
+        token: () => call.token,
+        certificateName: () => call.certificateName,
+        nowMs: Date.now,
+        tokens: this.tokens,
+        areRequired: this.#requiresAuth,
+      },
+      call.request,
+    );
     return call.kept as AuthorizedMember;
   }
 

@@ -4,9 +4,11 @@
  */
 import type { Counter, LabelValues } from 'prom-client';
 import type { ParkedReason } from '../../client/types.ts';
+import type { Admission } from '../admission/admission.ts';
 import type { MemberCounts } from '../server/member.ts';
 import type { MemberStatus, RunningStatus } from '../server/member-status.ts';
 import type { PrefixStatus } from '../server/writes/quota-guard.ts';
+import type { EngineBacklog } from '../store/engine.ts';
 import { textOfPrefix } from '../store/quotas/prefix-quotas.ts';
 import type { PeerState } from '../transport/types.ts';
 import type { Metrics } from './metrics.ts';
@@ -23,6 +25,8 @@ export type MetricSources = {
   peers(): readonly PeerState[];
   /** The member's activity counters; all zero while parked. */
   counts(): MemberCounts;
+  readonly admission: Admission;
+  engineBacklog(): Promise<EngineBacklog | null>;
 };
 
 const states: readonly MemberStatus['state'][] = ['Parked', 'Joining', 'Member'];
@@ -39,6 +43,8 @@ const roles: readonly RunningStatus['role'][] = ['Leader', 'Follower', 'Candidat
 export async function collect(metrics: Metrics, sources: MetricSources): Promise<MemberSample> {
   const [status, disk] = await Promise.all([sources.status(), sources.disk()]);
   collectStatus(metrics, status);
+  collectAdmission(metrics, sources.admission);
+  collectBacklog(metrics, await sources.engineBacklog());
   metrics.ready.set(sources.isReady() ? 1 : 0);
   metrics.diskFreeBytes.set(disk.freeBytes);
   metrics.diskSizeBytes.set(disk.sizeBytes);
@@ -87,6 +93,27 @@ function collectStatus(metrics: Metrics, status: MemberStatus): void {
   metrics.compactedRevision.set(running?.store?.compactedRevision ?? 0);
 }
 
+function collectAdmission(metrics: Metrics, admission: Admission): void {
+  const { clients, memory, smallReads, largeReads, writes, logins, snapshots } = admission;
+  metrics.memoryBudgetBytes.set(memory.limitBytes);
+  for (const [use, bytes] of Object.entries(memory.bytesByUse)) metrics.memoryUsedBytes.set({ use }, bytes);
+  setTotals(metrics.memoryRefusals, [[{}, memory.refusedCount]]);
+  const queues = { memory, small_reads: smallReads, large_reads: largeReads, writes, logins, snapshots };
+  for (const [queue, { waitingCount }] of Object.entries(queues)) metrics.queuedRequests.set({ queue }, waitingCount);
+  metrics.openRequests.set(admission.requests.size);
+  metrics.connections.set(clients.size);
+  metrics.connectionsLimit.set(clients.maxConnections);
+  setTotals(metrics.connectionsEvicted, [[{}, clients.evictedCount]]);
+}
+
+function collectBacklog(metrics: Metrics, backlog: EngineBacklog | null): void {
+  metrics.pendingCompactionBytes.set(backlog?.pendingCompactionBytes ?? 0);
+  metrics.levelZeroFiles.set(backlog?.levelZeroFiles ?? 0);
+  metrics.unflushedMemtables.set(backlog?.unflushedMemtables ?? 0);
+  metrics.writeStall.set(backlog?.isStallingWrites === true ? 1 : 0);
+  metrics.backgroundErrors.set(backlog?.backgroundErrors ?? 0);
+}
+
 function collectLimits(metrics: Metrics, limits: MemberCounts['limits']): void {
   const totalsBy = (total: 'puts' | 'refused') =>
     limits.map((one) => [{ prefix: textOfPrefix(one.limit.prefix) }, one[total]] as const);
@@ -123,6 +150,7 @@ function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: re
     [metrics.peerDroppedMessages, 'messagesDropped'],
   ] as const;
   metrics.peerConnected.reset();
+  metrics.peerClockSkewSeconds.reset();
   metrics.peerRoundTripSeconds.reset();
   for (const [counter, total] of totals) {
     setTotals(
@@ -134,6 +162,7 @@ function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: re
     const labels = { peer: String(peer.id) };
     metrics.peerConnected.set(labels, peer.isConnected ? 1 : 0);
     if (peer.roundTripMs !== null) metrics.peerRoundTripSeconds.set(labels, peer.roundTripMs / 1000);
+    if (peer.clockSkewMs !== null) metrics.peerClockSkewSeconds.set(labels, peer.clockSkewMs / 1000);
   }
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import type { MemberStatus } from '../server/member-status.ts';
 import { PRIMARY } from '../store/replication/state.ts';
 import type { MetricSources } from './collect.ts';
@@ -62,6 +63,14 @@ const status: MemberStatus = {
 const disk = async () => ({ freeBytes: 600, sizeBytes: 1000 });
 
 const leading: MetricSources = {
+  admission: testAdmission(),
+  engineBacklog: async () => ({
+    pendingCompactionBytes: 900,
+    levelZeroFiles: 21,
+    unflushedMemtables: 2,
+    isStallingWrites: true,
+    backgroundErrors: 3,
+  }),
   isReady: () => true,
   disk,
   certificates: () => [{ use: 'peer', notAfterMs: 1_800_000_000_000 }],
@@ -73,6 +82,7 @@ const leading: MetricSources = {
       hello: null,
       roundTripMs: 2,
       leastRoundTripMs: 2,
+      clockSkewMs: -1500,
       bytesSent: 1000,
       bytesReceived: 500,
       messagesSent: 10,
@@ -108,6 +118,8 @@ const leading: MetricSources = {
 };
 
 const parked: MetricSources = {
+  admission: testAdmission(),
+  engineBacklog: async () => null,
   isReady: () => false,
   disk,
   certificates: () => [],
@@ -243,7 +255,7 @@ function reportEverything(observer: ReturnType<typeof metricsObserver>): void {
   observer.logAppended(0.0002, 64, 20_000);
   observer.quorumReached(0.001);
   observer.replicated(0.001);
-  observer.batchApplied(0.0001, 64);
+  observer.batchApplied(0.0001, Array(64).fill({ index: 1, term: 1, isConfiguration: false, proposal: null }));
   observer.wroteOut(0.002);
   observer.proposalsCommitted(1);
   observer.proposalRefused('NoSpace');
@@ -328,4 +340,31 @@ test('etcd API calls are counted by method and code, and timed by method', async
   assertLine(text, 'quorate_grpc_requests_total{method="etcdserverpb.KV/Put",code="OK"} 2');
   assertLine(text, 'quorate_grpc_requests_total{method="etcdserverpb.KV/Put",code="Unavailable"} 1');
   assertLine(text, 'quorate_grpc_request_seconds_count{method="etcdserverpb.KV/Put"} 3');
+});
+
+test('saturation, the backlog of RocksDB and clock skew are exported', async () => {
+  const admission = testAdmission({ budgetBytes: 1000, maxConnections: 7 });
+  const client = testClient(admission);
+  admission.begin(client, '/Range').hold(300);
+  admission.memory.refuse();
+  admission.largeReads.tryAcquire(100);
+  admission.largeReads.enqueue(client, () => {});
+  const text = await scrape(createMetrics(false), { ...leading, admission });
+  for (const line of [
+    'memory_budget_bytes 1000',
+    'memory_budget_used_bytes{use="request"} 300',
+    'memory_budget_refusals_total 1',
+    'queued_requests{queue="large_reads"} 1',
+    'open_requests 1',
+    'client_connections 1',
+    'client_connections_limit 7',
+    'rocksdb_pending_compaction_bytes 900',
+    'rocksdb_level0_files 21',
+    'rocksdb_unflushed_memtables 2',
+    'rocksdb_write_stall 1',
+    'rocksdb_background_errors 3',
+    'peer_clock_skew_seconds{peer="2"} -1.5',
+  ]) {
+    assertLine(text, `quorate_${line}`);
+  }
 });

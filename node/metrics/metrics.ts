@@ -116,6 +116,11 @@ function declareMetrics(registry: Registry) {
       ['peer'],
     ),
     peerRoundTripSeconds: gauge('peer_round_trip_seconds', 'Smoothed round-trip time to the peer.', ['peer']),
+    peerClockSkewSeconds: gauge(
+      'peer_clock_skew_seconds',
+      'How far the clock of the peer is ahead of the clock of this member. Negative if it is behind.',
+      ['peer'],
+    ),
     peerSentBytes: counter('peer_sent_bytes_total', 'Bytes sent to the peer, including snapshots.', ['peer']),
     peerReceivedBytes: counter('peer_received_bytes_total', 'Bytes received from the peer, including snapshots.', [
       'peer',
@@ -140,6 +145,17 @@ function declareMetrics(registry: Registry) {
     snapshotReceiveSeconds: seconds('snapshot_receive_seconds', 'Time to receive and install one snapshot.'),
 
     storeSizeBytes: gauge('store_size_bytes', 'Approximate size of the store, on disk and in memory.'),
+    pendingCompactionBytes: gauge(
+      'rocksdb_pending_compaction_bytes',
+      'Estimated bytes that RocksDB has yet to compact.',
+    ),
+    levelZeroFiles: gauge('rocksdb_level0_files', 'Number of RocksDB files at level 0. Each one slows down reads.'),
+    unflushedMemtables: gauge('rocksdb_unflushed_memtables', 'Number of full memtables that RocksDB has yet to flush.'),
+    writeStall: gauge('rocksdb_write_stall', '1 while RocksDB delays or blocks writes because of its backlog.'),
+    backgroundErrors: gauge(
+      'rocksdb_background_errors',
+      'Number of failed flushes and compactions since RocksDB was opened.',
+    ),
     logSizeBytes: gauge('log_size_bytes', 'Size of the Raft log.'),
     logArchiveSizeBytes: gauge(
       'log_archive_size_bytes',
@@ -192,6 +208,32 @@ function declareMetrics(registry: Registry) {
       'certificate_not_after_seconds',
       'Expiry of the certificate in use, as a Unix timestamp.',
       ['use'],
+    ),
+
+    memoryBudgetBytes: gauge('memory_budget_bytes', 'Size of the memory budget that all clients of this member share.'),
+    memoryUsedBytes: gauge(
+      'memory_budget_used_bytes',
+      'Memory that clients hold. The use is request, response or watch. Reserves let the sum exceed the budget.',
+      ['use'],
+    ),
+    memoryRefusals: counter(
+      'memory_budget_refusals_total',
+      'Number of requests and responses that failed because the memory budget was spent.',
+    ),
+    queuedRequests: gauge(
+      'queued_requests',
+      'Number of waiting requests. The queue is memory, small_reads, large_reads, writes, logins or snapshots.',
+      ['queue'],
+    ),
+    openRequests: gauge('open_requests', 'Number of requests and streams in progress.'),
+    connections: gauge('client_connections', 'Number of open client connections.'),
+    connectionsLimit: gauge(
+      'client_connections_limit',
+      'Maximum number of client connections, derived from the limits on memory and open files.',
+    ),
+    connectionsEvicted: counter(
+      'client_connections_evicted_total',
+      'Number of client connections closed because of the connection limit.',
     ),
 
     httpRequests: counts('http_requests_total', 'Number of HTTP requests completed on the client port.', [

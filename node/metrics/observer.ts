@@ -24,7 +24,7 @@ export function metricsObserver(metrics: Metrics): MetricsObserver {
     replicated: (seconds) => metrics.replicateSeconds.observe(seconds),
     batchApplied: (seconds, entries) => {
       metrics.applySeconds.observe(seconds);
-      metrics.appliedEntries.inc(entries);
+      metrics.appliedEntries.inc(entries.length);
     },
     wroteOut: (seconds) => metrics.writeOutSeconds.observe(seconds),
     proposalsCommitted: (count) => metrics.proposalsCommitted.inc(count),

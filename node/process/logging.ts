@@ -1,6 +1,6 @@
 /**
  * Structured logging: one JSON line per named event. Event names are stable, because users search and alert on them. A
- * line never contains a user's keys or values.
+ * line never contains a user's values. Keys appear only in the fields `key` and `range_end`, which bug reports omit.
  */
 import { type DestinationStream, type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import type { Observer } from '../server/observer.ts';

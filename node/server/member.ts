@@ -10,6 +10,7 @@ import type { ClientRequest } from '../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
+import type { EngineBacklog } from '../store/engine.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
 import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
 import type { Lineage } from '../store/lineage.ts';
@@ -158,6 +159,12 @@ export class LocalMember implements Member {
       behindSourceMs: replica?.leadership.duties?.behindSourceMs ?? 0,
       limits: this.limits(),
     };
+  }
+
+  /** Null while no engine is open. A snapshot can replace the engine during the call. */
+  async engineBacklog(): Promise<EngineBacklog | null> {
+    const engine = this.replica === null ? null : this.#lifecycle.directory?.engine;
+    return engine?.backlog?.().catch(() => null) ?? null;
   }
 
   async status(): Promise<MemberStatus> {

@@ -1,12 +1,13 @@
 /** The events that a member reports. Metrics and logs are built on this interface, so the member depends on neither. */
 import type { RaftEvent, Refusal } from '../raft/types.ts';
+import type { CommittedEntry } from '../store/types.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 export type ProposalRefusal = Refusal | 'NoLeader' | 'NoSpace' | 'Overloaded' | 'Stopping';
 
 export type Observer = {
-  /** Logs one line with a stable event name. The fields must never include user keys or values. */
+  /** Logs one line with a stable event name. The fields never include values, and only the slow log has keys. */
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
   raftEvent(event: RaftEvent): void;
   /** The duration and size of one durable log write. */
@@ -15,7 +16,7 @@ export type Observer = {
   quorumReached(seconds: number): void;
   /** The time from sending entries to a peer until it acknowledged them. */
   replicated(seconds: number): void;
-  batchApplied(seconds: number, entries: number): void;
+  batchApplied(seconds: number, entries: readonly CommittedEntry[]): void;
   /** The duration of one write of the applied changes to RocksDB. */
   wroteOut(seconds: number): void;
   proposalsCommitted(count: number): void;

@@ -23,6 +23,21 @@ import { type EngineProcess, startEngineProcess } from './testing/engine-process
 
 engineConformance({ name: 'RocksDB', create: inThisProcess, createToCrash: inAnother, runs: 20, crashRuns: 4 });
 
+test('the backlog counts a flushed file', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
+  const engine = await openRocksDbEngine(directory);
+  t.after(() => engine.close().then(() => rm(directory, { recursive: true })));
+  await engine.write([{ kind: 'Put', key: Buffer.from('a'), value: Buffer.from('1') }]);
+  await engine.flush();
+  assert.deepEqual(await engine.backlog?.(), {
+    pendingCompactionBytes: 0,
+    levelZeroFiles: 1,
+    unflushedMemtables: 0,
+    isStallingWrites: false,
+    backgroundErrors: 0,
+  });
+});
+
 async function inThisProcess(): Promise<EngineHarness> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
   return {

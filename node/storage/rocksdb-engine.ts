@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
 import type {
   Engine,
+  EngineBacklog,
   EngineOperation,
   EngineReader,
   EngineSnapshot,
@@ -177,6 +178,17 @@ class RocksDbEngine extends RocksDbReader implements Engine {
 
   reclaim(options: ReclaimOptions): Promise<number> {
     return withDatabaseErrors(this.directory, reclaimSpace(this.db, this, options));
+  }
+
+  async backlog(): Promise<EngineBacklog> {
+    const read = async (name: string): Promise<number> => Number(await this.db.getProperty(`rocksdb.${name}`));
+    return {
+      pendingCompactionBytes: await read('estimate-pending-compaction-bytes'),
+      levelZeroFiles: await read('num-files-at-level0'),
+      unflushedMemtables: await read('num-immutable-mem-table'),
+      isStallingWrites: (await read('is-write-stopped')) > 0 || (await read('actual-delayed-write-rate')) > 0,
+      backgroundErrors: await read('background-errors'),
+    };
   }
 
   async sizeBytes(): Promise<number> {

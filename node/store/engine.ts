@@ -81,6 +81,16 @@ export type ReclaimOptions = {
   readonly shouldContinue: () => Promise<boolean>;
 };
 
+/** The background work that the engine has yet to do. */
+export type EngineBacklog = {
+  readonly pendingCompactionBytes: number;
+  readonly levelZeroFiles: number;
+  readonly unflushedMemtables: number;
+  /** Whether the engine delays or blocks writes until it has caught up. */
+  readonly isStallingWrites: boolean;
+  readonly backgroundErrors: number;
+};
+
 export interface Engine extends EngineReader {
   /**
    * Writes a batch atomically. Every read that starts after this resolves sees the batch, but it is durable only after
@@ -100,5 +110,7 @@ export interface Engine extends EngineReader {
   reclaim(options: ReclaimOptions): Promise<number>;
   /** The approximate size of the rows on disk and in memory. */
   sizeBytes(): Promise<number>;
+  /** Absent if the engine does no background work. */
+  backlog?(): Promise<EngineBacklog>;
   close(): Promise<void>;
 }

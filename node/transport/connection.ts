@@ -65,6 +65,7 @@ export class Connection {
   #isPinging = false;
   #pingSentAtMs: number | null = null;
   #roundTripMs: number | null = null;
+  #clockSkewMs: number | null = null;
   readonly #recentRoundTripsMs: number[] = [];
 
   /** Buffers frames. Call `flushSoon` after writing to it. */
@@ -101,6 +102,11 @@ export class Connection {
   /** The minimum recent round-trip time; null before the first pong. */
   get leastRoundTripMs(): number | null {
     return this.#recentRoundTripsMs.length === 0 ? null : Math.min(...this.#recentRoundTripsMs);
+  }
+
+  /** See `PeerState.clockSkewMs`. */
+  get clockSkewMs(): number | null {
+    return this.#clockSkewMs;
   }
 
   get queuedBytes(): number {
@@ -239,6 +245,8 @@ export class Connection {
     const reader = new BodyReader(ping);
     this.urgentWriter.begin(FrameType.Pong);
     this.urgentWriter.float(reader.float());
+    // Releases before 0.3.0 neither send nor read this field.
+    this.urgentWriter.float(this.#clock.wallMs());
     this.urgentWriter.end();
     this.flushSoon();
   }
@@ -246,10 +254,16 @@ export class Connection {
   #ponged(pong: Buffer): void {
     // Only the side that sends keepalive pings measures the round-trip time.
     if (!this.#isPinging) return;
-    const sentAtMs = new BodyReader(pong).float();
+    const reader = new BodyReader(pong);
+    const sentAtMs = reader.float();
     if (sentAtMs !== this.#pingSentAtMs) throw new ProtocolError('received a response to a ping that was not sent');
     this.#pingSentAtMs = null;
     const sampleMs = this.#clock.nowMs() - sentAtMs;
+    if (reader.remainingBytes > 0) {
+      // The peer read its clock at some point of the round trip. Count only the difference that no delay can explain.
+      const aheadMs = reader.float() - this.#clock.wallMs();
+      this.#clockSkewMs = aheadMs > 0 ? aheadMs : Math.min(0, aheadMs + sampleMs);
+    }
     this.#recentRoundTripsMs.push(sampleMs);
     if (this.#recentRoundTripsMs.length > ROUND_TRIPS_KEPT) this.#recentRoundTripsMs.shift();
     this.#roundTripMs =

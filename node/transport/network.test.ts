@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
-import { allLinked, call, callsFrom, linkAll, startMember } from './testing/members.ts';
+import { allLinked, call, callsFrom, linkAll, startMember, timing } from './testing/members.ts';
 
 test('frames arrive in the order in which they were sent, in both directions', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
@@ -74,4 +74,21 @@ test('a member that has moved is reached at its advertised address, and both add
   const entry = stays.logged.find(({ event }) => event === 'peer_address_differs');
   assert.deepEqual([entry?.fields['listed'], entry?.fields['says']], ['127.0.0.1:1', address]);
   assert.match(String(entry?.fields['remedy']), /member update 2 --peer-urls=http:\/\/127\.0\.0\.1:/);
+});
+
+test('clock skew is measured and logged on both sides', async (t) => {
+  const withClockAt = (wallMs: number) => ({
+    options: { keepAliveMs: 200, clock: { ...timing.clock, nowMs: () => 0, wallMs: () => wallMs } },
+  });
+  const members = [await startMember(t, 1, withClockAt(0)), await startMember(t, 2, withClockAt(600_000))];
+  await linkAll(members);
+  const lines = () => members.flatMap(({ logged }) => logged.filter(({ event }) => event === 'clock_skew'));
+  await until(() => lines().length >= 2);
+  assert.deepEqual(
+    lines().map(({ fields }) => fields),
+    [
+      { peer: 2, peer_ahead_ms: 600_000 },
+      { peer: 1, peer_ahead_ms: -600_000 },
+    ],
+  );
 });

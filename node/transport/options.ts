@@ -5,6 +5,8 @@ import type { ReloadingTls } from './tls.ts';
 /** A monotonic clock, with timers that do not keep the process alive. */
 export interface TransportClock {
   nowMs(): number;
+  /** The wall-clock time, which only serves to detect clock skew. */
+  wallMs(): number;
   after(delayMs: number, callback: () => void): { cancel(): void };
 }
 

@@ -1,4 +1,5 @@
 /** The link to one peer: the outgoing stream, the incoming stream, and their traffic counters. */
+import { RateLimitedLog } from '../server/rate-limited-log.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { readFrame, writeFrame } from './frames.ts';
 import type { Arrival } from './messages.ts';
@@ -7,6 +8,9 @@ import { OutgoingStream } from './outgoing-stream.ts';
 import { PayloadSlab } from './payload-slab.ts';
 import type { Hello, NetworkEvents, Peer, PeerFrame, PeerState, RefusedHandshake } from './types.ts';
 
+/** The same threshold as etcd's. */
+const MAX_CLOCK_SKEW_MS = 1000;
+
 export class PeerLink {
   /** Whether the peer is in the member list. An unknown peer has a link only because it connected to this member. */
   isListed: boolean;
@@ -14,6 +18,7 @@ export class PeerLink {
   readonly #options: TcpNetworkOptions;
   readonly #own: Hello;
   readonly #events: NetworkEvents;
+  readonly #skewLog: RateLimitedLog;
   #peer: Peer;
   #outgoing: OutgoingStream;
   #incoming: Connection | null = null;
@@ -28,6 +33,7 @@ export class PeerLink {
     this.#events = events;
     this.#peer = peer;
     this.isListed = isListed;
+    this.#skewLog = new RateLimitedLog((line) => options.log.warn(line, 'clock_skew'), options.clock);
     this.#outgoing = this.#connect();
   }
 
@@ -107,6 +113,10 @@ export class PeerLink {
   tick(): void {
     this.#incoming?.tick();
     this.#outgoing.connection?.tick();
+    const skewMs = this.#outgoing.connection?.clockSkewMs ?? 0;
+    if (Math.abs(skewMs) > MAX_CLOCK_SKEW_MS) {
+      this.#skewLog.log('', () => ({ peer: this.#peer.id, peer_ahead_ms: Math.round(skewMs) }));
+    }
   }
 
   state(): PeerState {
@@ -117,6 +127,7 @@ export class PeerLink {
       hello: this.#hello,
       roundTripMs: connection?.roundTripMs ?? null,
       leastRoundTripMs: connection?.leastRoundTripMs ?? null,
+      clockSkewMs: connection?.clockSkewMs ?? null,
       bytesSent: this.traffic.bytesSent,
       bytesReceived: this.traffic.bytesReceived,
       messagesSent: this.#messagesSent,

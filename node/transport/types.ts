@@ -82,6 +82,8 @@ export type PeerState = {
   readonly roundTripMs: number | null;
   /** Minimum recent round-trip time, which estimates the latency without load. Null before the first sample. */
   readonly leastRoundTripMs: number | null;
+  /** How far the peer's wall clock is at least ahead; negative if it is behind. Null if the peer has not reported it. */
+  readonly clockSkewMs: number | null;
   readonly bytesSent: number;
   readonly bytesReceived: number;
   readonly messagesSent: number;

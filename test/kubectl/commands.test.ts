@@ -138,6 +138,14 @@ test('transfer-leader reaches the member and prints its response', async () => {
   assert.match(stderr, /member 'nobody' not found; the members are 1 \(db-0\)/);
 });
 
+test('top and profile reach the member through the API server', async () => {
+  const top = await kubectl('top', 'db', '--seconds=1');
+  assert.match(top.stdout, /^db-0: \d+ connections?, .*\n\n +HOST .*\n +127\.0\.0\.1 /, top.stderr);
+  const file = join(one.directory, 'db.cpuprofile');
+  const profile = await kubectl('profile', '--seconds=1', `--file=${file}`);
+  assert.equal(profile.stdout, `saved a CPU profile of db-0 to ${file}\n`, profile.stderr);
+});
+
 test('drill does nothing if a fault would cause an outage', async () => {
   const { code, stdout, stderr } = await kubectl('drill', 'db');
   assert.deepEqual([code, stdout], [1, '']);

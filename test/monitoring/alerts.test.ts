@@ -36,8 +36,8 @@ describe('fires only on its firing case', () => {
 test('every series of a scoped alert is scoped', () => {
   const scope = 'namespace="shop",quorate_dev_cluster="db"';
   for (const alert of memberAlerts) {
-    const metrics = alert.expr(scope).match(/\b(?:quorate_\w+|up)\{[^}]*\}/g) ?? [];
-    const all = alert.expr('').match(/\b(?:quorate_(?!dev_cluster)\w+|up\{)/g) ?? [];
+    const metrics = alert.expr(scope).match(/\b(?:(?:quorate|process|nodejs)_\w+|up)\{[^}]*\}/g) ?? [];
+    const all = alert.expr('').match(/\b(?:(?:quorate|process|nodejs)_(?!dev_cluster)\w+|up\{)/g) ?? [];
     assert.equal(metrics.length, all.length, alert.name);
     for (const metric of metrics) assert.ok(metric.includes(`{${scope}`), `${alert.name}: ${metric}`);
   }

@@ -16,10 +16,10 @@ const of = (pod: string, metric: string, more: Readonly<Record<string, string>> 
   `${metric}{${text({ ...CLUSTER, pod, ...more })}}`;
 const ofFirst = (metric: string, more: Readonly<Record<string, string>> = {}): string => of('db-0', metric, more);
 /** A histogram with `perMinute` observations per minute, all between `bound / 2` and `bound`. */
-const histogram = (metric: string, bound: number, perMinute: number): Readonly<Record<string, string>> => ({
-  [ofFirst(`${metric}_bucket`, { le: String(bound / 2) })]: '0x60',
-  [ofFirst(`${metric}_bucket`, { le: String(bound) })]: `0+${perMinute}x60`,
-  [ofFirst(`${metric}_bucket`, { le: '+Inf' })]: `0+${perMinute}x60`,
+const histogram = (metric: string, bound: number, perMinute: number, more = {}): Readonly<Record<string, string>> => ({
+  [ofFirst(`${metric}_bucket`, { ...more, le: String(bound / 2) })]: '0x60',
+  [ofFirst(`${metric}_bucket`, { ...more, le: String(bound) })]: `0+${perMinute}x60`,
+  [ofFirst(`${metric}_bucket`, { ...more, le: '+Inf' })]: `0+${perMinute}x60`,
 });
 
 export const memberAlertCases: readonly AlertCase[] = [
@@ -224,5 +224,84 @@ export const memberAlertCases: readonly AlertCase[] = [
     firing: { [ofFirst('quorate_certificate_not_after_seconds', { use: 'peer' })]: `${HOUR}x90` },
     quiet: { [ofFirst('quorate_certificate_not_after_seconds', { use: 'peer' })]: `${2 * HOUR}x90` },
     labels: { ...MEMBER, use: 'peer' },
+  },
+  {
+    alert: 'QuorateGrpcRequestsFailing',
+    atMinutes: 20,
+    firing: {
+      [ofFirst('quorate_grpc_requests_total', { method: 'etcdserverpb.KV/Range', code: 'OK' })]: '0+94x30',
+      [ofFirst('quorate_grpc_requests_total', { method: 'etcdserverpb.KV/Range', code: 'Unavailable' })]: '0+6x30',
+    },
+    quiet: {
+      [ofFirst('quorate_grpc_requests_total', { method: 'etcdserverpb.KV/Range', code: 'OK' })]: '0+46x30',
+      [ofFirst('quorate_grpc_requests_total', { method: 'etcdserverpb.KV/Range', code: 'OutOfRange' })]: '0+50x30',
+      [ofFirst('quorate_grpc_requests_total', { method: 'etcdserverpb.KV/Range', code: 'Unavailable' })]: '0+4x30',
+      [ofFirst('quorate_grpc_requests_total', { method: 'v3lockpb.Lock/Lock', code: 'DeadlineExceeded' })]: '0+50x30',
+    },
+    labels: MEMBER,
+  },
+  {
+    alert: 'QuorateGrpcRequestsSlow',
+    atMinutes: 20,
+    firing: { ...histogram('quorate_grpc_request_seconds', 1, 60, { method: 'etcdserverpb.KV/Range' }) },
+    quiet: {
+      ...histogram('quorate_grpc_request_seconds', 0.5, 60, { method: 'etcdserverpb.KV/Range' }),
+      ...histogram('quorate_grpc_request_seconds', 1, 60, { method: 'v3lockpb.Lock/Lock' }),
+    },
+    labels: MEMBER,
+  },
+  {
+    alert: 'QuorateMemoryBudgetSpent',
+    atMinutes: 20,
+    firing: {
+      [ofFirst('quorate_memory_budget_refusals_total')]: '0+1x10 10x20',
+      [ofFirst('quorate_queued_requests', { queue: 'memory' })]: '0x9 2x20',
+    },
+    quiet: {
+      [ofFirst('quorate_memory_budget_refusals_total')]: '0x9 500x20',
+      [ofFirst('quorate_queued_requests', { queue: 'large_reads' })]: '9x30',
+    },
+    labels: MEMBER,
+  },
+  {
+    alert: 'QuorateEventLoopLagging',
+    atMinutes: 20,
+    firing: { [ofFirst('nodejs_eventloop_lag_p99_seconds')]: '0.3x30' },
+    quiet: {
+      [ofFirst('nodejs_eventloop_lag_p99_seconds')]: '0.15x30',
+      'nodejs_eventloop_lag_p99_seconds{pod="web"}': '5x30',
+    },
+    labels: MEMBER,
+  },
+  {
+    alert: 'QuorateConnectionsNearLimit',
+    atMinutes: 20,
+    firing: {
+      [ofFirst('quorate_client_connections')]: '81x15 0x15',
+      [ofFirst('quorate_client_connections_limit')]: '100x30',
+      [ofFirst('process_open_fds')]: '0x14 810x15',
+      [ofFirst('process_max_fds')]: '1000x30',
+    },
+    quiet: {
+      [ofFirst('quorate_client_connections')]: '79x30',
+      [ofFirst('quorate_client_connections_limit')]: '100x30',
+      [ofFirst('process_open_fds')]: '790x30',
+      [ofFirst('process_max_fds')]: '1000x30',
+    },
+    labels: MEMBER,
+  },
+  {
+    alert: 'QuorateRocksDbBacklog',
+    atMinutes: 20,
+    firing: { [ofFirst('quorate_rocksdb_write_stall')]: '1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0' },
+    quiet: { [ofFirst('quorate_rocksdb_write_stall')]: '0x9 1 1 0x20' },
+    labels: MEMBER,
+  },
+  {
+    alert: 'QuorateClockSkew',
+    atMinutes: 20,
+    firing: { [ofFirst('quorate_peer_clock_skew_seconds', { peer: '2' })]: '-2x30' },
+    quiet: { [ofFirst('quorate_peer_clock_skew_seconds', { peer: '2' })]: '0.9x30' },
+    labels: CLUSTER,
   },
 ];

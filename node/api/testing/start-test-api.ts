@@ -51,6 +51,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
     tokens: new SimpleTokens(),
     limits: { ...defaultApiLimits, ...limits },
     logger: { error: (fields, event) => void logged.push({ fields: fields as Record<string, unknown>, event }) },
+    audit: (event, fields) => void logged.push({ fields, event }),
     drain: new Drain(),
     disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
     version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },

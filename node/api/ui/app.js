@@ -1,9 +1,10 @@
-/** The console's entry point: a keys tab, and a cluster tab with the live status of all members. */
+/** The console's entry point: tabs for the keys, the live status of all members, and this member's load. */
 import { Connection } from './connection.js';
 import { byId } from './dom.js';
 import { EventList } from './event-list.js';
 import { KeyList } from './key-list.js';
-import { clusterHash } from './location.js';
+import { Load } from './load.js';
+import { clusterHash, loadHash } from './location.js';
 import { Logs } from './logs.js';
 import { forget } from './members.js';
 import { Ring } from './ring.js';
@@ -24,6 +25,7 @@ offerThemes();
 showTab();
 addEventListener('hashchange', showTab);
 new KeyList();
+new Load();
 new Connection({
   view: (next) => {
     events.addView(view, next);
@@ -45,11 +47,11 @@ function show(/** @type {import('./members.js').ClusterView} */ shown) {
 }
 
 function showTab() {
-  const isCluster = location.hash === clusterHash;
-  byId('keys-panel').hidden = isCluster;
-  byId('cluster-panel').hidden = !isCluster;
-  byId('keys-tab').setAttribute('aria-current', String(!isCluster));
-  byId('cluster-tab').setAttribute('aria-current', String(isCluster));
+  const current = [clusterHash, loadHash].includes(location.hash) ? location.hash.slice(1) : 'keys';
+  for (const tab of ['keys', 'cluster', 'load']) {
+    byId(`${tab}-panel`).hidden = tab !== current;
+    byId(`${tab}-tab`).setAttribute('aria-current', String(tab === current));
+  }
 }
 
 function refreshTiles() {

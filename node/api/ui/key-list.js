@@ -5,7 +5,7 @@ import { drawFolder, drawKey } from './key-row.js';
 import { keyText } from './key-text.js';
 import { Refusal, waitForChange } from './keys-api.js';
 import { listFolder, searchKeys } from './listing.js';
-import { clusterHash, folderAbove, hashOf, placeOf } from './location.js';
+import { clusterHash, folderAbove, hashOf, loadHash, placeOf } from './location.js';
 import { lineOf } from './locks.js';
 import { LogIn } from './login.js';
 import { count } from './text.js';
@@ -47,7 +47,7 @@ export class KeyList {
   /** Shows the location in the URL and keeps it updated until the user navigates away. */
   #open() {
     this.#left.abort();
-    if (location.hash === clusterHash) return;
+    if (location.hash === clusterHash || location.hash === loadHash) return;
     this.#left = new AbortController();
     this.#place = placeOf(location.hash);
     this.#prefix.value = this.#place.prefix;

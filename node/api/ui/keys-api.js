@@ -125,7 +125,7 @@ export class Refusal extends Error {
 
 /** @returns {Promise<Response>} */
 export async function call(/** @type {string} */ url, /** @type {RequestInit} */ init, mayLogIn = true) {
-  const headers = { .../** @type {Record<string, string>} */ (init.headers), ...userHeaders() };
+  const headers = { ...userHeaders(), .../** @type {Record<string, string>} */ (init.headers) };
   const response = await fetch(url, { cache: 'no-store', ...init, headers });
   if (response.ok) return response;
   const error = (await response.json().catch(() => null))?.error ?? {};

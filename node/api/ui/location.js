@@ -7,8 +7,9 @@
  * @property {string} from the first key of the page as base64, or empty on the first page
  */
 
-/** The URL hash of the cluster tab. All other hashes select the keys tab. */
+/** The URL hashes of the cluster and load tabs. All other hashes select the keys tab. */
 export const clusterHash = '#cluster';
+export const loadHash = '#load';
 
 /** @returns {KeysPlace} */
 export function placeOf(/** @type {string} */ hash) {

@@ -33,6 +33,7 @@ const peer: MemberSample['peers'][number] = {
   hello: null,
   roundTripMs: 3,
   leastRoundTripMs: 2,
+  clockSkewMs: null,
   bytesSent: 1000,
   bytesReceived: 500,
   messagesSent: 10,

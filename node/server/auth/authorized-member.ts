@@ -15,6 +15,7 @@ import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from
 import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
 import type { Lineage } from '../../store/lineage.ts';
+import { mainRangeOf } from '../../store/main-range.ts';
 import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
 import type { RevisionAt } from '../../store/reads/revision-at.ts';
@@ -67,6 +68,9 @@ export type Credentials = {
 export class AuthorizedMember implements Member {
   readonly #inner: Member;
   readonly #credentials: Credentials;
+  /** Receives the caller's name and keys, for diagnostics. */
+  readonly #request: ClientRequest;
+  #watchCount = 0;
   /**
    * The authenticated user of this call or stream. The name is cached, so that a stream continues after its token
    * expires.
@@ -74,7 +78,8 @@ export class AuthorizedMember implements Member {
   #userName: string | null = null;
   #isAdministrator = false;
 
-  constructor(inner: Member, credentials: Credentials) {
+  constructor(inner: Member, credentials: Credentials, request: ClientRequest) {
+    this.#request = request;
     this.#inner = inner;
     this.#credentials = credentials;
   }
@@ -143,6 +148,7 @@ export class AuthorizedMember implements Member {
   }
 
   propose(command: Command, options: WriteOptions): Promise<Result> {
+    this.#recordRange(mainRangeOf(command));
     const state = this.#inner.auth();
     if (state.isEnabled) return this.#proposeAuthorized(state, command, options);
     if (this.#awaitsAuth) return Promise.reject(authRequired());
@@ -174,15 +180,18 @@ export class AuthorizedMember implements Member {
   }
 
   async range(range: Range, options: ReadOptions): Promise<RangeResult> {
+    this.#recordRange(range);
     return this.#read(needsOf(range), () => this.#inner.range(range, options));
   }
 
   async read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed> {
+    this.#recordRange(mainRangeOf(txn));
     return this.#read(needsOf(txn), () => this.#inner.read(txn, options));
   }
 
   /** Read permission for a key includes seeing who wrote it. */
   async history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory> {
+    this.#recordRange(alone(key));
     return this.#read(toAll([alone(key)], 'Read'), () => this.#inner.history(key, page, options));
   }
 
@@ -205,6 +214,9 @@ export class AuthorizedMember implements Member {
   }
 
   async watch(options: WatchOptions): Promise<Watch> {
+    this.#recordRange(options);
+    // The traffic of a stream with several watches belongs to no single range.
+    if (++this.#watchCount > 1) this.#request.range = null;
     const needs = toAll([options], 'Read');
     this.#check(needs);
     const watch = await this.#inner.watch(options);
@@ -381,6 +393,16 @@ export class AuthorizedMember implements Member {
     return !state.isEnabled || isRoot(state, this.#nameIn(state, false));
   }
 
+  #recordRange(range: Keys | null): void {
+    this.#request.range ??= range;
+    if (!this.#inner.auth().isEnabled) this.#recordUser(this.#credentials.certificateName());
+  }
+
+  #recordUser(name: string | null): void {
+    this.#request.user = name;
+    this.#request.client.user = name;
+  }
+
   #nameIn(state: AuthState, concernsKeys: boolean): string {
     if (this.#userName !== null) {
       const present = state.users.some(({ name }) => name === this.#userName);
@@ -395,6 +417,7 @@ export class AuthorizedMember implements Member {
         : tokens.userOf(state, token, nowMs(), concernsKeys);
     if (!user) throw unauthenticated('authentication is enabled: send a token from POST /v3/auth/authenticate');
     this.#userName = user.name;
+    this.#recordUser(user.name);
     return user.name;
   }
 }

@@ -4,10 +4,13 @@
  */
 export class IdleTokens {
   readonly #ttlMs: number;
+  readonly #clockLeadMs: () => number;
   readonly #lastUsedMs = new Map<string, number>();
   #sweptMs = 0;
 
-  constructor(ttlMs: number) {
+  /** @param clockLeadMs returns how far this member's clock is ahead of the slowest member's */
+  constructor(ttlMs: number, clockLeadMs: () => number) {
+    this.#clockLeadMs = clockLeadMs;
     this.#ttlMs = ttlMs;
   }
 
@@ -15,7 +18,10 @@ export class IdleTokens {
   renew(user: string, issuedMs: number, nowMs: number): boolean {
     if (nowMs - this.#sweptMs >= this.#ttlMs) this.#sweep(nowMs);
     const id = `${issuedMs} ${user}`;
-    if (nowMs - (this.#lastUsedMs.get(id) ?? issuedMs) >= this.#ttlMs) return false;
+    const isIdle = nowMs - (this.#lastUsedMs.get(id) ?? issuedMs) >= this.#ttlMs;
+    // The member with the slowest clock may have just issued the token. Accepting it grants no additional access,
+    // because that member accepts it too.
+    if (isIdle && nowMs - this.#clockLeadMs() - issuedMs >= this.#ttlMs) return false;
     this.#lastUsedMs.set(id, Math.max(nowMs, issuedMs));
     return true;
   }

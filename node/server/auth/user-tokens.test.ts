@@ -59,3 +59,12 @@ test('with a TTL, a token expires on each member that has not seen it for that l
   assert.throws(() => idle.userOf(state, token, 6500), invalid);
   for (const nowMs of [8997, 8998, 20_000]) assert.throws(() => busy.userOf(state, token, nowMs), invalid);
 });
+
+test('a member whose clock is ahead accepts a token for as long as its issuer does', () => {
+  const leadMs = 600_000;
+  const ahead = new SimpleTokens(1000, () => leadMs);
+  const [fresh, stale] = [5001, 5000].map((nowMs) => new SimpleTokens(1000).issue(state, user, nowMs));
+  assert.equal(ahead.userOf(state, fresh!, 6000 + leadMs), user);
+  assert.throws(() => ahead.userOf(state, stale!, 6000 + leadMs), invalid);
+  assert.throws(() => ahead.userOf(state, fresh!, 7000 + leadMs), invalid);
+});

@@ -48,8 +48,8 @@ export class SimpleTokens implements Tokens {
   readonly #idle: IdleTokens | null;
 
   /** @param ttlMs how long a token may stay unused, or null for no limit */
-  constructor(ttlMs: number | null = null) {
-    this.#idle = ttlMs === null ? null : new IdleTokens(ttlMs);
+  constructor(ttlMs: number | null = null, clockLeadMs: () => number = () => 0) {
+    this.#idle = ttlMs === null ? null : new IdleTokens(ttlMs, clockLeadMs);
   }
 
   issue(state: AuthState, user: User, nowMs: number): string {

@@ -108,6 +108,11 @@ export class Peers {
     return this.#network.peers();
   }
 
+  /** How far this member's wall clock is ahead of the slowest clock among the connected members. */
+  clockLeadMs(): number {
+    return Math.max(0, ...this.states().map(({ clockSkewMs }) => -(clockSkewMs ?? 0)));
+  }
+
   clientUrlOf(id: MemberId): string | undefined {
     if (id === this.#self) return this.#selfUrl;
     return id === NO_MEMBER ? undefined : this.#network.peers().find((peer) => peer.id === id)?.hello?.clientUrl;

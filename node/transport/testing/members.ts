@@ -20,6 +20,7 @@ import type {
 
 const realClock: TransportClock = {
   nowMs: () => performance.now(),
+  wallMs: () => Date.now(),
   after: (delayMs, callback) => {
     const timer = setTimeout(callback, delayMs);
     return { cancel: () => clearTimeout(timer) };

@@ -103,6 +103,7 @@ export class Endpoint implements Network, StreamEnd {
       hello: this.#outgoing.get(id)?.to.hello ?? null,
       roundTripMs: this.#outgoing.has(id) ? leastDelayMs + mostDelayMs : null,
       leastRoundTripMs: this.#outgoing.has(id) ? 2 * leastDelayMs : null,
+      clockSkewMs: null,
       bytesSent: 0,
       bytesReceived: 0,
       messagesSent: 0,

@@ -1,0 +1,41 @@
+/** The options and behavior that `quorate profile` and `kubectl quorate profile` share. */
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import type { Command } from 'commander';
+import { createAtomically } from '../atomic-files.ts';
+import { inOneLine } from '../one-line.ts';
+import { printJson, printLines } from '../output.ts';
+import { UserError } from '../user-error.ts';
+import { parsePositive } from '../values.ts';
+import { callTarget, type Target, targetNamed } from './targets.ts';
+
+export type ProfileFlags = { readonly member?: string; readonly seconds: number; readonly file: string };
+
+/** @param firstTarget describes the member that is profiled by default */
+export function addProfileOptions(command: Command, program: string, firstTarget: string): Command {
+  return command
+    .option('--member <NAME>', `member to profile (default: ${firstTarget})`)
+    .option('--seconds <N>', 'how long to record, up to 60', parsePositive, 10)
+    .option('--file <FILE>', 'file to write', 'quorate.cpuprofile')
+    .addHelpText(
+      'after',
+      `
+Open the file in Chrome DevTools, Visual Studio Code or speedscope. It contains no keys or values.
+Requires administrator credentials.
+
+Examples:
+  ${program} profile
+  ${program} profile --member db-1 --seconds 30 --file db-1.cpuprofile`,
+    );
+}
+
+export async function runProfile(targets: readonly Target[], flags: ProfileFlags, isJson: boolean): Promise<void> {
+  const { member, seconds, file } = flags;
+  const target = member === undefined ? targets[0]! : targetNamed(targets, member);
+  if (existsSync(file)) throw new UserError(`${file} already exists: remove it, or choose another with --file`);
+  await createAtomically(file, async (unfinished) => {
+    await writeFile(unfinished, JSON.stringify(await callTarget(target, (client) => client.cpuProfile(seconds))));
+  });
+  if (isJson) printJson({ member: target.name, file });
+  else printLines([`saved a CPU profile of ${inOneLine(target.name)} to ${file}`]);
+}

@@ -1,0 +1,44 @@
+/** The members that a diagnostic command addresses. Each member knows only its own clients. */
+import type { Client } from '../../client/client.ts';
+import { QuorateError } from '../../client/errors.ts';
+import { UserError } from '../user-error.ts';
+
+export type Target = {
+  readonly name: string;
+  /** A client for this member alone, or the reason why the member is unreachable. */
+  readonly client: Client | QuorateError;
+};
+
+/** Finds the members at the client's endpoints, and the other members that they know. */
+export async function discoverTargets(client: Client, timeoutMs: number): Promise<Target[]> {
+  const given = await client.statuses({ timeoutMs });
+  const statuses = given.flatMap((one) => ('status' in one ? [one.status] : []));
+  const known = new Set([...client.endpoints, ...statuses.map(({ client_url }) => client_url)]);
+  const members = statuses.flatMap((status) => status.members ?? []);
+  const urls = new Set(members.flatMap(({ client_url: url }) => (url && !known.has(url) ? [url] : [])));
+  const others = await Promise.all([...urls].map((url) => client.at(url).statuses({ timeoutMs })));
+  return [...given, ...others.flat()].map((one) => {
+    if ('status' in one) return { name: one.status.name, client: client.at(one.endpoint) };
+    const name = members.find(({ client_url }) => client_url === one.endpoint)?.name ?? one.endpoint;
+    // `quorate etcd` accepts the admin token for diagnostics, but not for its status.
+    return { name, client: one.error.code === 'unreachable' ? one.error : client.at(one.endpoint) };
+  });
+}
+
+/** @throws UserError */
+export function targetNamed(targets: readonly Target[], member: string): Target {
+  const target = targets.find(({ name }) => name === member);
+  if (target !== undefined) return target;
+  throw new UserError(`there is no member '${member}': choose one of ${targets.map(({ name }) => name).join(', ')}`);
+}
+
+/** @throws QuorateError */
+export async function callTarget<T>({ name, client }: Target, call: (member: Client) => Promise<T>): Promise<T> {
+  if (client instanceof QuorateError) throw client;
+  try {
+    return await call(client);
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'not_found') throw error;
+    throw new QuorateError('not_found', `${name} does not support this command: upgrade it to Quorate 0.3.0 or later`);
+  }
+}

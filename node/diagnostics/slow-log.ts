@@ -1,0 +1,56 @@
+/** Logs slow requests and slow batches of log entries. These are the only log lines that contain keys. */
+import type { Admission } from '../admission/admission.ts';
+import type { Clock } from '../server/clock.ts';
+import type { Observer } from '../server/observer.ts';
+import { RateLimitedLog } from '../server/rate-limited-log.ts';
+import { mainRangeOf } from '../store/main-range.ts';
+import { describeRequest, isOpenEnded } from './describe-request.ts';
+import { displayRange, displayUser } from './display-text.ts';
+import { costOf } from './load-table.ts';
+
+const LINES_PER_MINUTE = 10;
+const EXPENSIVE_COST = 256;
+
+/** @param thresholdMs 0 disables the log */
+export function logSlowRequests(admission: Admission, thresholdMs: number, log: Observer['log']): void {
+  if (thresholdMs === 0) return;
+  const { clock } = admission;
+  const open = () => new RateLimitedLog((line) => log('warn', 'slow_request', line), clock, LINES_PER_MINUTE);
+  // One expensive request can delay thousands of cheap ones, which must not use up its allowance.
+  const [cheap, expensive] = [open(), open()];
+  admission.onRequestEnd((request) => {
+    const nowMs = clock.nowMs();
+    if (nowMs - request.startedMs < thresholdMs || isOpenEnded(request)) return;
+    const lines = costOf(request) < EXPENSIVE_COST ? cheap : expensive;
+    lines.log(`${request.client.host.address} ${request.method}`, () => ({
+      ...describeRequest(request, nowMs),
+      outcome: String(request.outcome),
+    }));
+  });
+}
+
+/** @param thresholdMs 0 disables the log */
+export function withSlowApplyLog(observer: Observer, thresholdMs: number, clock: Clock): Observer {
+  if (thresholdMs === 0) return observer;
+  const lines = new RateLimitedLog((line) => observer.log('warn', 'slow_apply', line), clock, LINES_PER_MINUTE);
+  return {
+    ...observer,
+    batchApplied: (seconds, entries) => {
+      observer.batchApplied(seconds, entries);
+      if (seconds * 1000 < thresholdMs) return;
+      // Entries are not timed individually. One that covers a range is the most likely cause.
+      const proposals = entries.flatMap(({ proposal }) => proposal ?? []);
+      const suspect = proposals.find(({ command }) => mainRangeOf(command)?.rangeEnd) ?? proposals[0];
+      lines.log(suspect?.command.kind ?? '', () => ({
+        duration_ms: Math.round(seconds * 1000),
+        first_index: entries[0]?.index,
+        entries: entries.length,
+        ...(suspect && {
+          command: suspect.command.kind,
+          user: displayUser(suspect.user ?? null),
+          ...displayRange(mainRangeOf(suspect.command)),
+        }),
+      }));
+    },
+  };
+}
