@@ -33,12 +33,12 @@ export function targetNamed(targets: readonly Target[], member: string): Target 
 }
 
 /** @throws QuorateError */
-export async function callTarget<T>({ name, client }: Target, call: (member: Client) => Promise<T>): Promise<T> {
+export async function callTarget<T>({ client }: Target, call: (member: Client) => Promise<T>): Promise<T> {
   if (client instanceof QuorateError) throw client;
   try {
     return await call(client);
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'not_found') throw error;
-    throw new QuorateError('not_found', `${name} does not support this command: upgrade it to Quorate 0.3.0 or later`);
+    throw new QuorateError('not_found', 'the member does not support this command: upgrade it to 0.3.0 or later');
   }
 }

@@ -51,9 +51,9 @@ export class LoadSample {
       const hostBytes = (held.get(host.address)?.memory_bytes ?? 0) + bytes;
       held.set(host.address, { connections: host.clients.size, memory_bytes: hostBytes });
       // A client that only holds memory or connections must appear too.
-      const cost = 1 + client.requestCount + bytes / 1024;
-      this.#hosts.add(host.address, 0, NO_WORK, cost);
-      this.#clients.add(client, 0, NO_WORK, cost);
+      const cost = client.requestCount + bytes / 1024;
+      this.#hosts.add(host.address, 0, NO_WORK, 1 + cost);
+      if (cost > 0) this.#clients.add(client, 0, NO_WORK, cost);
     }
     return {
       seconds: Math.round(clock.nowMs() - this.#startedMs) / 1000,
