@@ -34,7 +34,8 @@ export async function runProfile(targets: readonly Target[], flags: ProfileFlags
   const target = member === undefined ? targets[0]! : targetNamed(targets, member);
   if (existsSync(file)) throw new UserError(`${file} already exists: remove it, or choose another with --file`);
   await createAtomically(file, async (unfinished) => {
-    await writeFile(unfinished, JSON.stringify(await callTarget(target, (client) => client.cpuProfile(seconds))));
+    const profile = await callTarget(target, seconds, (client, options) => client.cpuProfile(seconds, options));
+    await writeFile(unfinished, JSON.stringify(profile));
   });
   if (isJson) printJson({ member: target.name, file });
   else printLines([`saved a CPU profile of ${inOneLine(target.name)} to ${file}`]);

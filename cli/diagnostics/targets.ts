@@ -7,7 +7,11 @@ export type Target = {
   readonly name: string;
   /** A client for this member alone, or the reason why the member is unreachable. */
   readonly client: Client | QuorateError;
+  /** The time that the member gets to respond, in addition to a measurement. */
+  readonly timeoutMs: number;
 };
+
+export type TargetCall<T> = (client: Client, options: { readonly timeoutMs: number }) => Promise<T>;
 
 /** Finds the members at the client's endpoints, and the other members that they know. */
 export async function discoverTargets(client: Client, timeoutMs: number): Promise<Target[]> {
@@ -18,10 +22,10 @@ export async function discoverTargets(client: Client, timeoutMs: number): Promis
   const urls = new Set(members.flatMap(({ client_url: url }) => (url && !known.has(url) ? [url] : [])));
   const others = await Promise.all([...urls].map((url) => client.at(url).statuses({ timeoutMs })));
   return [...given, ...others.flat()].map((one) => {
-    if ('status' in one) return { name: one.status.name, client: client.at(one.endpoint) };
+    if ('status' in one) return { name: one.status.name, timeoutMs, client: client.at(one.endpoint) };
     const name = members.find(({ client_url }) => client_url === one.endpoint)?.name ?? one.endpoint;
     // `quorate etcd` accepts the admin token for diagnostics, but not for its status.
-    return { name, client: one.error.code === 'unreachable' ? one.error : client.at(one.endpoint) };
+    return { name, timeoutMs, client: one.error.code === 'unreachable' ? one.error : client.at(one.endpoint) };
   });
 }
 
@@ -33,10 +37,10 @@ export function targetNamed(targets: readonly Target[], member: string): Target 
 }
 
 /** @throws QuorateError */
-export async function callTarget<T>({ client }: Target, call: (member: Client) => Promise<T>): Promise<T> {
+export async function callTarget<T>({ client, timeoutMs }: Target, seconds: number, call: TargetCall<T>): Promise<T> {
   if (client instanceof QuorateError) throw client;
   try {
-    return await call(client);
+    return await call(client, { timeoutMs: seconds * 1000 + timeoutMs });
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'not_found') throw error;
     throw new QuorateError('not_found', 'the member does not support this command: upgrade it to 0.3.0 or later');

@@ -1,12 +1,11 @@
 /** The options and behavior that `quorate top` and `kubectl quorate top` share. */
 import { type Command, Option } from 'commander';
-import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
 import { UserError } from '../user-error.ts';
 import { parsePositive } from '../values.ts';
-import { callTarget, type Target, targetNamed } from './targets.ts';
+import { callTarget, type Target, type TargetCall, targetNamed } from './targets.ts';
 import { topLines } from './top-lines.ts';
 
 export type TopFlags = {
@@ -44,9 +43,14 @@ export async function runTop(all: readonly Target[], flags: TopFlags, isJson: bo
   const { member, seconds, limit, depth, disconnect: address } = flags;
   const targets = member === undefined ? all : [targetNamed(all, member)];
   if (address === undefined) {
-    return print(await callAll(targets, (client) => client.top({ seconds, limit, depth })), topLines, isJson);
+    const tops = await callAll(targets, seconds, (client, options) =>
+      client.top({ ...options, seconds, limit, depth }),
+    );
+    return print(tops, topLines, isJson);
   }
-  const outcomes = await callAll(targets, async (client) => ({ disconnected: await client.disconnectClient(address) }));
+  const outcomes = await callAll(targets, 0, async (client, options) => ({
+    disconnected: await client.disconnectClient(address, options),
+  }));
   if (outcomes.every((one) => 'answer' in one && one.answer.disconnected === 0)) {
     throw new UserError(`no client is connected from '${address}': use an address from the HOST or CLIENT column`);
   }
@@ -54,11 +58,11 @@ export async function runTop(all: readonly Target[], flags: TopFlags, isJson: bo
 }
 
 /** @throws QuorateError if all members fail */
-async function callAll<T>(targets: readonly Target[], call: (client: Client) => Promise<T>): Promise<Outcome<T>[]> {
+async function callAll<T>(targets: readonly Target[], seconds: number, call: TargetCall<T>): Promise<Outcome<T>[]> {
   const outcomes = await Promise.all(
     targets.map(async (target): Promise<Outcome<T>> => {
       try {
-        return { member: target.name, answer: await callTarget(target, call) };
+        return { member: target.name, answer: await callTarget(target, seconds, call) };
       } catch (error) {
         if (error instanceof QuorateError) return { member: target.name, error };
         throw error;

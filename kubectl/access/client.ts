@@ -11,7 +11,7 @@ import { openMembers } from './members.ts';
  * Timeout for one member. Connecting through the API server can take several seconds; after this, the next member is
  * tried.
  */
-const ATTEMPT_TIMEOUT_MS = 15_000;
+export const ATTEMPT_TIMEOUT_MS = 15_000;
 /** Timeout for a request, including all attempts. */
 const TIMEOUT_MS = 60_000;
 

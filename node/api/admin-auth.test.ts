@@ -33,16 +33,18 @@ const administrative = routes
   .filter(({ access }) => access === 'Administrator')
   .flatMap((route) => Object.keys(route.methods).map((method) => [method, route.path.replace(':id', '2')] as const));
 
-test('the administrative routes are those that change or copy the cluster', () => {
+test('the administrative routes are those that change, copy or inspect the cluster', () => {
   assert.deepEqual(administrative.map((call) => call.join(' ')).sort(), [
     'DELETE /v1/cluster/members/2',
     'DELETE /v1/limits',
+    'DELETE /v1/top',
     'GET /v1/cluster',
     'GET /v1/follow',
     'GET /v1/hash',
     'GET /v1/limits',
     'GET /v1/log',
     'GET /v1/snapshot',
+    'GET /v1/top',
     'POST /v1/bootstrap',
     'POST /v1/cluster/members',
     'POST /v1/cluster/members/2/promote',
@@ -50,6 +52,7 @@ test('the administrative routes are those that change or copy the cluster', () =
     'POST /v1/compact',
     'POST /v1/follow',
     'POST /v1/join',
+    'POST /v1/profile',
     'POST /v1/recover',
     'POST /v1/replay',
     'POST /v1/replication',
@@ -64,7 +67,11 @@ for (const [method, call] of administrative) {
     const adminAuth = { tokenFile: tokenFile(t, 'right\n'), certificateNames: null };
     const { request, member } = await startTestApi(t, { adminAuth });
     const send = (headers: Record<string, string>) =>
-      request(call, { method, headers, ...(method === 'GET' ? {} : { body: '{}' }) });
+      request(call === '/v1/profile' ? `${call}?seconds=1` : call, {
+        method,
+        headers,
+        ...(method === 'GET' ? {} : { body: '{}' }),
+      });
     for (const headers of [{}, bearer('wrong'), { authorization: 'Basic right' }, bearer('')] as Record<
       string,
       string

@@ -45,6 +45,10 @@ const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> =
   'quorate rewind': () => ['1', '--to=1', '--yes'],
   'quorate snapshot status': ({ snapshot }) => [snapshot],
   'quorate snapshot restore': ({ snapshot, directory }) => [snapshot, `--data-dir=${directory}/data`],
+  'quorate top': () => ['--seconds=1'],
+  'quorate profile': ({ directory }) => ['--seconds=1', `--file=${directory}/profile`],
+  'kubectl quorate top': () => ['db', '--seconds=1'],
+  'kubectl quorate profile': ({ directory }) => ['db', '--seconds=1', `--file=${directory}/profile`],
   'kubectl quorate logs': () => ['db', '--follow'],
 };
 
