@@ -71,8 +71,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/auth/authorized-member.ts',
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
-      // All buffered responses on the client port share one budget.
-      'node/server/response-budget.ts',
       'node/server/backup-snapshot.ts',
       'node/store/',
       'node/utf8.ts',

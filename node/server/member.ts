@@ -46,7 +46,6 @@ import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
-import { ResponseBudget } from './response-budget.ts';
 import { buildReadiness, buildStatus, showWithUrls } from './status.ts';
 import { asRequestErrors, withRequestErrors } from './store-errors.ts';
 import type {
@@ -84,7 +83,6 @@ const NO_STORE: StoreStats = { keyCount: 0, leaseCount: 0, answerCount: 0, watch
 
 export class LocalMember implements Member {
   readonly admission: Admission;
-  readonly responseBudget: ResponseBudget;
   readonly #with: LifecycleDependencies;
   readonly #startedMs: number;
   readonly #conditions: Conditions;
@@ -107,10 +105,6 @@ export class LocalMember implements Member {
     this.#startedMs = dependencies.clock.nowMs();
     this.#leaseLimit = new LeaseLimit(dependencies.options.admission.budgetBytes);
     this.admission = new Admission(dependencies.options.admission, dependencies.clock);
-    this.responseBudget = new ResponseBudget(
-      () => dependencies.clock.nowMs(),
-      dependencies.options.admission.budgetBytes,
-    );
     const { backendQuotaBytes } = dependencies.options.limits;
     this.#backendQuota =
       backendQuotaBytes === null

@@ -31,7 +31,6 @@ import type {
   WatchOptions,
 } from '../store/types.ts';
 import type { MemberStatus, ShownMembership } from './member-status.ts';
-import type { ResponseBudget } from './response-budget.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 
 export type RequestOptions = {
@@ -99,8 +98,6 @@ export type InitialSnapshot = {
 
 export interface Member {
   readonly admission: Admission;
-  /** The budget for buffered responses. Code that sends a large response must register it here. */
-  readonly responseBudget: ResponseBudget;
   status(): Promise<MemberStatus>;
   readiness(): ApiReadiness;
   /** @throws RequestError while this member is joining or not participating in a cluster */

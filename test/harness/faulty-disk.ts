@@ -43,7 +43,7 @@ export class FaultyDisk {
     this.#life = life;
     const crashAt = this.operations + operations;
     const { promise: died, resolve } = Promise.withResolvers<'Died'>();
-    this.#disk.watcher = (moment, operation) => {
+    this.#disk.watcher = (moment) => {
       if (moment === 'After') return;
       if (this.operations >= crashAt) {
         life.kill();

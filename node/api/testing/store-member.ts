@@ -14,7 +14,6 @@ import {
   showMembership,
 } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
-import { ResponseBudget } from '../../server/response-budget.ts';
 import { asRequestErrors, withRequestErrors } from '../../server/store-errors.ts';
 import type { Member, MemberEvent, MemberPosition, WriteOptions } from '../../server/types.ts';
 import { type PrefixStatus, QuotaGuard } from '../../server/writes/quota-guard.ts';
@@ -44,7 +43,6 @@ export class StoreMember implements Member {
   /** How far the clock of `admission` is ahead. */
   nowMs = 0;
   readonly admission: Admission;
-  readonly responseBudget: ResponseBudget = new ResponseBudget(() => this.nowMs, 8_000_000);
   /** The calls received, with their arguments. */
   readonly calls: [string, unknown][] = [];
   /** Thrown by every call except status and readiness. */

@@ -39,7 +39,6 @@ import type {
 import { MappedWatch } from '../mapped-watch.ts';
 import type { MemberStatus } from '../member-status.ts';
 import { RequestError } from '../request-error.ts';
-import type { ResponseBudget } from '../response-budget.ts';
 import type {
   Member,
   MemberEvent,
@@ -86,10 +85,6 @@ export class AuthorizedMember implements Member {
 
   get admission(): Admission {
     return this.#inner.admission;
-  }
-
-  get responseBudget(): ResponseBudget {
-    return this.#inner.responseBudget;
   }
 
   /** The user's name, or null while authentication is disabled. @throws RequestError */
