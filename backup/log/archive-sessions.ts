@@ -61,8 +61,9 @@ export class ArchiveSessions {
   async run(): Promise<void> {
     const { client, destination, keys, signal } = this.#options;
     const cluster = new Catalog(destination, (await client.cluster({ signal })).cluster_id, keys);
-    let next = await this.#runOn(cluster, null);
-    while (next !== null) next = await this.#runOn(cluster, next);
+    const rejected = new Set<number>();
+    let next = await this.#runOn(cluster, null, rejected);
+    while (next !== null) next = await this.#runOn(cluster, next, rejected);
   }
 
   noteBackup({ timeline, index, taken_at }: BackupRecord): void {
@@ -74,9 +75,10 @@ export class ArchiveSessions {
 
   /**
    * @param number the timeline to resume; null for the live one
+   * @param rejected the timelines that a member was found not to continue
    * @returns the timeline to try instead; null when the session is over
    */
-  async #runOn(cluster: Catalog, number: number | null): Promise<number | null> {
+  async #runOn(cluster: Catalog, number: number | null, rejected: Set<number>): Promise<number | null> {
     const { client, signal, onMessage } = this.#options;
     this.#isOutdated = false;
     const timelines = await readTimelines(cluster);
@@ -89,7 +91,10 @@ export class ArchiveSessions {
       // The endpoints may have been taken over by another cluster since its ID was read.
       if (log.clusterId !== cluster.clusterId) break;
       const assigned = await this.#assign(timelines, log);
+      // A member that lags behind a fork matches both timelines.
+      if (rejected.has(assigned)) continue;
       if (assigned !== catalog.timeline) {
+        rejected.add(catalog.timeline);
         onMessage(
           `cluster ${cluster.clusterId} does not continue timeline ${catalog.timeline}, because it was rolled back or cloned: switching to timeline ${assigned}`,
         );
@@ -176,6 +181,6 @@ async function writerBefore({ timeline: { catalog, records }, spans, log }: Sess
   const state = [log.lineage, ...records.slice(-1).map(lineageOf)].find(({ index }) => index === log.after);
   const writer = state === undefined ? null : lastWriter(state);
   if (writer !== null) return writer;
-  const archived = await new ArchivedLog(catalog).newestThrough(log.after, spans);
+  const [archived] = await new ArchivedLog(catalog).newestThrough(log.after, spans);
   return archived?.entry.index === log.after ? archived.writer : null;
 }

@@ -23,7 +23,7 @@ const REMOVALS_AT_ONCE = 32;
 const NAME = /^(\d{16})-(\d{16})\.entries$/;
 
 /** An entry and its writer (node/store/lineage.ts), which is null if it is unknown. */
-type ArchivedEntry = { readonly entry: Entry; readonly writer: number | null };
+export type ArchivedEntry = { readonly entry: Entry; readonly writer: number | null };
 
 /** Consecutive entries, and the writer of the entry before them. */
 type Batch = { readonly entries: readonly Entry[]; readonly previousWriter: number | null };
@@ -93,12 +93,14 @@ export class ArchivedLog {
     }
   }
 
-  /** The last entry at or before an index; null if there is none, or if its object is unreadable. */
-  async newestThrough(index: number, spans?: readonly Span[]): Promise<ArchivedEntry | null> {
+  /** The last entry at or before an index, from each readable object that has it. A clone's copy can differ. */
+  async newestThrough(index: number, spans?: readonly Span[]): Promise<readonly ArchivedEntry[]> {
     const earlier = (spans ?? (await this.spans())).filter(({ first }) => first <= index);
     const found = Math.min(index, lastOf(earlier));
-    const span = earlier.find(({ last }) => last >= found);
-    return span === undefined ? null : this.#find(span, found);
+    const copies = await Promise.all(
+      earlier.filter(({ last }) => last >= found).map((span) => this.#find(span, found)),
+    );
+    return copies.filter((copy) => copy !== null);
   }
 
   /**

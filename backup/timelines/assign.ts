@@ -3,7 +3,7 @@ import type { Entry } from '../../node/raft/types.ts';
 import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { lineageOf } from '../catalog/record.ts';
-import { ArchivedLog, isSameEntry } from '../log/archived-log.ts';
+import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../log/archived-log.ts';
 import { readTimelines, startTimeline, type Timeline } from './timelines.ts';
 
 export type ClusterState = {
@@ -32,7 +32,9 @@ export function knownStates({ start, records }: Timeline): readonly Lineage[] {
 
 async function compareWithTimeline(timeline: Timeline, state: ClusterState): Promise<Continuity> {
   const verdicts = knownStates(timeline).map((known) => compareStates(state.lineage, known));
-  if (!verdicts.includes('Forked')) verdicts.push(await compareWithLog(new ArchivedLog(timeline.catalog), state));
+  if (verdicts.includes('Forked')) return 'Forked';
+  const copies = await new ArchivedLog(timeline.catalog).newestThrough(state.lineage.index);
+  for (const archived of copies) verdicts.push(await compareWithEntry(archived, state));
   if (verdicts.includes('Forked')) return 'Forked';
   return verdicts.includes('Continues') ? 'Continues' : 'Unknown';
 }
@@ -45,10 +47,10 @@ function compareStates(current: Lineage, known: Lineage): Continuity {
   return continuity(known, current.index, writer) === 'Continues' ? 'Continues' : 'Forked';
 }
 
-async function compareWithLog(archive: ArchivedLog, { lineage, entryAt }: ClusterState): Promise<Continuity> {
-  const archived = await archive.newestThrough(lineage.index);
-  if (archived === null) return 'Unknown';
-  const { entry, writer } = archived;
+async function compareWithEntry(
+  { entry, writer }: ArchivedEntry,
+  { lineage, entryAt }: ClusterState,
+): Promise<Continuity> {
   const verdict = continuity(lineage, entry.index, writer);
   if (verdict === 'Forked') return verdict;
   // Comparing the entry covers members that record no lineage, and processes that were restored with their memory.

@@ -69,13 +69,17 @@ export class Archive {
   async follow(cluster: Cluster): Promise<void> {
     const reported: TimelineStatus[] = [];
     let needsBackup = false;
+    let messages = 0;
     const sessions = new ArchiveSessions({
       client: cluster,
       destination: this.destination,
       keys: [],
       backoff: { until: (attempt) => attempt(), succeeded: () => {} },
       beginBackup: () => (needsBackup = true),
-      onMessage: this.#onMessage,
+      onMessage: (message) => {
+        assert.ok(++messages < 50, `the archiver never settles: ${message}`);
+        this.#onMessage(message);
+      },
       onTimeline: (status) => reported.push(status),
       signal: new AbortController().signal,
     });

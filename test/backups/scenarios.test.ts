@@ -88,3 +88,15 @@ test('undoing a rollback makes the first timeline live again', async () => {
     [1, 2, 1],
   );
 });
+
+test('a member that lags behind a fork does not keep the archiver from its timeline', async () => {
+  using archive = new Archive();
+  const { cluster, saved, lost } = await archived(archive);
+  await cluster.start(saved);
+  cluster.lagging = saved;
+  await archive.follow(cluster);
+  await cluster.start(lost);
+  cluster.lagging = saved;
+  await archive.follow(cluster);
+  await archive.checkLatest(cluster);
+});

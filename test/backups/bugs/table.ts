@@ -23,8 +23,8 @@ export const bugs: readonly Bug[] = [
   {
     name: 'ignore the archived log when they choose a timeline',
     file: 'backup/timelines/assign.ts',
-    find: 'if (archived === null) return',
-    replace: 'if (true) return',
+    find: 'archived of copies',
+    replace: 'archived of []',
     finds: /not the live one/,
     seeds: 300,
     lastFoundBy: 1,
