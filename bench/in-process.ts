@@ -119,6 +119,7 @@ const nobody: Network = {
   setPeers: () => {},
   send: () => {},
   sendSnapshot: () => Promise.reject(new Error('there are no peers')),
+  probe: () => {},
   peers: () => [],
   close: async () => {},
 };

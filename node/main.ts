@@ -23,7 +23,7 @@ import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
 import { withSlowApplyLog } from './diagnostics/slow-log.ts';
 import { ownerHint } from './file-owner-hint.ts';
-import { memberOptions } from './member-options.ts';
+import { memberOptions, RECONNECT } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
 import { openDirectory } from './open-data-directory.ts';
@@ -45,7 +45,6 @@ import { documentText } from './utf8.ts';
 
 const SEND_QUEUE_BYTES = 64 << 20;
 const MAX_FRAME_BYTES = 128 << 20;
-const RECONNECT = { minMs: 20, maxMs: 1000 };
 const HANDSHAKE_TIMEOUT_MS = 5000;
 const KEEP_ALIVE_MS = 1000;
 /** How long a Service may take to stop routing requests to a pod, on busy nodes. */
@@ -148,7 +147,13 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     if (peerBootstrapper !== undefined) {
       const { forceNewCluster } = await import('./bootstrap/force-new-cluster.ts');
       const open = () => openDirectory(dataDirectory, config.logArchiveBytes);
-      await forceNewCluster({ isSet: config.membership.forceNewCluster, path: dataDirectory, open, log: logger.log });
+      await forceNewCluster({
+        isSet: config.membership.forceNewCluster,
+        path: dataDirectory,
+        peerAddress: addresses.advertisePeer,
+        open,
+        log: logger.log,
+      });
     }
     member = await startMember({ config, addresses, directory: dataDirectory, logger, metrics, network, onFatal });
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Builds a member's options from the user's configuration. */
 
+import { hash } from 'node:crypto';
 import type { Addresses } from './addresses.ts';
 import { admissionLimits } from './admission/admission-limits.ts';
 import type { Config } from './config/config.ts';
@@ -18,6 +19,8 @@ const MIN_TICK_MS = 2;
  */
 const MAX_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
+/** The backoff between attempts to connect to a peer. */
+export const RECONNECT = { minMs: 20, maxMs: 400 } as const;
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
   const initialCluster = configuredInitialCluster(addresses);
@@ -41,8 +44,18 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
     },
     admission: admissionLimits(resources, config.clientTls !== null),
     autoCompaction: config.autoCompaction,
+    forks: forkOptions(addresses),
     scrubIntervalMs: config.scrubIntervalMs,
     stopTimeoutMs: config.stopTimeoutMs,
+  };
+}
+
+function forkOptions({ formation, advertisePeer }: Addresses): MemberOptions['forks'] {
+  // Only a member that bootstraps from its own flags can do so by accident. A development server has no peers.
+  const mayStartAtOnce = formation.kind === 'Wait' || advertisePeer.startsWith('localhost:');
+  return {
+    listenMs: mayStartAtOnce ? 0 : 1.5 * RECONNECT.maxMs,
+    tokenHash: hash('sha256', formation.kind === 'Peers' ? formation.token : ''),
   };
 }
 

@@ -200,6 +200,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/process/container-memory.ts',
       'node/main.ts',
       'node/bootstrap/restore-snapshot.ts',
+      'node/bootstrap/salvage/salvage.ts',
       'node/file-error-reason.ts',
       'node/file-owner-hint.ts',
       'node/time-of-day.ts',

@@ -99,6 +99,15 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     .option('--go-on', GO_ON)
     .option('--json', 'print JSON')
     .action(restore);
+  command
+    .command('salvage')
+    .description('Save the readable data of a stopped, damaged member as a snapshot, and list the losses.')
+    .argument('<FILE>', 'file to create, which must not exist')
+    .requiredOption('--data-dir <DIR>', "the member's data directory", parseDataDirectory)
+    .action(async (file: string, { dataDir }: { dataDir: string }) => {
+      const { salvageSnapshot } = await import('./snapshot-salvage.ts');
+      await salvageSnapshot(file, dataDir);
+    });
 }
 
 async function fetched(

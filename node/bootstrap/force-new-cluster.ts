@@ -4,12 +4,14 @@
  * The flag is often left in a unit file, where it would split the cluster at the next restart. A marker file therefore
  * makes it take effect only once. Starting without the flag deletes the marker.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigError } from '../config/parse-config.ts';
 import { EntryKind } from '../raft/types.ts';
+import { ancestryOf } from '../server/forks/ancestry.ts';
 import type { Observer } from '../server/observer.ts';
 import { newerOf } from '../server/state/state-at-start.ts';
 import { describeState } from '../server/stored-state.ts';
@@ -23,12 +25,13 @@ const MARKER = 'force-new-cluster.done';
 export type ForceNewClusterOptions = {
   readonly isSet: boolean;
   readonly path: string;
+  readonly peerAddress: string;
   readonly open: () => Promise<DataDirectory>;
   readonly log: Observer['log'];
 };
 
 /** @throws ConfigError if the cluster cannot be recovered from this member's data */
-export async function forceNewCluster({ isSet, path, open, log }: ForceNewClusterOptions): Promise<void> {
+export async function forceNewCluster({ isSet, path, peerAddress, open, log }: ForceNewClusterOptions): Promise<void> {
   const marker = join(path, MARKER);
   if (!isSet) return rm(marker, { force: true });
   if (existsSync(marker)) {
@@ -39,7 +42,7 @@ export async function forceNewCluster({ isSet, path, open, log }: ForceNewCluste
   let directory: DataDirectory | null = null;
   try {
     directory = await open();
-    await keepOnlySelf(directory, log);
+    await keepOnlySelf(directory, peerAddress, log);
   } catch (error) {
     if (!(error instanceof GrantConflict || error instanceof DataDamaged || error instanceof NewerFormat)) throw error;
     throw new ConfigError([`--force-new-cluster: ${error.message}`]);
@@ -50,7 +53,7 @@ export async function forceNewCluster({ isSet, path, open, log }: ForceNewCluste
   await writeRecordFile(systemDisk, path, MARKER, Buffer.alloc(0));
 }
 
-async function keepOnlySelf(directory: DataDirectory, log: Observer['log']): Promise<void> {
+async function keepOnlySelf(directory: DataDirectory, peerAddress: string, log: Observer['log']): Promise<void> {
   const { grant } = directory.identity;
   if (grant.kind === 'None') return;
   const id = grant.kind === 'Joiner' ? grant.record.memberId : grant.memberId;
@@ -60,11 +63,16 @@ async function keepOnlySelf(directory: DataDirectory, log: Observer['log']): Pro
     throw new GrantConflict('this member never finished joining, or was removed: choose another surviving member');
   }
   const { configuration, entries } = directory.restored;
-  const { members, configIndex } = newerOf(configuration?.membership ?? null, applied.membership)!;
+  const membership = newerOf(configuration?.membership ?? null, applied.membership)!;
+  const { members, configIndex } = membership;
   const tail = entries.filter(({ index }) => index > applied.index);
   const mayChange = tail.some(({ index, kind }) => kind === EntryKind.Configuration && index > configIndex);
   if (members.length === 1 && members[0]!.id === id && !mayChange) return;
-  const record = { clusterId: randomBytes(8).toString('hex'), nonce: randomBytes(8).toString('hex') };
+  const record = {
+    clusterId: randomBytes(8).toString('hex'),
+    nonce: randomBytes(8).toString('hex'),
+    ancestry: ancestryOf(directory.identity, membership, peerAddress, Date.now()),
+  };
   await directory.acceptRecovery(record, id, tail);
   log('warn', 'new_cluster_forced', {
     old_cluster_id: grant.record.clusterId,

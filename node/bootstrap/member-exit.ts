@@ -17,6 +17,11 @@ export function untilRemoved(member: LocalMember, log: Observer['log']): Promise
     const check = (): void => {
       const { phase } = member;
       if (phase.state !== 'Parked') return;
+      if (phase.isDurable) {
+        // A restart cannot repair damage, and the alert needs this member's metrics.
+        if (phase.reason !== 'Damaged') reject(new ConfigError([phase.message]));
+        return;
+      }
       switch (phase.reason) {
         case 'Removed':
           log('warn', 'member_removed', {

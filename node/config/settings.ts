@@ -245,7 +245,7 @@ const shape = {
   }),
   scrubIntervalMs: always(durationMs('1s', '3650d'), 'Disk', 'scrub-interval', '24h', {
     placeholder: 'TIME',
-    help: 'Interval between scrubs. A scrub reads all keys on all members in the background, and raises the CORRUPT alarm if they differ.',
+    help: 'Interval between scrubs. A scrub verifies the checksums of each member in the background, and raises the CORRUPT alarm if the members have different keys.',
   }),
 
   peerTlsCert: maybe(filePath, 'Security', 'peer-tls-cert', {

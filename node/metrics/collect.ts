@@ -61,6 +61,7 @@ export async function collect(metrics: Metrics, sources: MetricSources): Promise
   metrics.slowWatchers.set(counts.unsyncedWatcherCount);
   metrics.logArchiveSizeBytes.set(counts.logArchiveBytes);
   collectLimits(metrics, counts.limits);
+  collectScrubs(metrics, counts.scrubTimes);
   metrics.followBehindSeconds.set(counts.behindSourceMs / 1000);
   return { status, peers, counts };
 }
@@ -112,6 +113,14 @@ function collectBacklog(metrics: Metrics, backlog: EngineBacklog | null): void {
   metrics.unflushedMemtables.set(backlog?.unflushedMemtables ?? 0);
   metrics.writeStall.set(backlog?.isStallingWrites === true ? 1 : 0);
   metrics.backgroundErrors.set(backlog?.backgroundErrors ?? 0);
+}
+
+function collectScrubs(metrics: Metrics, times: MemberCounts['scrubTimes']): void {
+  const nowMs = Date.now();
+  for (const check of ['blocks', 'hashes'] as const) {
+    metrics.scrubLastSuccessSeconds.set({ check }, (times?.[check] ?? 0) / 1000);
+    metrics.scrubAgeSeconds.set({ check }, (nowMs - (times?.[check] ?? times?.startedMs ?? nowMs)) / 1000);
+  }
 }
 
 function collectLimits(metrics: Metrics, limits: MemberCounts['limits']): void {

@@ -161,6 +161,16 @@ function declareMetrics(registry: Registry) {
       'log_archive_size_bytes',
       'Size of the truncated log segments retained for readers of /v1/log.',
     ),
+    scrubLastSuccessSeconds: gauge(
+      'scrub_last_success_timestamp_seconds',
+      "Unix time at which a scrub last verified this member's checksums (blocks) or compared its keys with the other members (hashes). 0 before the first scrub.",
+      ['check'],
+    ),
+    scrubAgeSeconds: gauge(
+      'scrub_age_seconds',
+      'Time since each check of a scrub last finished, or since the schedule started. It normally stays near or below --scrub-interval.',
+      ['check'],
+    ),
     corruptMembers: gauge(
       'corrupt_members',
       'Number of active CORRUPT alarms applied by this member. The cluster rejects writes while any is active.',

@@ -1,16 +1,19 @@
 /** Handles the leader's messages on a follower or learner (paper figure 2, AppendEntries; section 7). */
+
 import { isBacklogged } from './apply-backlog.ts';
 import { recordLeaderCommit } from './commit-notice.ts';
 import { isMember } from './configuration.ts';
 import type { Core, FollowerState } from './core.ts';
+import { EntriesLost } from './invariant.ts';
 import { loseLeader } from './transitions.ts';
 import { type AppendRequest, type Heartbeat, type InstallSnapshot, type MemberId, NO_MEMBER } from './types.ts';
 
 export function handleAppendRequest(core: Core, request: AppendRequest): void {
   const { log } = core;
   const { from, previousIndex, previousTerm, entries } = request;
+  if (contradictsCommitted(core, request)) return;
   recordLeaderCommit(core, request.commit);
-  // Committed entries never change, so a stale message needs no comparison. Just report this log's commit index.
+  // Committed entries never change, so a stale message adds nothing. Just report this log's commit index.
   if (previousIndex < log.committed) {
     acknowledge(core, from, log.committed);
     return;
@@ -30,6 +33,25 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   log.commitTo(Math.min(request.commit, lastNew));
   if (isDeferred && core.state.role === 'Follower') deferAcknowledgement(core.state, lastNew);
   else acknowledge(core, from, lastNew);
+}
+
+/**
+ * Whether the request contradicts an entry that this member has committed. Such a request must not be acknowledged.
+ *
+ * @throws EntriesLost if the leader has committed its entry too, which means that disks were rolled back to different
+ * points in time. This member would otherwise serve keys that the cluster does not have.
+ */
+function contradictsCommitted({ log }: Core, { previousIndex, previousTerm, entries, commit }: AppendRequest): boolean {
+  if (previousIndex > log.committed) return false;
+  const index = Math.min(log.committed, previousIndex + entries.length);
+  const theirs = index === previousIndex ? previousTerm : entries[index - previousIndex - 1]!.term;
+  const own = log.termAt(index) ?? theirs;
+  if (own === theirs) return false;
+  if (index > commit) return true;
+  throw new EntriesLost(
+    `this member committed entry ${index} of term ${own}, but the leader committed one of term ${theirs}: ` +
+      'acknowledged entries were lost on other members',
+  );
 }
 
 export function sendDeferredAcknowledgement(core: Core, state: FollowerState): void {

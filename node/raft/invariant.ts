@@ -10,6 +10,9 @@ export class InvariantBroken extends Error {
   }
 }
 
+/** This member's log contradicts the leader's, because a disk has lost acknowledged entries. */
+export class EntriesLost extends InvariantBroken {}
+
 /** @param describe the error message, or a function that builds it only on failure, for checks on a hot path */
 export function assert(condition: boolean, describe: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantBroken(typeof describe === 'string' ? describe : describe());

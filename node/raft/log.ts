@@ -7,7 +7,7 @@
  * An accepted snapshot immediately resets the log to its index. Nothing is applied until the snapshot is installed.
  */
 import { entrySizeBytes, totalSizeBytes } from './entry-size.ts';
-import { assert } from './invariant.ts';
+import { assert, EntriesLost } from './invariant.ts';
 import { LogEntries } from './log-entries.ts';
 import {
   type AppendToken,
@@ -213,11 +213,11 @@ export class Log {
 
   commitTo(index: number): void {
     if (index <= this.#committed) return;
-    assert(
-      index <= this.lastIndex,
-      () =>
+    if (index > this.lastIndex) {
+      throw new EntriesLost(
         `commit index ${index} is beyond the last entry ${this.lastIndex}: acknowledged entries were lost on this member`,
-    );
+      );
+    }
     const configuration = this.#lastConfiguration(this.#committed, index);
     if (configuration !== 0) this.#lastCommittedConfiguration = configuration;
     this.#waitingBytes += this.sizeBytes(this.#committed, index);

@@ -3,6 +3,7 @@
  * those below. Events from the disk, the state machine and the network go up to the Raft loop, which drives all
  * components (raft-loop.ts).
  */
+
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';
 import type { ClusterId, DataDirectory } from '../storage/types.ts';
@@ -14,7 +15,9 @@ import type { Clock } from './clock.ts';
 import { raftOptions, storeOptions } from './core-options.ts';
 import { LogTruncator } from './disk/log-truncation.ts';
 import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';
+import { Scrubber } from './disk/scrubber.ts';
 import { SpaceGuard } from './disk/space-guard.ts';
+import { ForkGuard } from './forks/fork-guard.ts';
 import { KnownLeader } from './leader/known-leader.ts';
 import { Leadership } from './leader/leadership.ts';
 import type { Observer } from './observer.ts';
@@ -61,7 +64,12 @@ export type ComponentEvents = LogWriterEvents &
   };
 
 /** The components for the disk: the log, the applied state and the free space. */
-type DiskParts = { readonly log: LogWriter; readonly state: AppliedState; readonly space: SpaceGuard };
+type DiskParts = {
+  readonly log: LogWriter;
+  readonly state: AppliedState;
+  readonly space: SpaceGuard;
+  readonly scrubber: Scrubber;
+};
 
 /** The components for consensus and communication between members. */
 type AgreementParts = {
@@ -72,6 +80,7 @@ type AgreementParts = {
   readonly calls: Calls;
   readonly leader: KnownLeader;
   readonly snapshots: SnapshotExchange;
+  readonly forks: ForkGuard;
   readonly connections: Connections;
 };
 
@@ -125,12 +134,13 @@ function diskParts(
     lowBytes: options.limits.minFreeBytes,
     resumeBytes: options.limits.resumeFreeBytes,
   });
-  return { log, state, space };
+  const scrubber = new Scrubber({ directory, clock, observer, intervalMs: options.scrubIntervalMs });
+  return { log, state, space, scrubber };
 }
 
 function agreementParts(
   given: ComponentDependencies,
-  { log, state, space }: DiskParts,
+  { log, state, space, scrubber }: DiskParts,
   atStart: StateAtStart,
   loop: ComponentEvents,
 ): AgreementParts {
@@ -169,6 +179,10 @@ function agreementParts(
     ...callHandlers,
     hash: (request) => loop.hashes().own(request),
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
+    scrubFinished: async () => {
+      scrubber.finished('hashes');
+      return null;
+    },
     reportSpace: async (isLow, from) => {
       space.reported(from, isLow);
       return null;
@@ -187,7 +201,18 @@ function agreementParts(
     schedule,
     fatal,
   });
+  const forks = new ForkGuard({
+    self: id,
+    directory,
+    network,
+    raft,
+    clock,
+    options,
+    membership: () => state.membership,
+    fatal,
+  });
   const connections = new Connections({
+    forks,
     clusterId,
     self: id,
     incarnation: directory.identity.incarnation,
@@ -210,12 +235,12 @@ function agreementParts(
     },
     schedule,
   });
-  return { raft, truncator, timings, peers, calls, leader, snapshots, connections };
+  return { raft, truncator, timings, peers, calls, leader, snapshots, forks, connections };
 }
 
 function requestParts(
   given: ComponentDependencies,
-  { raft, state, space, peers, calls, leader }: DiskParts & AgreementParts,
+  { raft, state, space, peers, calls, leader, scrubber }: DiskParts & AgreementParts,
   loop: ComponentEvents,
 ): RequestParts {
   const { id, network, clock, random, options, observer } = given;
@@ -243,6 +268,17 @@ function requestParts(
     schedule,
   });
   const hashes = new StateHashes({ self: id, state, reads, calls, peers, clock, electionTimeoutMs });
-  const leadership = new Leadership({ raft, state, writes, peers, hashes, clock, observer, options, schedule });
+  const leadership = new Leadership({
+    raft,
+    state,
+    writes,
+    peers,
+    hashes,
+    scrubber,
+    clock,
+    observer,
+    options,
+    schedule,
+  });
   return { writes, reads, hashes, leadership };
 }

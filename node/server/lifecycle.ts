@@ -3,14 +3,26 @@
  * depend on the data directory, on peers that refuse this member's connections, and on grants. A grant is an accepted
  * request to bootstrap, join or recover, which is stored as a record in the data directory.
  */
+
 import type { ParkedReason } from '../../client/types.ts';
+import { EntriesLost } from '../raft/invariant.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
-import type { BootstrapRecord, DataDirectory, Identity, JoinRecord, RecoveryRecord } from '../storage/types.ts';
+import { clusterIdOf } from '../storage/grants.ts';
+import type {
+  BootstrapRecord,
+  DataDirectory,
+  Identity,
+  JoinRecord,
+  Parking,
+  RecoveryRecord,
+} from '../storage/types.ts';
 import { UnknownEntry } from '../store/errors.ts';
 import { Mutex } from '../store/mutex.ts';
 import type { Network } from '../transport/types.ts';
 import type { Clock } from './clock.ts';
+import { ancestryOf } from './forks/ancestry.ts';
+import { Superseded } from './forks/fork-guard.ts';
 import { FormatTooNew } from './format-guard.ts';
 import type { Observer } from './observer.ts';
 import type { MemberOptions } from './options.ts';
@@ -112,12 +124,17 @@ export class Lifecycle {
    * failure rejects.
    */
   async open(): Promise<void> {
+    let directory: DataDirectory | null = null;
     try {
-      this.#directory = await this.#with.openDirectory();
-      await this.#startFrom(this.#directory);
+      directory = await this.#with.openDirectory();
+      this.#directory = directory;
+      directory.onDamage((damage) => this.#fatal(damage));
+      await this.#startFrom(directory);
     } catch (error) {
       if (error instanceof DataDamaged || error instanceof NewerFormat) this.#identity = error.identity;
-      if (error instanceof DataDamaged) this.#become(parked('Damaged', error.message));
+      const cause = parkingCauseOf(error);
+      if (cause !== null && directory !== null) await this.#parkDurably(directory, cause);
+      else if (error instanceof DataDamaged) this.#become(parked('Damaged', error.message));
       else if (isTooNew(error)) this.#become(parked('NewerFormat', error.message));
       else throw error;
     }
@@ -162,13 +179,17 @@ export class Lifecycle {
       try {
         await replica.halt();
         const tail = replica.unappliedEntries();
-        await this.#grant(() => directory.acceptRecovery(record, replica.id, tail), true);
+        const { options, clock } = this.#with;
+        const ancestry = ancestryOf(directory.identity, replica.state.membership!, options.peerAddress, clock.wallMs());
+        await this.#grant(() => directory.acceptRecovery({ ...record, ancestry }, replica.id, tail), true);
       } catch (error) {
+        if (error instanceof DataDamaged) throw parkedError(parked('Damaged', error.message));
         // The replica is halted, and the disk may belong to the old or the new cluster. The next startup determines
         // which.
         this.#with.onFatal(error);
         throw error;
       }
+      if (this.#phase.state === 'Parked') throw parkedError(this.#phase);
     });
   }
 
@@ -190,6 +211,8 @@ export class Lifecycle {
         parked('Removed', 'this member was removed from its cluster: empty its data directory to join again'),
       );
     if (membership === null) return this.#become(parked('NoData', 'no data: waiting to bootstrap or join a cluster'));
+    const parking = await directory.parking.read();
+    if (parking?.clusterId === membership.clusterId) return this.#become(durablyParked(directory, parking));
     const { options, createNetwork, clock, random, observer } = this.#with;
     const replica = await Replica.start({
       ...membership,
@@ -304,8 +327,22 @@ export class Lifecycle {
   }
 
   #fatal(error: unknown): void {
-    if (!isTooNew(error)) return this.#with.onFatal(error);
-    this.#leave('NewerFormat', error.message);
+    if (isTooNew(error)) return this.#leave('NewerFormat', error.message);
+    const cause = parkingCauseOf(error);
+    if (cause === null) return this.#with.onFatal(error);
+    const { replica, directory } = this;
+    if (replica === null || directory === null) return;
+    // Stop before waiting for another transition or for the disk. Halting fails if damage prevents the last flush.
+    const halted = replica.halt().catch(() => {});
+    const recorded = this.#parkDurably(directory, cause);
+    void this.#transitions.run(() => Promise.all([halted, recorded]));
+  }
+
+  async #parkDurably(directory: DataDirectory, cause: ParkingCause): Promise<void> {
+    this.#become(durablyParked(directory, cause));
+    await directory.parking
+      .write({ ...cause, clusterId: clusterIdOf(directory.identity.grant) })
+      .catch((error: unknown) => this.#with.observer.log('error', 'parking_not_saved', { error: String(error) }));
   }
 
   #become(phase: Phase): void {
@@ -323,6 +360,23 @@ export class Lifecycle {
   #emit(event: MemberEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
+}
+
+type ParkingCause = Pick<Parking, 'reason' | 'message'>;
+
+/** Recognizes the errors that a restart would hide, but not repair. */
+function parkingCauseOf(error: unknown): ParkingCause | null {
+  if (error instanceof Superseded) return { reason: 'ForeignCluster', message: error.message };
+  if (error instanceof DataDamaged) return { reason: 'Damaged', message: error.message };
+  if (!(error instanceof EntriesLost)) return null;
+  const remedy = 'If a disk was rolled back, remove this member, give it an empty data directory and add it again';
+  return { reason: 'Damaged', message: `${error.message}. ${remedy}` };
+}
+
+function durablyParked({ parking }: DataDirectory, { reason, message }: ParkingCause): Phase {
+  const first = reason === 'Damaged' ? 'fix the cause' : 'stop the other cluster';
+  const override = `To use this data anyway, ${first}, delete ${parking.path} and restart this member`;
+  return { ...parked(reason, `${message}. ${override}`), isDurable: true };
 }
 
 function isTooNew(error: unknown): error is Error {

@@ -7,7 +7,7 @@
 import type { ApiReadiness } from '../../client/types.ts';
 import { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
-import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
+import type { BootstrapRecord, JoinRecord, RecoveryRecord, ScrubTimes, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
@@ -75,6 +75,7 @@ export type MemberCounts = StoreStats & {
   /** How far a standby cluster lags behind its source. Known only on the leader. */
   readonly behindSourceMs: number;
   readonly limits: readonly PrefixStatus[];
+  readonly scrubTimes?: ScrubTimes | undefined;
 };
 
 const REFERENCE_BYTES = 8;
@@ -152,6 +153,7 @@ export class LocalMember implements Member {
       logArchiveBytes: this.#lifecycle.directory?.log.archiveBytes ?? 0,
       behindSourceMs: replica?.leadership.duties?.behindSourceMs ?? 0,
       limits: this.limits(),
+      scrubTimes: replica?.scrubber.times ?? undefined,
     };
   }
 

@@ -57,7 +57,13 @@ export type MemberOptions = {
   };
   readonly admission: AdmissionLimits;
   readonly autoCompaction: CompactionPolicy;
-  /** The interval between comparisons of all keys on all members. */
+  readonly forks: {
+    /** How long a new single-member cluster waits for calls from an existing cluster (forks/fork-guard.ts). */
+    readonly listenMs: number;
+    /** The hash of `--initial-cluster-token`. Clusters with different tokens are unrelated. */
+    readonly tokenHash: string;
+  };
+  /** The interval between scrubs (disk/scrubber.ts). */
   readonly scrubIntervalMs: number;
   /** The time limit for a graceful shutdown. */
   readonly stopTimeoutMs: number;

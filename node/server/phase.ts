@@ -4,7 +4,13 @@ import { closed } from './closed-errors.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
 
-export type Parked = { readonly state: 'Parked'; readonly reason: ParkedReason; readonly message: string };
+export type Parked = {
+  readonly state: 'Parked';
+  readonly reason: ParkedReason;
+  readonly message: string;
+  /** Whether the data directory records this state, so that it lasts until an administrator acts. */
+  readonly isDurable?: true;
+};
 
 export type Phase =
   | Parked

@@ -225,6 +225,8 @@ export class RaftLoop implements ComponentEvents {
     if (space.isLow) this.#reportLowSpace();
     space.tick();
     truncator.tick();
+    this.components.scrubber.tick();
+    this.components.forks.tick();
     peers.tick(nowMs);
     state.runHousekeeping(space.isLow);
   }

@@ -28,6 +28,7 @@ export class Replica {
   readonly clusterId: ClusterId;
   readonly state: Components['state'];
   readonly space: Components['space'];
+  readonly scrubber: Components['scrubber'];
   readonly diskStall: Components['log']['stall'];
   readonly peers: Components['peers'];
   readonly leader: Components['leader'];
@@ -47,9 +48,15 @@ export class Replica {
     const store = directory.engine === null ? null : await Store.open(directory.engine, storeOptions(options));
     if (store !== null) assertFormatEnabled(store.format);
     const replica = new Replica(dependencies, store);
-    const { raft, connections, peers, state } = replica.#loop.components;
+    const { raft, connections, peers, state, forks, scrubber } = replica.#loop.components;
+    await scrubber.start();
     await connections.open(state.membership);
     peers.use(state.membership, peerHints);
+    const superseded = await forks.listen();
+    if (superseded !== null) {
+      await replica.halt();
+      throw superseded;
+    }
     if (state.membership?.voters.length === 1) raft.campaign('Single');
     replica.#loop.start();
     void replica.#catchUp();
@@ -71,6 +78,7 @@ export class Replica {
     const { components } = this.#loop;
     this.state = components.state;
     this.space = components.space;
+    this.scrubber = components.scrubber;
     this.diskStall = components.log.stall;
     this.peers = components.peers;
     this.leader = components.leader;
@@ -145,14 +153,15 @@ export class Replica {
   async #halt(): Promise<void> {
     const { state, log, snapshots, calls, connections } = this.#loop.components;
     this.#loop.stop();
+    const scrubberStopped = this.scrubber.stop();
     snapshots.stop();
     this.committedLog.stop();
     this.#rejectClients('Stopping');
     calls.close('Stopping');
     await connections.close();
-    const stateStopped = state.stop();
-    await log.stop();
-    await stateStopped;
+    // Damage can fail the state's last flush. The log must still finish before the directory is closed.
+    const outcomes = await Promise.allSettled([state.stop(), log.stop(), scrubberStopped]);
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   }
 
   #refused(reason: RefusedHandshake): void {

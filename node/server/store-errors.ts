@@ -1,4 +1,5 @@
 /** Converts store errors to request errors. */
+import { DataDamaged } from '../storage/errors.ts';
 import { StoreError } from '../store/errors.ts';
 import type { Failed } from '../store/types.ts';
 import { MappedWatch } from './mapped-watch.ts';
@@ -24,6 +25,8 @@ export function withRequestErrors(watch: Watch): Watch {
 }
 
 function translated(error: unknown): unknown {
+  if (error instanceof DataDamaged)
+    return new RequestError('parked', `this member is parked (Damaged): ${error.message}`);
   if (!(error instanceof StoreError)) return error;
   const detail = error.compactedRevision === null ? {} : { compacted_revision: error.compactedRevision };
   return new RequestError(error.code, error.message, detail);

@@ -49,10 +49,10 @@ export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHe
 }
 
 /**
- * For a quorum recovery: applies the unapplied entries of the old log. Membership changes among them are skipped,
- * because the new cluster always has one member.
+ * For a quorum recovery or a salvage: applies the unapplied entries of the old log. Membership changes are
+ * skipped, because the new cluster has its own members.
  */
-async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> {
+export async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> {
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // this store has no watches
   for (let from = 0; from < tail.length; ) {
     const batch = tail.slice(from, from + TAIL_BATCH_ENTRIES);

@@ -4,10 +4,13 @@
  *   identity        the member's identity, its grant, and the name of the current state (directory-record.ts)
  *   log/            the Raft log (log/)
  *   state-N/        the applied state; directories other than the current one are being built, sent or removed
+ *   parked          if present, why the member must not participate (local-record.ts)
+ *   scrubbed        when the last scrub finished
  *
  * The grant is the bootstrap, join or recovery record that the member has accepted. See crash-recovery.ts for how
  * startup recovers from a crash.
  */
+
 import { dirname, join } from 'node:path';
 import type { Entry, HardState } from '../raft/types.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
@@ -15,6 +18,7 @@ import { DamagedRecord } from '../store/errors.ts';
 import { Mutex } from '../store/mutex.ts';
 import { allRows } from './all-rows.ts';
 import { checkApplied, planStart } from './crash-recovery.ts';
+import { reportingDamage } from './damage-reporting.ts';
 import {
   DIRECTORY_FORMAT,
   type DirectoryRecord,
@@ -26,6 +30,7 @@ import type { Disk } from './disk.ts';
 import { DataDamaged, NewerFormat, SnapshotDamaged } from './errors.ts';
 import { clusterIdOf, grantBootstrap, grantJoin, grantRecovery } from './grants.ts';
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
+import { localRecord } from './local-record.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
 import { type FilesPlace, hasSpaceToPinFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
@@ -118,15 +123,8 @@ async function openRecorded(
   record: DirectoryRecord,
   found: { readonly stateDirectories: readonly string[]; readonly hasLog: boolean },
 ): Promise<DataDirectory> {
-  const { disk, directory, maxLogSegmentBytes = DEFAULT_SEGMENT_BYTES, maxLogArchiveBytes } = options;
-  const opened = await openLog({
-    disk,
-    directory: join(directory, LOG_DIRECTORY),
-    incarnation: record.identity.incarnation,
-    maxSegmentBytes: maxLogSegmentBytes,
-    maxArchiveBytes: maxLogArchiveBytes,
-    beganAfter: record.current?.position.index ?? 0,
-  });
+  const { directory } = options;
+  const opened = await openLogOf(options, record);
   const open = new OpenDataDirectory(options, record, opened, found.stateDirectories);
   try {
     const plan = planStart({ record, ...found, base: opened.restored.base });
@@ -137,6 +135,22 @@ async function openRecorded(
     await open.close();
     throw error;
   }
+}
+
+/** Opens only the log of a data directory. @throws DataDamaged */
+export function openLogOf(
+  options: Pick<DataDirectoryOptions, 'disk' | 'directory' | 'maxLogSegmentBytes' | 'maxLogArchiveBytes'>,
+  record: DirectoryRecord,
+): Promise<OpenedLog> {
+  const { disk, directory, maxLogSegmentBytes = DEFAULT_SEGMENT_BYTES, maxLogArchiveBytes } = options;
+  return openLog({
+    disk,
+    directory: join(directory, LOG_DIRECTORY),
+    incarnation: record.identity.incarnation,
+    maxSegmentBytes: maxLogSegmentBytes,
+    maxArchiveBytes: maxLogArchiveBytes,
+    beganAfter: record.current?.position.index ?? 0,
+  });
 }
 
 const LOG_DIRECTORY = 'log';
@@ -171,6 +185,9 @@ class OpenDataDirectory implements DataDirectory {
   readonly #states: StateDirectories;
   readonly #filesPlace: FilesPlace | null;
   readonly log: RaftLog;
+  readonly parking: DataDirectory['parking'];
+  readonly scrubTimes: DataDirectory['scrubTimes'];
+  #onDamage: (damage: Error) => void = () => {};
   #record: DirectoryRecord;
   #restored: RestoredLog | null;
   #engine: Engine | null = null;
@@ -193,6 +210,8 @@ class OpenDataDirectory implements DataDirectory {
     const { disk, engineFiles } = options;
     this.#filesPlace = engineFiles === undefined ? null : { disk, states: this.#states, engineFiles };
     this.log = this.#releaseRestoredOnAppend(opened.log);
+    this.parking = localRecord(disk, options.directory, 'parked');
+    this.scrubTimes = localRecord(disk, options.directory, 'scrubbed');
   }
 
   get identity(): Identity {
@@ -214,7 +233,7 @@ class OpenDataDirectory implements DataDirectory {
     const { current } = this.#record;
     if (current === null) return;
     const path = this.#states.pathOf(current.folder);
-    this.#engine = await this.#states.open(current.folder);
+    this.#engine = this.#watched(await this.#states.open(current.folder));
     const applied = await this.#describe(this.#engine, path);
     if (applied.index < current.position.index) {
       throw new DataDamaged(
@@ -273,6 +292,10 @@ class OpenDataDirectory implements DataDirectory {
     });
   }
 
+  onDamage(listener: (damage: Error) => void): void {
+    this.#onDamage = listener;
+  }
+
   markRemoved(): Promise<void> {
     return this.#changes.run(async () => {
       if (this.identity.isRemoved) return;
@@ -314,7 +337,7 @@ class OpenDataDirectory implements DataDirectory {
       const state = staged.handOver();
       this.#staged = null;
       await this.#makeCurrent(state, this.identity.grant, { index, term, membership }, hardState);
-      return state.engine;
+      return this.#engine!;
     });
   }
 
@@ -350,6 +373,14 @@ class OpenDataDirectory implements DataDirectory {
       await this.#engine?.close();
       await this.#segments.close();
     });
+  }
+
+  #watched(engine: Engine): Engine {
+    const watched = reportingDamage(engine, (damage) => {
+      // Damage in a state that a snapshot has replaced no longer matters.
+      if (this.#engine === watched) this.#onDamage(damage);
+    });
+    return watched;
   }
 
   async #receive({ filesBytes }: SnapshotHeader): Promise<ArrivingState> {
@@ -409,7 +440,7 @@ class OpenDataDirectory implements DataDirectory {
         isLogRestarted: false,
       },
     });
-    this.#engine = staged.engine;
+    this.#engine = this.#watched(staged.engine);
     await this.#restartLog(applied);
     await this.#noteLogRestarted();
     await old.engine?.close();

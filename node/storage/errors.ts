@@ -6,6 +6,7 @@ import type { Identity } from './types.ts';
 export class DataDamaged extends Error {
   readonly file: string;
   readonly offset: number;
+  readonly what: string;
   /**
    * The data directory's identity, if it is still readable. A member that has stopped participating because of the
    * damage reports it in its status.
@@ -14,12 +15,14 @@ export class DataDamaged extends Error {
   constructor(file: string, offset: number, what: string, options?: ErrorOptions) {
     super(
       `${file} is damaged at byte ${offset}: ${what}. Do not repair it by hand: remove this member, give it an ` +
-        'empty data directory and add it again',
+        'empty data directory and add it again. If no other member has the data, restore a backup or run ' +
+        '"quorate snapshot salvage"',
       options,
     );
     this.name = 'DataDamaged';
     this.file = file;
     this.offset = offset;
+    this.what = what;
   }
 }
 

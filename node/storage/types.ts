@@ -54,7 +54,43 @@ export type JoinRecord = {
  * The instruction to continue alone under a new cluster ID after quorum loss (see "Quorum recovery" in the operator
  * contract).
  */
-export type RecoveryRecord = { readonly clusterId: ClusterId; readonly nonce: string };
+export type RecoveryRecord = {
+  readonly clusterId: ClusterId;
+  readonly nonce: string;
+  /** Added by the survivor. Absent for recoveries before release 0.3.0. */
+  readonly ancestry?: Ancestry;
+};
+
+/** The clusters that a quorum recovery has replaced. */
+export type Ancestry = {
+  /** Newest first. There are several if the same member has survived repeatedly. */
+  readonly clusterIds: readonly ClusterId[];
+  readonly formerPeers: readonly PeerHint[];
+  /** Whether the survivor had the peer address that its cluster listed. Otherwise it may be a test copy. */
+  readonly isInPlace: boolean;
+  /** Sorts the recoveries of one cluster by time, without ties. */
+  readonly rank: string;
+};
+
+/** See local-record.ts. */
+export interface LocalRecord<T> {
+  readonly path: string;
+  /** Null if the file does not exist. @throws DataDamaged, NewerFormat */
+  read(): Promise<T | null>;
+  /** The value is durable when this resolves. */
+  write(value: T): Promise<void>;
+}
+
+/** Why a member must not participate in this cluster again. A quorum recovery ends it by changing the cluster ID. */
+export type Parking = {
+  readonly clusterId: ClusterId | null;
+  readonly reason: 'Damaged' | 'ForeignCluster';
+  readonly message: string;
+};
+
+export type ScrubCheck = 'blocks' | 'hashes';
+/** The wall-clock times, in milliseconds, at which the schedule started and each check last finished. */
+export type ScrubTimes = { readonly startedMs: number } & { readonly [Check in ScrubCheck]?: number };
 
 export type Identity = {
   readonly format: number;
@@ -214,6 +250,10 @@ export interface DataDirectory {
    * @param tail the unapplied log entries. They are kept, because the lost leader may have acknowledged them.
    */
   acceptRecovery(record: RecoveryRecord, memberId: number, tail: readonly Entry[]): Promise<void>;
+  readonly parking: LocalRecord<Parking>;
+  readonly scrubTimes: LocalRecord<ScrubTimes>;
+  /** Sets the function that is called when any operation on `engine` finds damage, before that operation fails. */
+  onDamage(listener: (damage: Error) => void): void;
   markRemoved(): Promise<void>;
   startSnapshot(id: string, header: SnapshotHeader): Promise<IncomingSnapshot>;
   /** The interrupted transfer, if any. A sender with the same snapshot ID can resume it. */

@@ -7,7 +7,7 @@ import { refuseAnswerer } from './handshake.ts';
 import { type Purpose, readRefused, readWelcome, writeOpening } from './handshake-frames.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
-import type { Hello, Peer, RefusedHandshake } from './types.ts';
+import type { Expected, Hello, Peer, RefusedHandshake } from './types.ts';
 
 export type DialHandler = {
   /**
@@ -37,12 +37,12 @@ const CONNECT_TIMEOUT_MS = 2000;
 export function dial(
   options: TcpNetworkOptions,
   own: Hello,
-  peer: Peer,
+  peer: Peer & Expected,
   purpose: Purpose,
   handler: DialHandler,
   calledFrom: string | null = null,
 ): DialAttempt {
-  const expected = { id: peer.id, incarnation: peer.incarnation };
+  const { address, ...expected } = peer;
   let isOver = false;
   let socket: Socket | null = null;
   const timer = options.clock.after(options.handshakeTimeoutMs, () => {
@@ -90,7 +90,7 @@ export function dial(
     connection.flushSoon();
   };
   try {
-    socket = openSocket(options, peer.address, calledFrom, greet);
+    socket = openSocket(options, address, calledFrom, greet);
     socket.on('error', (error) => fail(describeDialError(error)));
   } catch (error) {
     // Report this failure asynchronously like all others, because the caller does not have our return value yet.

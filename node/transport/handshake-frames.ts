@@ -6,10 +6,9 @@ import * as z from 'zod';
 import { BodyReader } from './body-reader.ts';
 import { FrameType } from './frame-types.ts';
 import type { FrameWriter } from './frame-writer.ts';
-import type { Expected } from './handshake.ts';
 import { jsonText, readJson } from './json-frame.ts';
 import { ProtocolError } from './protocol-error.ts';
-import type { Hello, RefusedHandshake, SnapshotOffer } from './types.ts';
+import type { Expected, Hello, RefusedHandshake, SnapshotOffer } from './types.ts';
 
 export type Purpose = 'Stream' | 'Snapshot';
 export type Opening = { readonly purpose: Purpose; readonly hello: Hello; readonly expected: Expected };
@@ -31,11 +30,27 @@ const hello = z.object({
   clientUrl: z.string(),
   otherClientUrls: z.exactOptional(z.array(z.string())),
   version: z.string(),
+  runId: z.exactOptional(natural),
 });
+const claim = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('Member'),
+    listedAddress: z.string(),
+    listedName: z.string(),
+    standing: z.enum(['Leader', 'Quorum', 'Minority']),
+    tokenHash: z.string(),
+  }),
+  z.object({
+    kind: z.literal('Survivor'),
+    listedAddress: z.string(),
+    ancestorIds: z.array(z.string()),
+    rank: z.string(),
+  }),
+]);
 const opening = z.object({
   purpose: z.enum(['Stream', 'Snapshot']),
   hello,
-  expected: z.object({ id, incarnation: z.string() }),
+  expected: z.object({ id, incarnation: z.string(), claim: claim.optional() }),
 });
 const refused = z.object({
   code: z.enum([
@@ -48,6 +63,7 @@ const refused = z.object({
     'NotReady',
   ]),
   message: z.string(),
+  supersededBy: z.exactOptional(z.string()),
 });
 const goodbye = z.object({ reason: z.string(), refusal: refused.nullable() });
 const member = z.object({

@@ -4,7 +4,7 @@
  * pod address, a wiped data directory or a restored backup, is caught here before it can reach the Raft log.
  */
 import type { MemberId } from '../raft/types.ts';
-import type { Hello, RefusedHandshake } from './types.ts';
+import type { Expected, ForkHandler, Hello, RefusedHandshake } from './types.ts';
 
 /** The members known to this member; null until it knows any. */
 export type Roster = {
@@ -13,18 +13,27 @@ export type Roster = {
   /** See `Network.setPeers`. */
   readonly lastMemberId: MemberId;
   readonly mayAcceptUnknownPeers: boolean;
+  /** The hello of the process that this member has reached by dialing the caller's member, while it is connected. */
+  readonly reached?: Hello | undefined;
 } | null;
-
-/** The member that the caller wants to reach. */
-export type Expected = { readonly id: MemberId; readonly incarnation: string };
 
 /**
  * Returns why the caller `theirs` is refused; null if it is accepted. `expected` must be this member. If this member
  * has taken over another member's address, callers may reach it by mistake. Accepting such a connection would replace
  * the caller's proper stream to this member.
  */
-export function refuseCaller(own: Hello, roster: Roster, theirs: Hello, expected: Expected): RefusedHandshake | null {
-  return refuseCluster(own, theirs) ?? refuseIdentity(expected, own) ?? refuseMember(own, roster, theirs);
+export function refuseCaller(
+  own: Hello,
+  roster: Roster,
+  theirs: Hello,
+  expected: Expected,
+  forks?: ForkHandler,
+): RefusedHandshake | null {
+  const foreign = refuseCluster(own, theirs);
+  if (foreign?.code === 'ClusterIdMismatch' && forks?.supersedes(theirs, expected)) {
+    return { ...foreign, supersededBy: own.clusterId };
+  }
+  return foreign ?? refuseIdentity(expected, own) ?? refuseMember(own, roster, theirs);
 }
 
 /** Returns why we refuse `theirs`, which responded when we dialed `expected`; null if it is accepted. */
@@ -78,7 +87,7 @@ function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandsha
       'NotReady',
       `member ${own.memberId} does not know the incarnation of member ${theirs.memberId} yet; retry later`,
     );
-  if (known !== undefined) return refuseIncarnation(theirs, known);
+  if (known !== undefined) return refuseIncarnation(theirs, known) ?? refuseCopy(theirs, roster.reached);
   if (theirs.memberId <= roster.lastMemberId) {
     return refusal(
       'Removed',
@@ -97,6 +106,16 @@ function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandsha
   return refusal(
     'UnknownMember',
     `member ${theirs.memberId} is not known to member ${own.memberId}, which has reached its limit of unknown peers`,
+  );
+}
+
+/** A process with a copy of a member's data directory would otherwise displace that member's stream. */
+function refuseCopy(theirs: Hello, reached: Hello | undefined): RefusedHandshake | null {
+  if (reached === undefined || reached.runId === theirs.runId) return null;
+  return refusal(
+    'NotReady',
+    `another process is connected as member ${theirs.memberId}, at ${reached.peerAddress}. If the process at ` +
+      `${theirs.peerAddress} runs on a copy of its data directory, stop the copy`,
   );
 }
 

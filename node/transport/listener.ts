@@ -5,14 +5,13 @@ import { formatAddress, type HostPort } from './address.ts';
 import { BodyReader } from './body-reader.ts';
 import { Connection, type ConnectionEnd } from './connection.ts';
 import { FrameType } from './frame-types.ts';
-import type { Expected } from './handshake.ts';
 import { type Opening, type Purpose, readOpening, writeRefused, writeWelcome } from './handshake-frames.ts';
 import { isFromEtcdPeer, sendAnswer } from './inquiry.ts';
 import { readJson } from './json-frame.ts';
 import { NO_MIXED_CLUSTERS } from './mixed-cluster.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
-import type { Hello, RefusedHandshake } from './types.ts';
+import type { Expected, Hello, RefusedHandshake } from './types.ts';
 
 export type ListenerHandler = {
   readonly own: Hello;

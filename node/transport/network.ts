@@ -4,7 +4,8 @@
  */
 import type { MemberId } from '../raft/types.ts';
 import type { Connection } from './connection.ts';
-import { type Expected, type Roster, refuseCaller } from './handshake.ts';
+import { type DialAttempt, dial } from './dial.ts';
+import { type Roster, refuseCaller } from './handshake.ts';
 import type { Purpose } from './handshake-frames.ts';
 import { Listener } from './listener.ts';
 import type { TcpNetworkOptions } from './options.ts';
@@ -13,6 +14,7 @@ import { SnapshotIntake } from './snapshot-receiver.ts';
 import { SnapshotTransfer } from './snapshot-sender.ts';
 import { TokenBucket } from './token-bucket.ts';
 import type {
+  Expected,
   Hello,
   Network,
   NetworkEvents,
@@ -51,6 +53,7 @@ class SocketNetwork implements TcpNetwork {
   readonly #bucket: TokenBucket;
   readonly #links = new Map<MemberId, PeerLink>();
   readonly #transfers = new Map<MemberId, SnapshotTransfer>();
+  readonly #probes = new Map<string, DialAttempt>();
   #running: Running | null = null;
   #listed: readonly Peer[] | null = null;
   #lastMemberId: MemberId = 0;
@@ -103,6 +106,21 @@ class SocketNetwork implements TcpNetwork {
     }
   }
 
+  probe(peer: Peer & Expected, refused: (refusal: RefusedHandshake) => void): void {
+    if (this.#ticker === null || this.#probes.has(peer.address)) return;
+    const attempt = dial(this.#options, this.#running!.hello, peer, 'Stream', {
+      connected: (connection) => {
+        this.#probes.delete(peer.address);
+        connection.close({ reason: 'the probe is complete', refusal: null });
+      },
+      failed: (_reason, refusal) => {
+        this.#probes.delete(peer.address);
+        if (refusal !== null) refused(refusal);
+      },
+    });
+    this.#probes.set(peer.address, attempt);
+  }
+
   peers(): readonly PeerState[] {
     return [...this.#links.values()].map((link) => link.state());
   }
@@ -117,6 +135,7 @@ class SocketNetwork implements TcpNetwork {
     const { listener, intake } = this.#running;
     this.#ticker?.cancel();
     this.#ticker = null;
+    for (const probe of this.#probes.values()) probe.cancel();
     for (const transfer of this.#transfers.values()) transfer.stop(STOPPING);
     const closing = [...this.#links.values()].map((link) => link.close(STOPPING, null));
     this.#links.clear();
@@ -154,10 +173,11 @@ class SocketNetwork implements TcpNetwork {
   }
 
   #refuse(theirs: Hello, expected: Expected): RefusedHandshake | null {
-    return refuseCaller(this.#running!.hello, this.#roster(), theirs, expected);
+    const { hello, events } = this.#running!;
+    return refuseCaller(hello, this.#roster(theirs.memberId), theirs, expected, events.forks);
   }
 
-  #roster(): Roster {
+  #roster(caller: MemberId): Roster {
     if (this.#listed === null) return null;
     let unknownPeers = 0;
     const incarnations = new Map<MemberId, string>();
@@ -165,7 +185,12 @@ class SocketNetwork implements TcpNetwork {
       incarnations.set(id, link.peer.incarnation);
       if (!link.isListed) unknownPeers += 1;
     }
-    return { incarnations, lastMemberId: this.#lastMemberId, mayAcceptUnknownPeers: unknownPeers < MAX_UNKNOWN_PEERS };
+    return {
+      incarnations,
+      lastMemberId: this.#lastMemberId,
+      mayAcceptUnknownPeers: unknownPeers < MAX_UNKNOWN_PEERS,
+      reached: this.#links.get(caller)?.reached,
+    };
   }
 
   #accepted(connection: Connection, theirs: Hello, purpose: Purpose): void {

@@ -5,9 +5,10 @@ import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { type DialAttempt, type DialHandler, dial } from './dial.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
-import type { Hello, Peer, RefusedHandshake } from './types.ts';
+import type { Claim, Hello, Peer, RefusedHandshake } from './types.ts';
 
 export type OutgoingHandler = {
+  claim(): Claim | undefined;
   connected(hello: Hello): void;
   disconnected(end: ConnectionEnd): void;
   refused(refusal: RefusedHandshake): void;
@@ -16,7 +17,7 @@ export type OutgoingHandler = {
 type State =
   | { readonly kind: 'Waiting'; readonly timer: { cancel(): void } }
   | { readonly kind: 'Dialing'; readonly attempt: DialAttempt }
-  | { readonly kind: 'Connected'; readonly connection: Connection; readonly sinceMs: number }
+  | { readonly kind: 'Connected'; readonly connection: Connection; readonly hello: Hello; readonly sinceMs: number }
   | { readonly kind: 'Stopped' };
 
 export class OutgoingStream {
@@ -46,6 +47,11 @@ export class OutgoingStream {
   /** The current connection; null while disconnected. */
   get connection(): Connection | null {
     return this.#state.kind === 'Connected' ? this.#state.connection : null;
+  }
+
+  /** The hello of the process at the other end, while connected. */
+  get reached(): Hello | undefined {
+    return this.#state.kind === 'Connected' ? this.#state.hello : undefined;
   }
 
   /**
@@ -88,7 +94,7 @@ export class OutgoingStream {
     };
     const address = (this.#isOtherNext ? this.#otherAddress : null) ?? this.#peer.address;
     this.#isOtherNext = !this.#isOtherNext;
-    const peer = { ...this.#peer, address };
+    const peer = { ...this.#peer, address, claim: this.#handler.claim() };
     return { kind: 'Dialing', attempt: dial(this.#options, this.#own, peer, 'Stream', handler, calledFrom) };
   }
 
@@ -111,7 +117,7 @@ export class OutgoingStream {
   #connected(connection: Connection, hello: Hello): void {
     const { clock, log, reconnect } = this.#options;
     const sinceMs = clock.nowMs();
-    this.#state = { kind: 'Connected', connection, sinceMs };
+    this.#state = { kind: 'Connected', connection, hello, sinceMs };
     connection.messageFormat = hello.messageFormat;
     this.#loggedReason = null;
     log.info({ peer: this.#peer.id, address: this.#peer.address }, 'peer_connected');

@@ -41,6 +41,10 @@ export class PeerLink {
     return this.#peer;
   }
 
+  get reached(): Hello | undefined {
+    return this.#outgoing.reached;
+  }
+
   send(frame: PeerFrame): void {
     const count = this.#count(frame);
     const connection = this.#outgoing.connection;
@@ -138,6 +142,7 @@ export class PeerLink {
 
   #connect(): OutgoingStream {
     return new OutgoingStream(this.#options, this.#own, this.#peer, this.traffic, {
+      claim: () => this.#events.forks?.claimOn(this.#peer.id),
       connected: (hello) => {
         this.#hello = hello;
         this.#events.connected(this.#peer.id, hello);

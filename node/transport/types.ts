@@ -25,7 +25,43 @@ export type Hello = {
   /** Further advertised client URLs, for etcd's member list. Absent if there are none. */
   readonly otherClientUrls?: readonly string[];
   readonly version: string;
+  /** A random number that distinguishes processes with copies of one data directory. Absent before release 0.3.0. */
+  readonly runId?: number;
 };
+
+/** Whether a member is connected to a quorum of its cluster, and whether it also leads. */
+export type Standing = 'Leader' | 'Quorum' | 'Minority';
+
+/**
+ * Why the caller dials an address. If a member of another cluster responds, it uses this to detect that the two
+ * clusters are forks of one (server/forks/resolve-fork.ts). Callers before release 0.3.0 send none.
+ */
+export type Claim =
+  /** The caller's membership lists a member there. */
+  | {
+      readonly kind: 'Member';
+      readonly listedAddress: string;
+      readonly listedName: string;
+      readonly standing: Standing;
+      readonly tokenHash: string;
+    }
+  /** The caller's membership listed a member there before the caller's quorum recovery. See `Ancestry`. */
+  | {
+      readonly kind: 'Survivor';
+      readonly listedAddress: string;
+      readonly ancestorIds: readonly string[];
+      readonly rank: string;
+    };
+
+/** The member that the caller wants to reach. */
+export type Expected = { readonly id: MemberId; readonly incarnation: string; readonly claim?: Claim | undefined };
+
+export interface ForkHandler {
+  /** Called for each attempt to connect to a peer. */
+  claimOn(peer: MemberId): Claim | undefined;
+  /** Called for a caller from another cluster. Returns whether the caller must stop. */
+  supersedes(caller: Hello, expected: Expected): boolean;
+}
 
 /**
  * A member to connect to. `address` is host:port, where the host is a name or an IP address (IPv6 in brackets). Names
@@ -93,6 +129,7 @@ export type PeerState = {
 };
 
 export type NetworkEvents = {
+  readonly forks?: ForkHandler;
   frame(from: MemberId, frame: PeerFrame): void;
   /** Part of a frame has arrived from this peer. This shows liveness while a large frame is being received. */
   receiving(from: MemberId): void;
@@ -121,7 +158,7 @@ export type NetworkEvents = {
  * Why a handshake was refused.
  *
  * - `IncarnationMismatch` refers to the caller. If an unexpected member responds, the code is `MemberIdMismatch`.
- * - `NotReady`: the other side does not know its peers yet.
+ * - `NotReady`: the other side does not know its peers yet, or is connected to another copy of the caller.
  * - `UnknownMember`: the limit on connections from members that are not in the known membership was reached.
  *
  * For the other codes, the message names the two values that differ.
@@ -136,6 +173,8 @@ export type RefusedHandshake = {
     | 'Removed'
     | 'NotReady';
   readonly message: string;
+  /** With `ClusterIdMismatch`: the ID of the responder's cluster, if it has replaced the caller's. */
+  readonly supersededBy?: string;
 };
 
 export type SnapshotOffer = { readonly id: string; readonly term: number; readonly header: SnapshotHeader };
@@ -187,6 +226,8 @@ export interface Network {
    * yielded.
    */
   sendSnapshot(to: MemberId, offer: SnapshotOffer, chunks: (from: number) => AsyncIterable<Uint8Array>): Promise<void>;
+  /** Performs one handshake with a member of another cluster. `refused` is not called if that member is unreachable. */
+  probe(peer: Peer & Expected, refused: (refusal: RefusedHandshake) => void): void;
   peers(): readonly PeerState[];
   /** Sends a goodbye frame on every stream, then closes. */
   close(): Promise<void>;

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Program, start } from '../cli/testing/program.ts';
+import { type Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
@@ -28,6 +28,7 @@ async function machines(t: TestContext) {
     ...[`--listen-peer-urls=${peer(name)}`, `--initial-advertise-peer-urls=${peer(name)}`],
   ];
   return {
+    path,
     client,
     peer,
     list: (...names: Name[]): string => `--initial-cluster=${names.map((name) => `${name}=${peer(name)}`).join(',')}`,
@@ -160,7 +161,7 @@ test('--force-new-cluster keeps the data, and does not split the cluster when th
   await ready(a);
   assert.deepEqual(await voters(client('a')), ['a']);
   assert.equal(await etcdctl(client('a'), 'get', 'key'), 'key\nvalue\n');
-  await refused(launch('b', list('a', 'b')), /belongs to cluster .* empty its data directory/);
+  await refused(launch('b', list('a', 'b')), /a quorum recovery at .* empty its data directory/);
 
   wipe('b');
   b = launch('b', ...printedFlags(await etcdctl(client('a'), 'member', 'add', 'b', `--peer-urls=${peer('b')}`)));
@@ -179,4 +180,79 @@ test('a member reports that a cluster cannot mix etcd and Quorate, whichever sid
   launchEtcd('b', list('a', 'b', 'c'));
   await logged(a, /cannot mix etcd and Quorate.*from-etcd\.md.*peer_is_etcd/);
   await refused(launch('c', list('b', 'c')), /'b' at \S+ runs etcd\. A cluster cannot mix etcd and Quorate/);
+});
+
+test('a quorum of old members stops when it returns after --force-new-cluster, and stays stopped', async (t) => {
+  const { client, list, launch } = await machines(t);
+  const all = list('a', 'b', 'c');
+  const old = NAMES.map((name) => launch(name, all));
+  await Promise.all(old.map(ready));
+  await Promise.all(old.map(kill));
+  const a = launch('a', all, '--force-new-cluster');
+  await ready(a);
+
+  const replaced = /a quorum recovery at .* kept its data.* delete \S+parked/;
+  await Promise.all([refused(launch('b', all), replaced), refused(launch('c', all), replaced)]);
+  await refused(launch('c', all, '--force-new-cluster'), replaced);
+  await etcdctl(client('a'), 'put', 'key', 'value');
+  await kill(a);
+  await refused(launch('b', all), replaced);
+});
+
+test('a wiped first member does not serve an empty store beside its cluster', async (t) => {
+  const { client, peer, list, launch, wipe } = await machines(t);
+  const a = launch('a', list('a'), '--strict-reconfig-check=false');
+  await ready(a);
+  for (const name of ['b', 'c'] as const) {
+    await ready(
+      launch(name, ...printedFlags(await whenHealthy(client('a'), 'member', 'add', name, `--peer-urls=${peer(name)}`))),
+    );
+  }
+  await kill(a);
+  wipe('a');
+  await refused(launch('a', list('a')), /started a new cluster, but cluster \w+ is running at .* still lists 'a'/);
+  await until('a write to the real cluster', () => etcdctl(client('b'), 'put', 'key', 'value'), { retryOnError: true });
+});
+
+test('a scrub parks a damaged single member durably, and its salvaged data starts a new cluster', async (t) => {
+  const { path, client, peer, list, launch } = await machines(t);
+  const metric = (pattern: RegExp) =>
+    until(`the metric ${pattern}`, async () => pattern.test(await (await fetch(`${client('a')}/metrics`)).text()), {
+      retryOnError: true,
+    });
+  let a = launch('a', list('a'), '--corrupt-check-time=1s');
+  await ready(a);
+  await metric(/^quorate_scrub_last_success_timestamp_seconds\{check="blocks"\} [1-9]/m);
+  await kill(a);
+  a = launch('a', list('a'));
+  await ready(a);
+  for (const key of ['before', 'lost', 'other']) await etcdctl(client('a'), 'put', key, `<${key}>`.padEnd(20_000));
+  await etcdctl(client('a'), 'defrag');
+  await etcdctl(client('a'), 'put', 'only-in-log', 'value');
+  await kill(a);
+  for (const table of globSync(`${path}/a/**/*.sst`)) {
+    writeFileSync(table, readFileSync(table, 'latin1').replace('<lost>', '<Lost>'), 'latin1');
+  }
+  const salvage = (file: string) => run(['snapshot', 'salvage', `${path}/${file}`, `--data-dir=${path}/a`]);
+  const summary = /^lost: "lost"\nsaved 3 keys at revision 5 /;
+  const { stdout, stderr } = await salvage('first.snapshot');
+  assert.match(stderr + stdout, summary);
+
+  // Without a quota, only a scrub reads the damaged block.
+  for (const scrubInterval of ['1s', '24h']) {
+    a = launch('a', list('a'), '--quota-backend-bytes=-1', `--corrupt-check-time=${scrubInterval}`);
+    await metric(/^quorate_parked\{reason="Damaged"\} 1/m);
+    assert.equal((await fetch(`${client('a')}/readyz`)).status, 503);
+    assert.match((await salvage('second.snapshot')).stderr, /^quorate: .* is in use by another process/);
+    a.child.kill('SIGTERM');
+    assert.equal((await a.ended).code, 0);
+  }
+
+  assert.match((await salvage('second.snapshot')).stdout, summary);
+  const members = `--initial-cluster=a=${new URL(peer('a')).host}`;
+  await run(['snapshot', 'restore', `${path}/second.snapshot`, `--data-dir=${path}/restored`, members]);
+  await ready(launch('a', list('a'), `--data-dir=${path}/restored/a`));
+  const stored = await etcdctl(client('a'), 'get', '--prefix', '');
+  assert.deepEqual(stored.trim().split(/\s+/), ['before', '<before>', 'only-in-log', 'value', 'other', '<other>']);
+  await etcdctl(client('a'), 'put', 'lost', 'again');
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { INCIDENTS } from './incidents/incidents.ts';
 import { assertSeedsPass } from './passing-seeds.ts';
 
 test('200 seeds keep the invariants and exercise every kind of event', async () => {
@@ -12,6 +13,7 @@ test('200 seeds keep the invariants and exercise every kind of event', async () 
 });
 
 const EXERCISED = [
+  ...Object.keys(INCIDENTS),
   'AddLearner Answered',
   'ElectionLost',
   'ElectionWon',
@@ -33,6 +35,7 @@ const EXERCISED = [
   'crash at sync',
   'crash at syncDirectory',
   'crashAll',
+  'damagedBlock',
   'depose',
   'diskFull',
   'diskStall',

@@ -28,6 +28,8 @@ export type FaultRates = {
   readonly diskFull: number | null;
   readonly syncError: number | null;
   readonly bitFlip: number | null;
+  /** A block of the engine becomes unreadable while the member runs. */
+  readonly damagedBlock: number | null;
   readonly wipe: number | null;
   readonly membership: number | null;
   readonly transfer: number | null;
@@ -56,6 +58,8 @@ export type Plan = {
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   readonly tickMs: number;
+  /** How long a new single-member cluster listens before it serves. It is 0 except in incidents, as under the operator. */
+  readonly listenMs: number;
   readonly maxLogBytes: number;
   readonly logTailBytes: number;
   /** The number of keys whose newest version the store caches: either a few or all. */
@@ -139,6 +143,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     durationMs: random.pick([2_000, 4_000, 8_000]),
     electionTimeoutMs,
     heartbeatIntervalMs: electionTimeoutMs / 10,
+    listenMs: 0,
     tickMs: electionTimeoutMs / 20,
     ...random.pick([
       { maxLogBytes: 4_000, logTailBytes: 0, maxLogSegmentBytes: 4_096 },
@@ -202,6 +207,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       diskFull: often(0.2, 1_000, 5_000),
       syncError: often(0.2, 1_000, 5_000),
       bitFlip: often(0.25, 2_000, 6_000),
+      damagedBlock: random.fork('damagedBlock').pick([null, null, null, 1_500]),
       wipe: often(0.25, 2_000, 6_000),
       membership: often(0.5, 200, 2_000),
       transfer: often(0.4, 300, 2_000),

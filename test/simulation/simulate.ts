@@ -1,7 +1,9 @@
 /**
  * One simulated run, fully determined by its seed. A cluster is bootstrapped and used under faults, and must not
- * violate any invariant. Then the faults end, and the cluster must make progress again.
+ * violate any invariant. Then the faults end, and the cluster must make progress again. Finally, a second
+ * cluster goes through an incident (incidents/incidents.ts).
  */
+
 import { Admin } from './actors/admin.ts';
 import { Backup } from './actors/backup.ts';
 import { BareMajority } from './actors/bare-majority.ts';
@@ -19,6 +21,7 @@ import { watchBurst } from './actors/watch-burst.ts';
 import { Watcher } from './actors/watcher.ts';
 import { Client } from './actors/workload.ts';
 import { Cluster } from './cluster.ts';
+import { INCIDENTS, runIncident } from './incidents/incidents.ts';
 import { longestDelayMs } from './machine/links.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { synchronously } from './scheduler.ts';
@@ -47,6 +50,7 @@ export function simulate(seed: string, listener: ((line: string) => void) | null
     process.on('unhandledRejection', onRejection);
     try {
       run(new Cluster(world, plan));
+      if (world.failure === null) runIncident(world, plan, world.random.fork('incidents').pick(Object.keys(INCIDENTS)));
     } catch (error) {
       world.fail(`the simulation threw: ${(error as Error).stack}`);
     } finally {
@@ -71,10 +75,12 @@ function run(cluster: Cluster): void {
   const { world, plan } = cluster;
   const backup = plan.disaster === 'Restore' ? new Backup(cluster) : null;
   live(cluster, () => cluster.form(), backup);
-  if (world.failure !== null || backup === null) return;
+  if (world.failure !== null) return;
   cluster.end();
+  if (backup === null) return;
   const restored = restoredCluster(cluster, backup.content!);
   if (world.failure === null) live(restored.cluster, restored.form, null);
+  if (world.failure === null) restored.cluster.end();
 }
 
 /** @param form resolves when the cluster is ready for use */

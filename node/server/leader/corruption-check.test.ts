@@ -27,7 +27,7 @@ const THREE: Membership = {
 };
 
 /** A check of three members whose hashes are equal until a test changes `hashOf`. */
-function subject({ keyCount = 20, leaderTimeAtStartMs = 0, compactedRevision = 0, corrupt = [] as number[] } = {}) {
+function subject({ keyCount = 20, scrubbedAtMs = 0, compactedRevision = 0, corrupt = [] as number[] } = {}) {
   const clock = new ManualClock();
   const store = {
     keyCount,
@@ -40,6 +40,7 @@ function subject({ keyCount = 20, leaderTimeAtStartMs = 0, compactedRevision = 0
     clock,
     store,
     membership: THREE,
+    scrubbedAtMs,
     asked: [] as [member: number, revision: number][],
     logged: [] as object[],
     proposed: [] as Command[],
@@ -52,8 +53,11 @@ function subject({ keyCount = 20, leaderTimeAtStartMs = 0, compactedRevision = 0
     observer: { ...silentObserver, log: (_level, event, fields) => void world.logged.push({ event, ...fields }) },
     membership: () => world.membership,
     scrubIntervalMs: DAY_MS,
-    leaderTimeMs: () => leaderTimeAtStartMs + clock.nowMs(),
+    isScrubDue: () => clock.nowMs() - world.scrubbedAtMs >= DAY_MS,
     hashes: {
+      reportScrub: () => {
+        world.scrubbedAtMs = clock.nowMs();
+      },
       of: (member, { revision }) => {
         world.asked.push([member, revision]);
         return world.hashOf(member);
@@ -248,7 +252,7 @@ test("disarming the previous leader's alarm does not start a check", async () =>
 });
 
 test('a scrub runs once per interval without a compaction, and a new leader keeps the schedule', async () => {
-  const { tick, asked, clock } = subject({ ...LARGE, leaderTimeAtStartMs: 3.75 * DAY_MS });
+  const { tick, asked, clock } = subject({ ...LARGE, scrubbedAtMs: -0.75 * DAY_MS });
   const scrubs = [];
   for (let quarter = 0; quarter < 6; quarter++) {
     await tick();

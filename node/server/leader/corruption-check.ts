@@ -21,11 +21,11 @@ export type CorruptionCheckDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly scrubIntervalMs: number;
-  /** The scrub's clock. A new leader continues it from the last write, so an election does not restart the interval. */
-  readonly leaderTimeMs: () => number;
+  /** True until a leader has reported a finished scrub to this member, so a new leader repeats an interrupted one. */
+  readonly isScrubDue: () => boolean;
   /** The newest membership that is durable and in use. */
   readonly membership: () => Membership;
-  readonly hashes: Pick<StateHashes, 'of' | 'checksumOf'>;
+  readonly hashes: Pick<StateHashes, 'of' | 'checksumOf' | 'reportScrub'>;
   readonly propose: (command: Command) => Promise<unknown>;
 };
 
@@ -44,7 +44,6 @@ export class CorruptionCheck {
   /** The last compaction before this leadership. The election may have interrupted its check. */
   readonly #inheritedRevision: number;
   #checkedRevision: number;
-  #scrubbedPeriod: number;
   /** Whether the next check must compare hashes instead of checksums. */
   #needsHashes = false;
   /** When each check may start again. The timers are separate, so that a slow scrub delays no urgent check. */
@@ -61,7 +60,6 @@ export class CorruptionCheck {
     this.#inheritedRevision = compactedRevision;
     // Repeating the check that raised an alarm would undo the user's disarm at once.
     this.#checkedRevision = corrupt.length > 0 ? compactedRevision : 0;
-    this.#scrubbedPeriod = this.#scrubPeriod();
   }
 
   tick(): void {
@@ -69,10 +67,9 @@ export class CorruptionCheck {
     // If the user disarms the alarm without replacing the member, the next compaction must raise it again.
     if (store.corrupt.length > 0) this.#needsHashes = true;
     if (store.format < COMMANDS.MarkCorrupt.since || store.corrupt.length > 0 || membership().leaving !== null) return;
-    const period = this.#scrubPeriod();
-    if (period > this.#scrubbedPeriod) {
+    if (this.#with.isScrubDue()) {
       this.#startHashing('scrub', store.revision, () => {
-        this.#scrubbedPeriod = period;
+        for (const { id } of membership().members) this.#with.hashes.reportScrub(id);
       });
     }
     const revision = store.compactedRevision;
@@ -84,10 +81,6 @@ export class CorruptionCheck {
       this.#checkedRevision = Math.max(this.#checkedRevision, revision);
       this.#needsHashes = false;
     });
-  }
-
-  #scrubPeriod(): number {
-    return Math.floor(this.#with.leaderTimeMs() / this.#with.scrubIntervalMs);
   }
 
   async #compareChecksums(revision: number): Promise<void> {
@@ -137,12 +130,14 @@ export class CorruptionCheck {
       }),
     );
     const members = divergedMembers(responses, membership().voters);
-    if (request.isThrottled) observer.log('info', 'scrub_finished', { revision, compared: [...responses.keys()] });
+    const isComplete = errors.every(isNotConnected);
+    if (request.isThrottled && isComplete)
+      observer.log('info', 'scrub_finished', { revision, compared: [...responses.keys()] });
     if (members.length > 0) {
       observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(responses) });
       await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
     }
-    return errors.every(isNotConnected);
+    return isComplete;
   }
 
   async #askAll<T>(

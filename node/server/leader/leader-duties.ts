@@ -26,6 +26,7 @@ export type LeaderDutiesDependencies = {
   readonly propose: (command: Command) => Promise<Result>;
   readonly membership: () => Membership;
   readonly hashes: StateHashes;
+  readonly isScrubDue: () => boolean;
   readonly scrubIntervalMs: number;
   /** The highest format that all members support, or null until all have reported theirs. */
   readonly commonFormat: () => number | null;

@@ -56,6 +56,7 @@ function setUp() {
     writes,
     clock,
     state: { servingStore: () => store as unknown as Store, membership: { leaving: null } },
+    scrubber: { isDue: () => false },
     peers: { commonFormat: () => null },
     observer: silentObserver,
     options: { autoCompaction: { kind: 'Off' }, timing: { electionTimeoutMs: 1000 } },

@@ -1,7 +1,9 @@
 /** Manages this member's leadership: the leader's duties and leadership transfers. */
+
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
+import type { Scrubber } from '../disk/scrubber.ts';
 import type { Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -16,6 +18,7 @@ export type LeadershipDependencies = {
   readonly writes: WritePath;
   readonly peers: Peers;
   readonly hashes: StateHashes;
+  readonly scrubber: Scrubber;
   readonly clock: Clock;
   readonly observer: Observer;
   readonly options: MemberOptions;
@@ -76,6 +79,7 @@ export class Leadership {
       propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted }),
       membership: () => state.membership as Membership,
       hashes,
+      isScrubDue: () => this.#with.scrubber.isDue('hashes'),
       scrubIntervalMs: options.scrubIntervalMs,
       commonFormat: () => peers.commonFormat(state.membership as Membership),
     });

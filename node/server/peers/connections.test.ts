@@ -9,6 +9,7 @@ async function warningsOf(listed: string): Promise<unknown[]> {
   const logged: unknown[] = [];
   const connections = new Connections({
     self: 2,
+    random: () => 0,
     network: { start: async () => {} } as unknown as Network,
     observer: { log: (_level: string, event: string, fields: object) => void logged.push({ event, ...fields }) },
     options: { peerAddress: '10.0.0.3:2380' },

@@ -1,4 +1,5 @@
 /** Manages the connections to peers: this member's handshake, and its reaction to broken or refused connections. */
+
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { ClusterId } from '../../storage/types.ts';
 import { NEWEST_FORMAT, OLDEST_FORMAT } from '../../store/formats.ts';
@@ -7,6 +8,7 @@ import { addressRemedy } from '../../transport/address.ts';
 import { MESSAGE_FORMAT } from '../../transport/messages.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../../transport/types.ts';
 import type { Clock } from '../clock.ts';
+import type { ForkGuard } from '../forks/fork-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
 import type { Calls } from './calls.ts';
@@ -18,6 +20,7 @@ export type ConnectionsDependencies = {
   readonly incarnation: string;
   readonly network: Network;
   readonly raft: RaftCore;
+  readonly forks: ForkGuard;
   readonly calls: Calls;
   readonly clock: Clock;
   /** Returns uniform random numbers in [0, 1). */
@@ -52,7 +55,7 @@ export class Connections {
    * @param membership the newest membership that this member knows
    */
   async open(membership: Membership | null): Promise<void> {
-    const { clusterId, self, incarnation, network, options, events } = this.#with;
+    const { clusterId, self, incarnation, network, options, events, forks, random } = this.#with;
     const hello = {
       clusterId,
       memberId: self,
@@ -64,8 +67,10 @@ export class Connections {
       clientUrl: options.clientUrl,
       ...(options.otherClientUrls && { otherClientUrls: options.otherClientUrls }),
       version: options.version,
+      runId: Math.floor(random() * 2 ** 48),
     };
     await network.start(hello, {
+      forks,
       frame: (from, frame) => events.frame(from, frame),
       receiving: (from) => events.receiving(from),
       snapshotOffered: (from, offer) => events.snapshotOffered(from, offer),
@@ -75,7 +80,9 @@ export class Connections {
         this.#refusals.refused(address, reason, call);
         // Act only if this member dialed. Refusing an incoming connection, as from a removed peer, says nothing about
         // this member.
-        if (call === 'Ours') events.refused(reason);
+        if (call === 'Theirs') return;
+        forks.refused(address, reason);
+        events.refused(reason);
       },
     });
     this.#compareAddress(membership);

@@ -37,6 +37,8 @@ export type MemberCalls = {
   readonly hash: Call<HashRequest, string>;
   /** Returns the checksum of the compaction at a revision once it is complete, or null if the member has none. */
   readonly compactionChecksum: Call<{ readonly revision: number }, CompactionChecksum | null>;
+  /** Reports that the leader has compared the called member's keys in a scrub. */
+  readonly scrubFinished: Call<null, null>;
 };
 
 export type CallName = keyof MemberCalls;
@@ -79,6 +81,7 @@ export const callSchemas: {
   membersWithoutSpace: { body: z.null(), answer: z.array(integer) },
   reportSpace: { body: z.boolean(), answer: z.null() },
   hash: { body: z.object({ revision: integer, isThrottled: z.exactOptional(z.boolean()) }), answer: z.string() },
+  scrubFinished: { body: z.null(), answer: z.null() },
   compactionChecksum: {
     body: z.object({ revision: integer }),
     answer: z.object({ afterRevision: integer, crc: integer }).nullable(),

@@ -2,6 +2,7 @@
  * Collects the members' hashes of all keys at a revision, and their compaction checksums. The leader compares them with
  * each other, and backup verification compares a backup with the quorum's hash.
  */
+
 import type { MemberId } from '../../raft/types.ts';
 import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { Clock } from '../clock.ts';
@@ -10,6 +11,7 @@ import type { CallBody, CallName, CallResult, HashRequest } from '../peers/membe
 import type { Peers } from '../peers/peers.ts';
 import { RequestError } from '../request-error.ts';
 import type { AppliedState } from '../state/applied-state.ts';
+import { PAUSE_PER_WORK, throttle } from '../throttle.ts';
 import { agreedHash } from './quorum-hash.ts';
 import type { ReadPath } from './read-path.ts';
 
@@ -25,10 +27,6 @@ export type StateHashesDependencies = {
 
 /** The timeout is long because reading a large store takes minutes. */
 const HASH_TIMEOUT_MS = 1_800_000;
-/** A throttled hash pauses for this multiple of each step's duration. */
-const PAUSE_PER_WORK = 3;
-/** A step that took longer was waiting, for example for a large delete. */
-const MAX_PAUSE_MS = 200;
 
 export class NotConnected extends RequestError {
   constructor(member: MemberId) {
@@ -50,6 +48,11 @@ export class StateHashes {
   /** Rejects with `UnknownCall` if the member's release has no checksums. */
   checksumOf(member: MemberId, revision: number): Promise<CompactionChecksum | null> {
     return this.#ask(member, 'compactionChecksum', { revision }, HASH_TIMEOUT_MS);
+  }
+
+  /** A member that misses this report only scrubs early if it becomes the leader, so failures are ignored. */
+  reportScrub(member: MemberId): void {
+    this.#ask(member, 'scrubFinished', null, this.#with.electionTimeoutMs).catch(() => {});
   }
 
   async #ask<N extends CallName>(
@@ -108,14 +111,4 @@ export class StateHashes {
   async #catchUp(): Promise<void> {
     await this.#with.reads.barrier({ timeoutMs: this.#with.electionTimeoutMs });
   }
-}
-
-/** Returns a function that pauses in proportion to the time since its last pause. */
-function throttle(clock: Clock): () => Promise<void> {
-  let resumedMs = clock.nowMs();
-  return async () => {
-    const pauseMs = Math.min(MAX_PAUSE_MS, PAUSE_PER_WORK * (clock.nowMs() - resumedMs));
-    await new Promise<void>((resolve) => void clock.after(pauseMs, resolve));
-    resumedMs = clock.nowMs();
-  };
 }

@@ -290,8 +290,7 @@ export class AppliedState {
     const housekeepingRests = this.#housekeeping.hold();
     await this.#applier?.stop();
     await housekeepingRests;
-    await this.flush();
-    this.store?.close();
+    await this.flush().finally(() => this.store?.close());
   }
 
   get #isStopped(): boolean {

@@ -256,6 +256,10 @@ export function currentTable(): KeyRange {
   return wholeTable(CURRENT);
 }
 
+export function metaTable(): KeyRange {
+  return wholeTable(META);
+}
+
 export function blocksTable(): KeyRange {
   return wholeTable(BLOCKS);
 }

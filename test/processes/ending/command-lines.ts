@@ -44,6 +44,7 @@ const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> =
   'quorate drill': ({ directory }) => ['--for=100ms', `--report-file=${directory}/report`],
   'quorate rewind': () => ['1', '--to=1', '--yes'],
   'quorate snapshot status': ({ snapshot }) => [snapshot],
+  'quorate snapshot salvage': ({ directory }) => [`${directory}/salvaged`, `--data-dir=${directory}/data`],
   'quorate snapshot restore': ({ snapshot, directory }) => [snapshot, `--data-dir=${directory}/data`],
   'quorate top': () => ['--seconds=1'],
   'quorate profile': ({ directory }) => ['--seconds=1', `--file=${directory}/profile`],

@@ -1,7 +1,7 @@
 /** A request to a member, as an external client sees it over a connection. */
 import type { LocalMember } from '../../../node/server/member.ts';
 import { RequestError } from '../../../node/server/request-error.ts';
-import { LogFailed } from '../../../node/storage/errors.ts';
+import { DataDamaged, LogFailed } from '../../../node/storage/errors.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { World } from '../world.ts';
 
@@ -65,7 +65,7 @@ export function call<T>(
         (value) => life.isAlive && answer({ kind: 'Answered', value }),
         (error: unknown) => {
           if (!life.isAlive) return;
-          if (isDiskError(error) && machine.mayDiskFail) {
+          if ((isDiskError(error) && machine.mayDiskFail) || (error instanceof DataDamaged && machine.isDamaged)) {
             answer({ kind: 'Unknown', code: 'disk error' });
             return;
           }

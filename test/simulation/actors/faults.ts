@@ -75,6 +75,7 @@ export class Faults {
       diskFull: (random) => this.#fillDisk(this.#some(random), random),
       syncError: (random) => this.#failSync(this.#some(random), random),
       bitFlip: (random) => this.#flipBit(this.#some(random), random),
+      damagedBlock: (random) => this.#damageBlock(this.#some(random), random),
       wipe: (random) => this.#wipe(this.#some(random), random),
       transfer: () => this.#transfer(),
     };
@@ -247,6 +248,12 @@ export class Faults {
     machine.losePower();
     file.flipBit(position, random.below(8));
     this.#cluster.world.trace.add(`bit flipped ${machine.name} ${path} ${position}`);
+  }
+
+  #damageBlock(machine: Machine, random: Random): void {
+    if (!this.#losses.mayLose(machine)) return;
+    this.#losses.lose(machine.lastMemberId!);
+    machine.damageRow(random);
   }
 
   #wipe(machine: Machine, random: Random): void {

@@ -82,7 +82,7 @@ export class Observers implements MachineObserver {
       this.#world.fail(`${machine.name} reported incarnation ${known}, but now has ${identity.incarnation}`);
     }
     machine.incarnation = identity.incarnation;
-    const rows = rowsOf(directory);
+    const rows = machine.rowsOf(directory);
     if (rows !== undefined && isDeleting(rows)) this.#world.count('partial delete found at startup');
     const { grant } = identity;
     if (grant.kind === 'None') {
@@ -160,7 +160,7 @@ export class Observers implements MachineObserver {
   }
 
   #checkRows(machine: Machine, process: ProcessState): void {
-    const rows = rowsOf(process.directory);
+    const rows = machine.rowsOf(process.directory);
     const id = machine.lastMemberId;
     if (rows === undefined || id === null || machine.mirror.isInstalling || rows.writeCount === process.seenWriteCount)
       return;
@@ -175,7 +175,11 @@ export class Observers implements MachineObserver {
   }
 
   started(machine: Machine, member: LocalMember): void {
-    const { phase } = member;
+    this.#checkDamage(machine, member);
+    member.onEvent(() => this.#checkDamage(machine, member));
+  }
+
+  #checkDamage(machine: Machine, { phase }: LocalMember): void {
     if (phase.state === 'Parked' && phase.reason === 'Damaged') {
       this.#world.count('parked as damaged');
       this.#world.check(
@@ -204,10 +208,6 @@ export class Observers implements MachineObserver {
       snapshotReceived: (_seconds, outcome) => this.#world.count(`snapshot ${outcome}`),
     };
   }
-}
-
-function rowsOf(directory: DataDirectory | null): ModelRows | undefined {
-  return (directory?.engine as { rows?: ModelRows } | null)?.rows;
 }
 
 /**

@@ -268,6 +268,17 @@ export class SimulatedDisk {
     this.#fillerBytes = 0;
   }
 
+  /** Takes a volume snapshot. */
+  image(): Directory {
+    return copyOf(this.#root);
+  }
+
+  /** Replaces the disk's content with a volume snapshot. The process must already be dead. */
+  restore(image: Directory): void {
+    this.wipe();
+    this.#root = copyOf(image);
+  }
+
   #delayMs(operation: DiskOperation): number {
     const isSync = operation === 'sync' || operation === 'syncDirectory' || operation === 'engineFlush';
     const usualMs = isSync ? this.settings.syncLatencyMs : this.settings.latencyMs;
@@ -433,6 +444,17 @@ const CHANGES_NAMES: ReadonlySet<DiskOperation> = new Set([
 
 /** Losing nothing or everything finds as many bugs as partial loss does. */
 export const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Sectors'];
+
+function copyOf(directory: Directory): Directory {
+  const copy = new Directory();
+  copy.rows = directory.rows?.copy() ?? null;
+  for (const [name, node] of directory.entries) {
+    const child = node instanceof Directory ? copyOf(node) : node.copy();
+    copy.entries.set(name, child);
+    copy.durable.set(name, child);
+  }
+  return copy;
+}
 
 function makeDurable(change: NameChange): void {
   for (const { directory, name, node } of change) bind(directory.durable, name, node);

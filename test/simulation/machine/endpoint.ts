@@ -2,8 +2,9 @@
  * One process on the simulated network, with an outgoing and an incoming stream per peer. Handshakes use the production
  * rules. Dialing, backoff and timeouts are modeled here.
  */
-import { type Expected, refuseAnswerer, refuseCaller } from '../../../node/transport/handshake.ts';
+import { refuseAnswerer, refuseCaller } from '../../../node/transport/handshake.ts';
 import type {
+  Expected,
   Hello,
   Network,
   NetworkEvents,
@@ -95,6 +96,16 @@ export class Endpoint implements Network, StreamEnd {
     }
   }
 
+  probe(peer: Peer & Expected, refused: (refusal: RefusedHandshake) => void): void {
+    const network = this.#network;
+    const acceptor = network.at(peer.address);
+    if (network.isBlocked(this.address, peer.address) || network.isBlocked(peer.address, this.address)) return;
+    acceptor?.life.after(network.delayMs(), () => {
+      const refusal = acceptor.isListening ? acceptor.refuses(this.hello!, peer) : null;
+      if (refusal !== null) this.life.after(network.delayMs(), () => refused(refusal));
+    });
+  }
+
   peers(): readonly PeerState[] {
     const { leastDelayMs, mostDelayMs } = this.#network.settings;
     return [...(this.#listed?.keys() ?? [])].map((id) => ({
@@ -146,9 +157,15 @@ export class Endpoint implements Network, StreamEnd {
     const mayAcceptUnknownPeers = this.#unknownPeers.size < MAX_UNKNOWN_PEERS;
     return refuseCaller(
       this.hello,
-      { incarnations, lastMemberId: this.#lastMemberId, mayAcceptUnknownPeers },
+      {
+        incarnations,
+        lastMemberId: this.#lastMemberId,
+        mayAcceptUnknownPeers,
+        reached: this.#outgoing.get(hello.memberId)?.to.hello ?? undefined,
+      },
       hello,
       expected,
+      this.events?.forks,
     );
   }
 
@@ -227,6 +244,7 @@ export class Endpoint implements Network, StreamEnd {
     // A paused acceptor responds when it resumes, and a dead one never does. In both cases the dialer may time out
     // first.
     let isSettled = false;
+    const claim = this.events?.forks?.claimOn(peer.id);
     const giveUp = this.life.after(1000, () => {
       if (isSettled) return;
       isSettled = true;
@@ -234,7 +252,7 @@ export class Endpoint implements Network, StreamEnd {
     });
     acceptor.life.deliver(() => {
       if (isSettled || !this.life.isAlive || !acceptor.isListening) return;
-      const refusal = acceptor.refuses(this.hello!, { id: peer.id, incarnation: peer.incarnation });
+      const refusal = acceptor.refuses(this.hello!, { ...peer, claim });
       const stream = new Stream(network, this, acceptor);
       if (refusal === null) acceptor.accepted(stream);
       else acceptor.events?.refused(this.address, refusal, 'Theirs');

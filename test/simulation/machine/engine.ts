@@ -1,4 +1,5 @@
 /** A model of the store's `Engine` on a simulated disk. It passes the same conformance suite as RocksDB. */
+import { DataDamaged } from '../../../node/storage/errors.ts';
 import type {
   Engine,
   EngineOperation,
@@ -24,7 +25,7 @@ export async function openModelEngine(
   life: Life,
   path: string,
   isHashed: (key: string) => boolean = () => true,
-): Promise<Engine & { readonly rows: ModelRows }> {
+): Promise<Engine> {
   const rows = await disk.perform(life, 'engineOpen', path, () => open(disk.directoryAt(path), isHashed));
   let isOpen = true;
   const closed = (): Error => new Error(`the engine in ${path} is closed`);
@@ -32,13 +33,18 @@ export async function openModelEngine(
     if (!isOpen) return Promise.reject(closed());
     return disk.perform(life, 'read', path, effect);
   };
+  const verify: Verify = (names) => {
+    if (rows.damagedKey !== null && names.includes(rows.damagedKey))
+      throw new DataDamaged(path, 0, 'block checksum mismatch');
+    return names;
+  };
   let isWriting = false;
   return {
-    rows,
     ...reader(
       perform,
       () => rows.current,
       () => rows.share(),
+      verify,
     ),
     write: async (batch) => {
       if (!isOpen) throw closed();
@@ -53,7 +59,7 @@ export async function openModelEngine(
     },
     snapshot: () => {
       if (!isOpen) throw closed();
-      return snapshotOf(disk, life, path, rows.share());
+      return snapshotOf(disk, life, path, rows.share(), verify);
     },
     flush: () => {
       if (!isOpen) return Promise.reject(closed());
@@ -82,7 +88,13 @@ function open(directory: Directory, isHashed: (key: string) => boolean): ModelRo
 }
 
 /** Creates an engine snapshot over immutable rows. */
-export function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: OrderedRows): EngineSnapshot {
+export function snapshotOf(
+  disk: SimulatedDisk,
+  life: Life,
+  path: string,
+  rows: OrderedRows,
+  verify: Verify = (names) => names,
+): EngineSnapshot {
   let isOpen = true;
   const perform = <T>(effect: () => T): Promise<T> => {
     if (!isOpen) return Promise.reject(new Error('the snapshot is closed'));
@@ -93,6 +105,7 @@ export function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: 
       perform,
       () => rows,
       () => rows,
+      verify,
     ),
     close: async () => {
       isOpen = false;
@@ -100,23 +113,25 @@ export function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: 
   };
 }
 
+/** Returns the row keys, or throws if one of the rows is damaged. */
+type Verify = (names: readonly string[]) => readonly string[];
 type Perform = <T>(effect: () => T) => Promise<T>;
 
 /** @param held returns an immutable view of the current rows */
-function reader(perform: Perform, rows: () => OrderedRows, held: () => OrderedRows): EngineReader {
+function reader(perform: Perform, rows: () => OrderedRows, held: () => OrderedRows, verify: Verify): EngineReader {
   return {
     get: (key) => {
       const name = text(key);
-      return perform(() => valueAt(rows(), name));
+      return perform(() => valueAt(rows(), verify([name])[0]!));
     },
     getMany: (keys) => {
       const names = keys.map(text);
-      return perform(() => names.map((name) => valueAt(rows(), name)));
+      return perform(() => verify(names).map((name) => valueAt(rows(), name)));
     },
-    scan: (range, options) => perform(() => scan(rows(), range, options)),
+    scan: (range, options) => perform(() => scan(rows(), range, options, verify)),
     pages: async function* (range, options) {
       const unmoving = held();
-      yield* pagesByScans((part, how) => perform(() => scan(unmoving, part, how)), range, options);
+      yield* pagesByScans((part, how) => perform(() => scan(unmoving, part, how, verify)), range, options);
     },
   };
 }
@@ -127,12 +142,12 @@ function valueAt(rows: OrderedRows, name: string): Buffer | null {
   return value === undefined ? null : Buffer.from(value);
 }
 
-function scan(rows: OrderedRows, range: KeyRange, options: ScanOptions): Row[] {
+function scan(rows: OrderedRows, range: KeyRange, options: ScanOptions, verify: Verify): Row[] {
   const names = rows.keysIn(text(range.from), text(range.to));
   if (options.reverse) names.reverse();
   const page: Row[] = [];
   let bytes = 0;
-  for (const name of names.slice(0, options.limit)) {
+  for (const name of verify(names.slice(0, options.limit))) {
     const value = rows.get(name)!;
     page.push({ key: Buffer.from(name, 'latin1'), value: options.keysOnly ? Buffer.alloc(0) : Buffer.from(value) });
     bytes += name.length + (options.keysOnly ? 0 : value.length);

@@ -109,6 +109,14 @@ export class SimulatedFile {
     this.#unsynced = [];
   }
 
+  /** A file whose durable content is this file's visible content. */
+  copy(): SimulatedFile {
+    const copy = new SimulatedFile();
+    copy.#visible = this.#visible.copy();
+    copy.#durable = this.#visible.copy();
+    return copy;
+  }
+
   /** Silently corrupts data at rest. Only a checksum can detect it. */
   flipBit(position: number, bit: number): void {
     this.#durable.flip(position, bit);

@@ -7,7 +7,10 @@ import { LocalMember } from '../../../node/server/member.ts';
 import type { Observer } from '../../../node/server/observer.ts';
 import { describeState, initializeState } from '../../../node/server/stored-state.ts';
 import { openDataDirectory } from '../../../node/storage/data-directory.ts';
+import { DIRECTORY_FORMAT, type DirectoryRecord, RECORD_NAME } from '../../../node/storage/directory-record.ts';
+import { decodeRecord } from '../../../node/storage/record-file.ts';
 import type { DataDirectory } from '../../../node/storage/types.ts';
+import type { Engine } from '../../../node/store/engine.ts';
 import type { Store } from '../../../node/store/store.ts';
 import { type InheritedLog, LogMirror, type MirroredEntry, type ReceivedState } from '../checkers/log-mirror.ts';
 import type { Plan } from '../plan.ts';
@@ -19,6 +22,7 @@ import { openModelEngine } from './engine.ts';
 import { modelEngineFiles, takeInFiles } from './engine-files.ts';
 import { Life } from './life.ts';
 import { memberOptions } from './member-options.ts';
+import type { ModelRows } from './model-rows.ts';
 import type { SimulatedNetwork } from './network.ts';
 import { observedDirectory } from './observed-directory.ts';
 
@@ -59,6 +63,7 @@ export class Machine {
   readonly #observer: MachineObserver;
   readonly #random: Random;
   #process: ProcessState | null = null;
+  readonly #rows = new WeakMap<Engine, ModelRows>();
   #processCount = 0;
   mirror: LogMirror = new LogMirror();
   #received = new Map<string, ReceivedState>();
@@ -79,13 +84,20 @@ export class Machine {
   /** False if the supervisor has given up on the machine, or the machine is not needed yet. */
   mayRun = true;
 
-  constructor(world: World, plan: Plan, network: SimulatedNetwork, observer: MachineObserver, name: string) {
+  constructor(
+    world: World,
+    plan: Plan,
+    network: SimulatedNetwork,
+    observer: MachineObserver,
+    name: string,
+    address: string = `${name}:2380`,
+  ) {
     this.#world = world;
     this.#plan = plan;
     this.#network = network;
     this.#observer = observer;
     this.name = name;
-    this.address = `${name}:2380`;
+    this.address = address;
     this.#random = world.random.fork(this.name);
     const skew = this.#random.fork('skew');
     const rate = 1 + skew.between(-plan.clockRateSpread, plan.clockRateSpread);
@@ -180,6 +192,26 @@ export class Machine {
       maxLogSegmentBytes: this.#plan.maxLogSegmentBytes,
       maxLogArchiveBytes: this.#plan.maxLogArchiveBytes,
     });
+  }
+
+  /** The rows behind the directory's engine. The record on disk names their directory when the engine is new. */
+  rowsOf(directory: DataDirectory | null): ModelRows | undefined {
+    const engine = directory?.engine;
+    if (engine == null) return undefined;
+    if (!this.#rows.has(engine)) {
+      const file = this.disk.files().get(`${DATA_DIRECTORY}/${RECORD_NAME}`)!;
+      const { current } = decodeRecord(RECORD_NAME, file.read(0, file.size), DIRECTORY_FORMAT) as DirectoryRecord;
+      this.#rows.set(engine, this.disk.directoryAt(`${DATA_DIRECTORY}/${current!.folder}`).rows!);
+    }
+    return this.#rows.get(engine);
+  }
+
+  /** Makes every read of one row of the running member fail. */
+  damageRow(random: Random): void {
+    const rows = this.rowsOf(this.#process!.directory)!;
+    rows.damagedKey = random.pick(rows.current.keysIn('', '\xff'));
+    this.isDamaged = true;
+    this.#note(`has a damaged row ${JSON.stringify(rows.damagedKey)}`);
   }
 
   /** Powers off the machine and replaces its disk with an empty one. */

@@ -34,6 +34,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
     },
     admission: { budgetBytes: 1_000_000, maxOversizedBytes: 64_000_000, maxConnections: 1000 },
     autoCompaction: plan.autoCompaction,
+    forks: { listenMs: plan.listenMs, tokenHash: '' },
     scrubIntervalMs: 20 * plan.electionTimeoutMs,
     stopTimeoutMs: 5 * plan.electionTimeoutMs,
   };

@@ -94,6 +94,8 @@ export class ModelRows {
   #unflushed: Batch[] = [];
   #flushedThrough = 0;
   isOpen = false;
+  /** The key of a row whose block fails its checksum. */
+  damagedKey: string | null = null;
   /** How many batches all processes have written so far. */
   writeCount = 0;
 
@@ -109,6 +111,14 @@ export class ModelRows {
 
   get sizeBytes(): number {
     return this.#rows.sizeBytes;
+  }
+
+  /** A closed engine with the flushed rows. */
+  copy(): ModelRows {
+    const copy = new ModelRows(this.#isHashed);
+    copy.#flushed = new OrderedRows(this.#isHashed, this.#flushed);
+    copy.#rows = new OrderedRows(this.#isHashed, this.#flushed);
+    return copy;
   }
 
   share(): OrderedRows {

@@ -64,6 +64,9 @@ export function observedDirectory(
       watcher.recovering(record, tail);
       return directory.acceptRecovery(record, memberId, tail);
     },
+    parking: directory.parking,
+    scrubTimes: directory.scrubTimes,
+    onDamage: (listener) => directory.onDamage(listener),
     markRemoved: () => directory.markRemoved(),
     startSnapshot: async (id, header) => {
       const state = { base: { index: header.index, term: header.term }, membership: header.membership };

@@ -1,0 +1,91 @@
+/** Saves the readable data of a stopped, damaged member as a snapshot. The member's store is not modified. */
+import { createWriteStream } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { memberDirectoryIn } from '../../config/etcd-data.ts';
+import type { Entry } from '../../raft/types.ts';
+import { applyTail, snapshotHeaderOf } from '../../server/stored-state.ts';
+import { allRows } from '../../storage/all-rows.ts';
+import { checkApplied } from '../../storage/crash-recovery.ts';
+import { openLogOf } from '../../storage/data-directory.ts';
+import { lockDataDirectory } from '../../storage/directory-lock.ts';
+import { type DirectoryRecord, readDirectoryRecord } from '../../storage/directory-record.ts';
+import { DataDamaged, NewerFormat } from '../../storage/errors.ts';
+import { openRocksDbEngine, reasonOf } from '../../storage/rocksdb-engine.ts';
+import { rocksDbFiles } from '../../storage/rocksdb-files.ts';
+import { chunksOf } from '../../storage/snapshot-source.ts';
+import { systemDisk } from '../../storage/system-disk.ts';
+import type { LogPosition } from '../../storage/types.ts';
+import type { Engine } from '../../store/engine.ts';
+import { BACKUP_FORMAT, NEWEST_FORMAT } from '../../store/formats.ts';
+import { type Applied, putApplied, readMeta } from '../../store/rows/meta.ts';
+import { unlessDamaged } from './readable-rows.ts';
+import { type Loss, rebuildState } from './rebuild-state.ts';
+
+export type { Loss };
+
+export class CannotSalvage extends Error {}
+
+export type SalvageOptions = {
+  /** The member's `--data-dir`. */
+  readonly dataDirectory: string;
+  readonly file: string;
+  /** A directory to create, with space for a copy of the keys. The caller removes it. */
+  readonly scratchDirectory: string;
+  readonly onLoss: (loss: Loss) => void;
+};
+
+/** @throws CannotSalvage, DataDirectoryInUse, NewerFormat */
+export async function salvage({ dataDirectory, file, scratchDirectory, onLoss }: SalvageOptions): Promise<Applied> {
+  const directory = memberDirectoryIn(dataDirectory);
+  const record = await readDirectoryRecord(systemDisk, directory).catch(unreadable);
+  if (record?.current == null) throw new CannotSalvage(`${dataDirectory} holds no member's data: check --data-dir`);
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.adopt(await lockDataDirectory(directory), (lock) => lock.release());
+  await mkdir(scratchDirectory, { mode: 0o700 });
+  const target = cleanup.adopt(await openRocksDbEngine(scratchDirectory), (engine) => engine.close());
+  // Hard links must be on the member's file system.
+  const links = join(directory, 'salvage');
+  const removeLinks = () => rm(links, { recursive: true, force: true });
+  await removeLinks();
+  await mkdir(links, { mode: 0o700 });
+  cleanup.defer(removeLinks);
+  await rocksDbFiles
+    .keep(join(directory, record.current.folder), links, (damaged) => rebuildState(damaged, target, onLoss))
+    .catch(unreadable);
+  const { applied, cluster } = await readMeta(target);
+  if (cluster.format > NEWEST_FORMAT) throw new NewerFormat(directory, cluster.format, NEWEST_FORMAT);
+  const tail = await entriesAfter(applied, directory, record);
+  if (tail === null) onLoss({ kind: 'Log', revision: applied.revision });
+  else await applyTail(target, tail);
+  return await save(target, file);
+}
+
+function unreadable(error: Error): never {
+  const reason = error instanceof DataDamaged ? `${error.file}: ${error.what}` : reasonOf(error);
+  throw new CannotSalvage(`cannot salvage the store (${reason}). If its metadata is damaged, restore a backup`, {
+    cause: error,
+  });
+}
+
+/** Null if the log is damaged. */
+async function entriesAfter(applied: LogPosition, directory: string, record: DirectoryRecord): Promise<Entry[] | null> {
+  // The log still belongs to the previous state (storage/crash-recovery.ts).
+  if (record.current?.isLogRestarted === false) return [];
+  const options = { disk: systemDisk, directory, maxLogArchiveBytes: Number.POSITIVE_INFINITY };
+  const opened = await unlessDamaged(openLogOf(options, record));
+  await opened?.log.close();
+  if (opened === null || checkApplied(applied, opened.restored) !== null) return null;
+  return opened.restored.entries.filter(({ index }) => index > applied.index);
+}
+
+async function save(state: Engine, file: string): Promise<Applied> {
+  const { applied } = await readMeta(state);
+  await state.write([putApplied({ ...applied, compactedRevision: applied.revision })]);
+  const header = (await snapshotHeaderOf(state))!;
+  const formats = header.format > BACKUP_FORMAT ? { format: BACKUP_FORMAT, dataFormat: header.format } : {};
+  const output = createWriteStream(file, { flags: 'wx', mode: 0o600, flush: true });
+  await pipeline(chunksOf({ ...header, ...formats }, allRows(state)), output);
+  return applied;
+}

@@ -1,0 +1,28 @@
+/** Records which clusters a quorum recovery replaces, so that the survivor recognizes their members later. */
+import type { Ancestry, Identity } from '../../storage/types.ts';
+import type { Membership } from '../../store/types.ts';
+
+/** Keeps the handshake small. */
+const MAX_ANCESTORS = 16;
+
+/**
+ * @param membership the survivor's last membership before the recovery
+ * @param peerAddress the address that the survivor advertises
+ */
+export function ancestryOf(
+  { grant, incarnation }: Identity,
+  { members }: Membership,
+  peerAddress: string,
+  wallMs: number,
+): Ancestry {
+  const earlier = grant.kind === 'Survivor' ? (grant.record.ancestry?.clusterIds ?? []) : [];
+  const self = members.find((member) => member.incarnation === incarnation);
+  return {
+    clusterIds: grant.kind === 'None' ? [] : [grant.record.clusterId, ...earlier].slice(0, MAX_ANCESTORS),
+    formerPeers: members
+      .filter((member) => member !== self)
+      .map((member) => ({ id: member.id, peerAddress: member.peerAddress, incarnation: member.incarnation })),
+    isInPlace: self?.peerAddress === peerAddress,
+    rank: `${wallMs.toFixed().padStart(16, '0')} ${incarnation}`,
+  };
+}
