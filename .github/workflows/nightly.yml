@@ -26,6 +26,19 @@ jobs:
       - run: npm ci
       - run: npm run sim -- ${{ matrix.arguments }} --from $((GITHUB_RUN_NUMBER * 10000))
 
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - run: npm ci
+      - run: npm run soak -- --minutes 60 --seed "$GITHUB_RUN_NUMBER" --keep-going
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: soak-logs
+          path: /tmp/quorate-soak-*/*.log
+
   robustness:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

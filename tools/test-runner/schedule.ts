@@ -12,8 +12,11 @@ export type Schedule = {
 };
 
 const END_TO_END = 'test/e2e/';
-/** etcd's suite allows ten seconds for most steps, and the releases' own tests allow one second for some commands. */
-const ALONE = /^test\/(?:etcd\/suite\/|upgrade\/programs\.test\.ts$)/;
+/**
+ * etcd's suite allows ten seconds for most steps, and the releases' own tests allow one second for some commands. The
+ * soak test fails on a single request timeout.
+ */
+const ALONE = /^test\/(?:etcd\/suite\/|soak\/soak\.test\.ts$|upgrade\/programs\.test\.ts$)/;
 /** The image builds start last, so that they compete for CPU time with as few RaftClusters as possible. */
 const LAST_SHARED = 'test/e2e/released-image.test.ts';
 const EXCLUSIVE =

@@ -22,6 +22,7 @@ const core: Readonly<Record<string, readonly []>> = {
   'test/harness/': [],
   'test/operator/': [],
   'test/simulation/': [],
+  'test/soak/': [],
   'test/standby/': [],
   'test/processes/crash-recovery.test.ts': [],
   'test/docs/readme.test.ts': [],
@@ -44,6 +45,7 @@ const integration: Suite = {
   'test/processes/lost-data.test.ts': ['mount'],
   'test/simulation/bugs/': [],
   'test/simulation/event-coverage.test.ts': [],
+  'test/soak/soak.test.ts': [],
   'test/standby/bugs/': [],
   'test/ui/': ['chromium'],
 };

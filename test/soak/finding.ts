@@ -1,0 +1,12 @@
+/** A reason for a soak test to fail. */
+export type Finding = {
+  readonly kind:
+    | 'MemberExited'
+    | 'MemoryAboveLimit'
+    | 'NoRecovery'
+    | 'CheckedClientFailed'
+    | 'HistoryViolated'
+    | 'WrongResponse'
+    | 'KeepsGrowing';
+  readonly detail: string;
+};
