@@ -17,8 +17,9 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
   // Pin these two thresholds. By default, glibc raises them to the largest allocation ever freed (here, a Raft log
   // segment), and then stops returning memory to the system. Both values exceed the default request size limit, so that
-  // copying a value does not map new pages each time.
-  MALLOC_MMAP_THRESHOLD_: String(2 * 2 ** 20),
+  // copying a value does not map new pages each time. With little memory, it matters more that the pages of a large
+  // response return to the system: glibc would keep them, and neither V8 nor the other arena could reuse them.
+  MALLOC_MMAP_THRESHOLD_: String(limitMiB() < 1024 ? 128 * 2 ** 10 : 2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
   // Enable the compile cache before the first file loads. If all files are cached, Node does not load its TypeScript
   // type stripper, which saves 15 MiB.

@@ -15,6 +15,8 @@ import { isWithinBounds, selectAll } from './sorted-selection.ts';
 import { textSpan } from './text-span.ts';
 
 const PAGE_ROWS = 1000;
+/** Until a version is cached, it keeps the engine's two native buffers for its row alive. */
+const ROW_OVERHEAD_BYTES = 800;
 
 /** The caches that reads populate, so that later reads can skip the engine. */
 export type ReadMemory = {
@@ -120,11 +122,12 @@ async function selectInKeyOrder(
   let cache = !descending && isNewest(range, revision) && range.rangeEnd !== null ? memory : null;
   let withheld: Version[] = [];
   let withheldBytes = 0;
+  const heldBytes = (): number => withheldBytes + ROW_OVERHEAD_BYTES * withheld.length;
   let selectedCount = 0;
   let lastKey = range.key;
   let next: Version | undefined;
   for await (const page of source.pages(range, { descending, pageRows })) {
-    const bytesBefore = withheldBytes;
+    const bytesBefore = heldBytes();
     for (const version of page) {
       if (budget.isFull) {
         next = version;
@@ -136,18 +139,18 @@ async function selectInKeyOrder(
       selectedCount += 1;
       lastKey = version.key;
     }
-    source.reader.retain?.(withheldBytes - bytesBefore);
+    source.reader.retain?.(heldBytes() - bytesBefore);
     if (cache === null || withheldBytes > cache.ranges.maxBytes) {
       cache = null;
       await emit(withheld);
-      source.reader.retain?.(-withheldBytes);
+      source.reader.retain?.(-heldBytes());
       withheld = [];
       withheldBytes = 0;
     }
     if (next !== undefined) break;
   }
   if (cache !== null) await emit(await remember(cache, source, range, withheld, next));
-  source.reader.retain?.(-withheldBytes);
+  source.reader.retain?.(-heldBytes());
   if (next === undefined) return { count: selectedCount, more: false };
   const rest = descending ? rangeBefore(range, lastKey) : rangeAfter(range, lastKey);
   const readRevision = range.revision === 0 ? revision : range.revision;
