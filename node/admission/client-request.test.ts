@@ -6,6 +6,7 @@ import { ManualClock } from '../../test/harness/manual-clock.ts';
 import type { ClientRequest } from './client-request.ts';
 import { FairQueue } from './fair-queue.ts';
 import { testAdmission, testClient } from './testing/test-admission.ts';
+import { Transfer } from './transfer.ts';
 
 const MIB = 1 << 20;
 
@@ -72,4 +73,20 @@ test('a request that has queued for too long gets a retryable error, and its job
   clock.advance(5000);
   await assert.rejects(outcome, { code: 'overloaded', message: /too many jobs are queued/ });
   assert.deepEqual([request.queuedMs, queue.waitingCount], [5000, 0]);
+});
+
+test('a stream that evicts its own stalled response leaves no memory reserved', () => {
+  for (const grow of ['tryHold', 'hold', 'overdraw'] as const) {
+    for (const bytes of [2 * MIB, 6 * MIB]) {
+      const clock = new ManualClock();
+      const admission = testAdmission({ budgetBytes: 4 * MIB }, clock);
+      const { memory } = admission;
+      const request = admission.begin(testClient(admission), 'RangeStream');
+      new Transfer(memory, request.client, 'response', () => request.end('Canceled')).resize(3 * MIB);
+      clock.advance(60_000);
+      request[grow](bytes);
+      assert.deepEqual([request.outcome, memory.usedBytes], ['Canceled', 0]);
+      assert.ok(memory.reserve(request.client, 'response').overdraw(8 * MIB), 'another reservation may be oversized');
+    }
+  }
 });

@@ -114,7 +114,7 @@ export class ClientRequest implements Pacer {
     this.outcome = outcome;
     if (this.#waits !== null) for (const fail of this.#waits) fail(canceled());
     this.endTurn();
-    this.#memory?.release();
+    this.#memory?.close();
     this.#owner.ended(this);
   }
 

@@ -178,6 +178,7 @@ export class Reservation {
   readonly evict: (() => void) | null;
   readonly #budget: MemoryBudget;
   #bytes = 0;
+  #isClosed = false;
 
   constructor(budget: MemoryBudget, client: Client, use: MemoryUse, evict: (() => void) | null) {
     this.#budget = budget;
@@ -192,8 +193,9 @@ export class Reservation {
 
   /** Counts bytes unconditionally. A negative number frees them. */
   add(bytes: number): void {
-    this.#bytes += bytes;
-    this.#budget.count(this, bytes);
+    const addedBytes = this.#isClosed ? 0 : bytes;
+    this.#bytes += addedBytes;
+    this.#budget.count(this, addedBytes);
   }
 
   tryAdd(bytes: number): boolean {
@@ -232,6 +234,12 @@ export class Reservation {
   /** Frees all bytes. The reservation can be used again. */
   release(): void {
     if (this.#bytes !== 0) this.add(-this.#bytes);
+  }
+
+  /** Frees all bytes, and counts no more. A holder can end while it grows, by evicting its own stalled response. */
+  close(): void {
+    this.release();
+    this.#isClosed = true;
   }
 
   #assertPossible(bytes: number): void {
