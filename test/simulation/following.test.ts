@@ -75,6 +75,7 @@ function planOf(world: World): Plan {
     crashPoint: 300,
     wipe: null,
     bitFlip: null,
+    damagedBlock: null,
     membership: null,
     diskFull: null,
   };
