@@ -177,7 +177,8 @@ async function damagedBlock(site: Site): Promise<void> {
 async function frequentElections(site: Site): Promise<void> {
   const machines = await site.form(site.random.pick([1, 3]));
   await site.until('both checks of a scrub finish', async () => {
-    site.crash(machines.filter(({ member }) => member?.replica?.leader.isSelf));
+    // After a power loss, the next leader would wait on a dead connection, and not last until its retry.
+    machines.find(({ member }) => member?.replica?.leader.isSelf)?.kill();
     await site.start(machines);
     await sleep(site.world, 2 * REDIAL_MS);
     return site.timesLogged('scrub_finished') > 0 && site.timesLogged('blocks_verified') >= machines.length;
