@@ -31,6 +31,8 @@ import type { NodeLabel } from './disk.ts';
 export type Found<T extends KubeObject> = Stored<T> | 'Absent' | 'NotKnown';
 
 export interface Source {
+  /** Set for the caches, which may lag and contain only labeled objects. */
+  readonly isCached?: true;
   cluster(name: ObjectName): Promise<Stored<RaftClusterObject> | null>;
   /** The RaftClusters in all watched namespaces. */
   clusters(): Promise<readonly Stored<RaftClusterObject>[]>;
@@ -68,6 +70,7 @@ export type Caches = {
 
 export function cacheSource(caches: Caches): Source {
   return {
+    isCached: true,
     cluster: async ({ namespace, name }) => caches.clusters.get(namespace, name),
     clusters: async () => caches.clusters.list(),
     statefulSets: async (cluster) => ofCluster(caches.statefulSets, cluster),

@@ -55,9 +55,12 @@ export async function evaluate(
   const decidedView = decideOn(observed, parts);
   const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
   const writes = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
-  const hasForgotten = [memory.refusals.keepOnly(due), memory.blockedActions.keepOnly(decidedView.decision)].includes(
-    true,
-  );
+  // If the cache lacks a pod's StatefulSet, it may only have lost its label. Its refusals then still apply.
+  const isIncomplete =
+    source.isCached && observed.slots.some(({ set, pod }) => pod?.setUid != null && observed.sets[set] === null);
+  const hasForgotten =
+    !isIncomplete &&
+    [memory.refusals.keepOnly(due), memory.blockedActions.keepOnly(decidedView.decision)].includes(true);
   return { ...(hasForgotten ? decideAgain(observed, memory, parts) : withRetry(decidedView, memory, parts)), writes };
 }
 

@@ -89,6 +89,7 @@ test('detects an injected bug: lets volumes fill up despite automatic expansion'
 test('detects an injected bug: lets a rejected action starve later rules', async () => {
   const ignoresRefusals: Decide = ({ observed }) => decide(viewOf({ ...observed, blocked: [] }));
   await assert.rejects(async () => {
-    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });
+    // These are the runs that normally have policies. They have no webhook that overrides the memory limit.
+    for (let seed = 2; seed <= 500; seed += 5) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });
   }, /could proceed, but is starved/);
 });

@@ -36,7 +36,13 @@ export class InvariantChecker {
     if (problems.length > 0) throw new Error(problems.join('; '));
     this.#checkVolumes();
     this.#checkReplacement();
-    for (const [{ kind, metadata }, reason] of this.#guarded) {
+    for (const [object, reason] of this.#guarded) {
+      const { kind, metadata } = object;
+      // The operator may move a healthy voter to another node at any time.
+      if (this.#cluster.status().lastMove?.podUID === metadata.uid) {
+        this.#guarded.delete(object);
+        continue;
+      }
       const now = this.#store.get(kind, NAMESPACE, metadata.name)?.metadata;
       if (now?.uid !== metadata.uid || now.deletionTimestamp !== undefined)
         throw new Error(`${kind} ${metadata.name} is deleted although ${reason}`);
