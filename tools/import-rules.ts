@@ -72,6 +72,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
       'node/server/backup-snapshot.ts',
+      'node/server/reads/paced-encoding.ts',
       'node/store/',
       'node/utf8.ts',
       'client/types.ts',

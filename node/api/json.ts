@@ -10,10 +10,11 @@ import type {
   ApiWatchEvents,
 } from '../../client/types.ts';
 import type { WatchBatch } from '../server/types.ts';
-import { chunksOf, type ItemList } from '../store/reads/encoded-pages.ts';
+import { chunksOf } from '../store/reads/encoded-pages.ts';
 import type {
   DeleteRangeResult,
   EncodedPage,
+  ItemList,
   KeyValue,
   LeaseId,
   PutResult,

@@ -312,6 +312,8 @@ export type PutResult = {
   /** If present, this page replaces `previous`. */
   readonly encoded?: EncodedPage;
 };
+/** What the items are: the result of a read with or without values, or the previous versions of deleted keys. */
+export type ItemList = 'KeyValues' | 'Keys' | 'Deleted';
 /** Consecutive items of a result, in the wire format of the client's API. See reads/encoded-pages.ts. */
 export type EncodedPage = {
   readonly bytes: Buffer;

@@ -1,5 +1,4 @@
 /** Encodes `etcdserverpb.KV` responses directly from the store's results. */
-import { chunksOf } from '../../store/reads/encoded-pages.ts';
 import type { DeleteRangeResult, PutResult, RangeResult, TxnResult } from '../../store/types.ts';
 import { encodeHeader, type Header } from './header.ts';
 import { encodeKeyValue, encodeKeyValues } from './key-value-codec.ts';
@@ -11,7 +10,7 @@ export type Answer<Result> = { readonly header: Header | number; readonly result
 export function encodeRangeResponse(writer: ProtoWriter, { header, result }: Answer<RangeResult>): void {
   writer.integer(4, result.count);
   writer.bool(3, result.more);
-  if (result.encoded) writer.attach(chunksOf(result.encoded));
+  if (result.encoded) writer.attach(result.encoded.map(({ bytes }) => bytes));
   else encodeKeyValues(writer, 2, result.items);
   encodeAnyHeader(writer, header);
 }
@@ -38,7 +37,7 @@ export function encodePutResponse(writer: ProtoWriter, { header, result }: Answe
 }
 
 export function encodeDeleteRangeResponse(writer: ProtoWriter, { header, result }: Answer<DeleteRangeResult>): void {
-  if (result.encoded) writer.attach(chunksOf(result.encoded));
+  if (result.encoded) writer.attach(result.encoded.map(({ bytes }) => bytes));
   else encodeKeyValues(writer, 3, result.previous);
   writer.integer(2, result.deleted);
   encodeAnyHeader(writer, header);

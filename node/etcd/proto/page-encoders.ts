@@ -1,6 +1,5 @@
 /** Encodes one page of a response's repeated field. `ProtoWriter.attach` adds the pages to the response. */
-import type { ItemList } from '../../store/reads/encoded-pages.ts';
-import type { KeyValue, Lease } from '../../store/types.ts';
+import type { ItemList, KeyValue, Lease } from '../../store/types.ts';
 import { encodeKeyValues } from './key-value-codec.ts';
 import { ProtoWriter } from './writer.ts';
 

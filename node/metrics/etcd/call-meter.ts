@@ -2,7 +2,6 @@
 
 import type { CallMeter, Method, Methods, Send } from '../../etcd/grpc/method.ts';
 import { Code, codeName } from '../../etcd/grpc/status.ts';
-import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import type { CountSeries } from '../fast-counter.ts';
 import type { TimingSeries } from '../fast-histogram.ts';
 import type { EtcdSeries } from './metrics.ts';
@@ -109,7 +108,7 @@ export class EtcdCallMeter implements CallMeter {
   };
 
   readonly #countSentChunks = (chunks: Buffer[]): Buffer[] => {
-    this.#sent.value += totalBytes(chunks) - FRAME_HEAD_BYTES;
+    this.#sent.value += chunks.reduce((bytes, { length }) => bytes + length, 0) - FRAME_HEAD_BYTES;
     return chunks;
   };
 

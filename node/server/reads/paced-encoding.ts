@@ -2,9 +2,9 @@
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
-import { type EncodeItems, encodePage, type ItemList, pagesOf } from '../../store/reads/encoded-pages.ts';
+import { type EncodeItems, encodePage, pagesOf } from '../../store/reads/encoded-pages.ts';
 import { itemBytes, responseBytes, resultBytes } from '../../store/reads/result-bytes.ts';
-import type { EncodedPage, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
+import type { EncodedPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
 
 type OperationResult = TxnResult['results'][number];
 

@@ -3,14 +3,12 @@
  * them at once would block the event loop.
  */
 import type { Pacer } from '../../admission/pacer.ts';
-import type { EncodedPage, KeyValue, RangeResult } from '../types.ts';
+import type { EncodedPage, ItemList, KeyValue, RangeResult } from '../types.ts';
 import { itemBytes } from './result-bytes.ts';
 
 const PAGE_ITEMS = 500;
 const PAGE_BYTES = 256 << 10;
 
-/** What the items are: the result of a read with or without values, or the previous versions of deleted keys. */
-export type ItemList = 'KeyValues' | 'Keys' | 'Deleted';
 export type EncodeItems = (items: readonly KeyValue[], list: ItemList) => Buffer;
 
 /** Encoded data, with its size in bytes. */
