@@ -100,3 +100,20 @@ test('a member that lags behind a fork does not keep the archiver from its timel
   await archive.follow(cluster);
   await archive.checkLatest(cluster);
 });
+
+test("a restore does not continue the cluster's log with that of its clone", async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const clone = new Cluster(archive.states, new Random('clone'), cluster.state);
+  await clone.start();
+  cluster.whileStreaming = async () => {
+    await archive.follow(clone);
+    await clone.write(4);
+    await archive.follow(clone);
+    await cluster.write(3);
+  };
+  await archive.follow(cluster);
+  await archive.checkLatest(cluster);
+  await archive.follow(cluster);
+  assert.equal((await archive.records()).at(-1)?.timeline, 2);
+});

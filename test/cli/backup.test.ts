@@ -123,7 +123,9 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.equal(first.oldest_taken_at, first.backup.taken_at);
     await cluster.client.put('later', 'x');
     const second = await run();
-    assert.deepEqual(JSON.parse(await ok('list', '--from', to, '--json')), [second.backup]);
+    // The report omits the lineage, to fit into a termination message.
+    const listed = JSON.parse(await ok('list', '--from', to, '--json'));
+    assert.deepEqual(listed, [{ ...second.backup, lineage: listed[0].lineage }]);
     assert.equal(second.oldest_taken_at, second.backup.taken_at);
     assert.equal(second.every_revision_since, second.backup.taken_at);
     // Removing the file fails if a directory is in its place.

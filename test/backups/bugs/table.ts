@@ -9,7 +9,7 @@ export const bugs: readonly Bug[] = [
     replace: 'isLive ? true',
     finds: /not the live one|behind the archive/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 2,
   },
   {
     name: 'identify a history by its index alone',
@@ -18,7 +18,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /not the live one/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 22,
   },
   {
     name: 'ignore the archived log when they choose a timeline',
@@ -27,7 +27,7 @@ export const bugs: readonly Bug[] = [
     replace: 'archived of []',
     finds: /not the live one/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 65,
   },
   {
     name: 'join the log objects of a cluster and its clone',
@@ -36,7 +36,7 @@ export const bugs: readonly Bug[] = [
     replace: 'return true;',
     finds: /never existed/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 64,
   },
   {
     name: 'prune themselves',
@@ -45,7 +45,7 @@ export const bugs: readonly Bug[] = [
     replace: 'true',
     finds: /reported backup .* does not exist/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 9,
   },
   {
     name: 'take a lagging member for a fork',
@@ -54,7 +54,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (true) return',
     finds: /without a fork/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 3,
   },
   {
     name: 'take the highest timeline for the live one',

@@ -9,7 +9,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys|lacks keys/,
     seeds: 1000,
-    lastFoundBy: 1,
+    lastFoundBy: 72,
   },
   {
     name: 'resumes without verifying the history of a restored source',
@@ -18,7 +18,7 @@ export const bugs: readonly Bug[] = [
     replace: 'await connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision });',
     finds: /never had these keys|lacks keys/,
     seeds: 500,
-    lastFoundBy: 24,
+    lastFoundBy: 6,
   },
   {
     name: 'reports a resumed copy as in sync without comparing it',
@@ -28,7 +28,7 @@ export const bugs: readonly Bug[] = [
       "await (state === 'Copying' ? connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision }) : verifyHistory(session, verdict));",
     finds: /never had these keys|lacks keys/,
     seeds: 2000,
-    lastFoundBy: 248,
+    lastFoundBy: 175,
   },
   {
     name: 'takes a restore with a revision bump for a compaction',
@@ -46,7 +46,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /other users|lost changes to users/,
     seeds: 2000,
-    lastFoundBy: 3,
+    lastFoundBy: 151,
   },
   {
     name: 'keeps reporting a complete copy while it copies compacted history',
@@ -55,7 +55,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 500,
-    lastFoundBy: 20,
+    lastFoundBy: 60,
   },
   {
     name: 'fails over with an incomplete copy',
@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /incomplete copy, without consent/,
     seeds: 1000,
-    lastFoundBy: 904,
+    lastFoundBy: 193,
   },
   {
     name: 'fences whichever cluster has the address',
@@ -73,7 +73,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /unrelated cluster was fenced/,
     seeds: 500,
-    lastFoundBy: 34,
+    lastFoundBy: 18,
   },
   {
     name: 'lets a former primary follow although it has unreplicated writes',
@@ -82,7 +82,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (false) {',
     finds: /erases acknowledged writes/,
     seeds: 500,
-    lastFoundBy: 29,
+    lastFoundBy: 32,
   },
   {
     name: 'lifts the fence although the promotion may have happened',
@@ -91,7 +91,7 @@ export const bugs: readonly Bug[] = [
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,
-    lastFoundBy: 310,
+    lastFoundBy: 71,
   },
   {
     name: 'lifts the fence of a later switchover',
@@ -100,7 +100,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 268,
+    lastFoundBy: 369,
   },
   {
     name: 'forgets the staged deletes of a large revision',
@@ -109,7 +109,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 100,
-    lastFoundBy: 10,
+    lastFoundBy: 8,
   },
   {
     name: 'starts the watch at a revision whose deletes etcd may have dropped',
@@ -118,7 +118,7 @@ export const bugs: readonly Bug[] = [
     replace: 'connection.watch(revision + 1, signal)',
     finds: /never had these keys|lacks keys|divergence that did not happen|failed without faults/,
     seeds: 4000,
-    lastFoundBy: 1435,
+    lastFoundBy: 334,
   },
   {
     name: 'promotes the standby without the last leases',
@@ -127,6 +127,6 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /lost lease/,
     seeds: 500,
-    lastFoundBy: 53,
+    lastFoundBy: 11,
   },
 ];
