@@ -20,6 +20,20 @@ test('a connection leak displaces only the idle connections of its own host', ()
   for (const client of kept) assert.equal(admission.clients.get(client.id), client);
 });
 
+test('leaked watches neither lock out a probe from their host nor displace an older client', () => {
+  const clock = new ManualClock();
+  const admission = testAdmission({ maxConnections: 10 }, clock);
+  const established = testClient(admission);
+  established.usage.calls = 1;
+  for (let n = 0; n < 100; n += 1) {
+    clock.advance(1);
+    testClient(admission).usage.eventStreams = 1;
+  }
+  const probe = testClient(admission);
+  assert.equal(admission.clients.size, 10);
+  for (const client of [established, probe]) assert.equal(admission.clients.get(client.id), client);
+});
+
 test('a TLS socket and its TCP socket are one client, until the connection closes', async (t) => {
   const { clients } = testAdmission();
   const server = createServer().listen(0, '127.0.0.1');

@@ -64,7 +64,7 @@ export class Clients implements Iterable<Client> {
     socket.once('close', () => this.#remove(client));
     if (this.size > this.maxConnections) {
       this.evictedCount += 1;
-      leastNeeded(this.#hosts.values(), host).disconnect();
+      leastNeeded(this.#hosts.values(), client).disconnect();
     }
     return client;
   }
@@ -79,13 +79,14 @@ export class Clients implements Iterable<Client> {
 
 /**
  * Chooses the connection to close: from the host with the most connections, the one that has been idle longest.
- * Refusing the new connection instead would let a connection leak lock out probes and administrators.
+ * Refusing the new connection instead would let a connection leak lock out probes and administrators. If none is idle,
+ * the latest of the others is closed, so that a leak does not displace the streams of established clients.
  */
-function leastNeeded(hosts: Iterable<Host>, connecting: Host): Client {
-  let largest = connecting;
+function leastNeeded(hosts: Iterable<Host>, connecting: Client): Client {
+  let largest = connecting.host;
   for (const host of hosts) if (host.clients.size > largest.clients.size) largest = host;
-  return [...largest.clients].reduce((chosen, client) => {
-    const order = Math.sign(client.requestCount) - Math.sign(chosen.requestCount);
-    return (order || client.lastActiveMs - chosen.lastActiveMs) < 0 ? client : chosen;
-  });
+  const others = [...largest.clients].filter((client) => client !== connecting);
+  const idle = others.filter((client) => client.requestCount === 0);
+  if (idle.length === 0) return others.at(-1) ?? connecting;
+  return idle.reduce((chosen, client) => (client.lastActiveMs < chosen.lastActiveMs ? client : chosen));
 }
