@@ -129,6 +129,18 @@ test('corrupt, truncated or missing files are reported as DataDamaged', async ()
   }
 });
 
+test('a database that has lost its CURRENT file is reported as damaged, and keeps its files', async () => {
+  await withEngine(async (engine, directory) => {
+    await engine.write([{ kind: 'Put', key: Buffer.from('k'), value: Buffer.from('v') }]);
+    await engine.flush();
+    await engine.close();
+    unlinkSync(join(directory, 'CURRENT'));
+    const files = readdirSync(directory);
+    await assert.rejects(async () => (await openRocksDbEngine(directory)).close(), DataDamaged);
+    assert.deepEqual(readdirSync(directory), files);
+  });
+});
+
 test('losing older unflushed batches but not newer ones leaves no gap in the state', async () => {
   const key = (at: number): Buffer => Buffer.from(`k${String(at).padStart(4, '0')}`);
   const applied = Buffer.from('applied');

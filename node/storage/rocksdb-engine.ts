@@ -53,7 +53,15 @@ const ROWS_PER_BOUNDED_FETCH = 32;
  * @throws DataDamaged if RocksDB detects corruption
  */
 export async function openRocksDbEngine(directory: string): Promise<Engine> {
-  await removeWriteAheadLog(directory);
+  const names = await systemDisk.list(directory).catch((error: NodeJS.ErrnoException): string[] => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+  // RocksDB would create an empty database, and delete the SST files as unreferenced.
+  if (!names.includes('CURRENT') && names.some((name) => name.endsWith('.sst'))) {
+    throw new DataDamaged(join(directory, 'CURRENT'), 0, 'it is missing, although the directory contains SST files');
+  }
+  await removeWriteAheadLog(directory, names);
   const db = new RocksDB(directory, OPTIONS);
   await withDatabaseErrors(directory, db.ready());
   return new RocksDbEngine(directory, db);
@@ -64,11 +72,7 @@ export async function openRocksDbEngine(directory: string): Promise<Engine> {
  * keep the newer one without the older. RocksDB would then recover the later batches and their applied index without an
  * error, and the missing keys would never be replayed. The SST files hold exactly the batches up to the last flush.
  */
-async function removeWriteAheadLog(directory: string): Promise<void> {
-  const names = await systemDisk.list(directory).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
+async function removeWriteAheadLog(directory: string, names: readonly string[]): Promise<void> {
   const logs = names.filter((name) => /^\d+\.log$/.test(name));
   for (const name of logs) await systemDisk.remove(join(directory, name));
   // A log file that reappeared after the next power loss would be replayed on top of newer writes.
