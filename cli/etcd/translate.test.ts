@@ -153,6 +153,7 @@ test("a member does not start empty beside Bitnami's data or volume", () => {
   const exists = (path: string): boolean => path === '/bitnami/etcd';
   assertRefused('', /set ETCD_DATA_DIR to \/bitnami\/etcd\/data/, { exists });
   assertRefused('--data-dir=/volume', /to \/volume\/data$/, { hasData: (path) => path === '/volume/data' });
+  assertRefused('--data-dir=/v', /to \/v\/default\.etcd$/, { hasData: (path) => path === '/v/default.etcd' });
   assert.equal(configOf('', { exists, hasData: () => true }).dataDir, 'default.etcd');
 });
 

@@ -3,6 +3,7 @@ import { isAbsolute, join } from 'node:path';
 import { type AutoCompaction, etcdAutoCompaction, etcdBackendQuota } from '../../node/config/api-policies.ts';
 import { authToken } from '../../node/config/auth-token-setting.ts';
 import type { Config } from '../../node/config/config.ts';
+import { nestedDataDirectories } from '../../node/config/etcd-data.ts';
 import type { Environment } from '../../node/config/parse-config.ts';
 import { UserError } from '../user-error.ts';
 import { duration } from './flag-types.ts';
@@ -70,7 +71,7 @@ function rejectMissedData(flags: Flags, dataDir: string, env: Environment, { has
   // Quorate's image always sets this variable. Its working directory differs from that of etcd's images.
   const isMoved = Boolean(env['QUORATE_DATA_DIR']) && !isAbsolute(dataDir);
   const moved = isMoved ? ETCD_WORKING_DIRECTORIES.map((directory) => join(directory, dataDir)) : [];
-  const found = [...moved, join(dataDir, 'data')].find(hasData);
+  const found = [...moved, ...nestedDataDirectories(dataDir)].find(hasData);
   const setting = flags.where('data-dir');
   if (found !== undefined) throw new UserError(`${dataDir} has no data, but ${found} does: set ${setting} to ${found}`);
   if (flags.values['data-dir'] === '' && exists(BITNAMI_VOLUME)) {

@@ -19,6 +19,11 @@ const ETCD_FILES = ['member/snap/db', 'member/snap/db.before-quorate', 'member/w
 /** The same, seen from the `member` subdirectory. */
 const MEMBER_FILES = ['snap/db', 'snap/FENCED.txt'];
 
+/** Where charts and packages put the data directory on a volume: Bitnami's choice, and etcd's default. */
+export function nestedDataDirectories(volume: string): readonly string[] {
+  return ['data', 'default.etcd'].map((name) => join(volume, name));
+}
+
 export function hasEtcdData(dataDirectory: string): boolean {
   return ETCD_FILES.some((file) => existsSync(join(dataDirectory, file)));
 }
@@ -35,14 +40,16 @@ export function memberDirectoryIn(dataDirectory: string): string {
 
 /** Explains why a new cluster must not start in the directory. Null if it holds no data of etcd or `quorate etcd`. */
 export function etcdDataProblem(directory: string): string | null {
+  return [directory, ...nestedDataDirectories(directory)].map(problemIn).find((problem) => problem !== null) ?? null;
+}
+
+function problemIn(directory: string): string | null {
   if (existsSync(join(directory, OWN_DIRECTORY, 'identity'))) {
     return (
       `${directory} holds the data of "quorate etcd". Start it with that command, or pass ` +
       `${join(directory, OWN_DIRECTORY)} as the member's --data-dir`
     );
   }
-  // Bitnami's image and chart keep the data directory in `data` on the volume.
-  if (hasEtcdData(join(directory, 'data'))) return etcdDataProblem(join(directory, 'data'));
   const found = [...ETCD_FILES, ...MEMBER_FILES].find((file) => existsSync(join(directory, file)));
   if (found === undefined) return null;
   const dataDirectory = found.startsWith('member/') ? directory : dirname(directory);
