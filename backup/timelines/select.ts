@@ -21,12 +21,29 @@ export function selectTimeline(timelines: readonly Timeline[], { timeline, id, t
   const all = allRecords(timelines);
   if (timeline !== undefined) return numbered(timelines, timeline);
   if (id !== undefined) return numbered(timelines, withId(all, id).timeline);
-  if (to instanceof Date) return numbered(timelines, (takenBefore(all, to)[0] ?? all[0])?.timeline ?? 1);
+  if (to instanceof Date) return liveAt(timelines, to);
   const live = timelines.at(-1)!;
   const limit = typeof to === 'number' ? to : Number.POSITIVE_INFINITY;
   if (live.records.length === all.length || live.records.some(({ revision }) => revision <= limit)) return live;
   const missing = typeof to === 'number' ? `at or before revision ${to}` : 'yet';
   throw new BackupError(`the live timeline, ${live.catalog.timeline}, has no backup ${missing}: ${ADVICE}`);
+}
+
+function liveAt(timelines: readonly Timeline[], time: Date): Timeline {
+  const all = allRecords(timelines);
+  const [base] = takenBefore(all, time);
+  if (base === undefined) return numbered(timelines, all[0]?.timeline ?? 1);
+  const successor = timelines.findLast(
+    ({ catalog, start }) =>
+      catalog.timeline > base.timeline &&
+      start !== null &&
+      start.sequence >= (base.sequence ?? 0) &&
+      new Date(start.started_at) < time,
+  );
+  if (successor === undefined) return numbered(timelines, base.timeline);
+  throw new BackupError(
+    `timeline ${successor.catalog.timeline} was live at that time, but has no backup from before it: ${ADVICE}`,
+  );
 }
 
 function numbered(timelines: readonly Timeline[], number: number): Timeline {

@@ -75,6 +75,18 @@ test('latest does not fall back to an abandoned timeline while the base backup i
   await assert.rejects(archive.restore(), /the live timeline, 2, has no backup yet/);
 });
 
+test('a time after a fork does not fall back to the abandoned timeline', async () => {
+  using archive = new Archive();
+  const { cluster, saved, lost } = await archived(archive);
+  await cluster.start(saved);
+  await startTimeline(await readTimelines(archive.catalog), cluster.state.lineage);
+  const to = new Date(Date.now() + 1);
+  await archive.backUp(cluster);
+  await assert.rejects(archive.restore({ to }), /timeline 2 was live at that time, but has no backup from before it/);
+  assert.equal(await archive.restore({ to, timeline: 1 }), lost);
+  assert.equal((await archive.restore({ to: new Date(Date.now() + 1) })).keysHash, cluster.state.keysHash);
+});
+
 test('undoing a rollback makes the first timeline live again', async () => {
   using archive = new Archive();
   const { cluster, saved, lost } = await archived(archive);
