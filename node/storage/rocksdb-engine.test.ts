@@ -15,7 +15,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import RocksDB from 'rocksdb-native';
 import type { Engine } from '../store/engine.ts';
+import { allRows } from './all-rows.ts';
 import { DataDamaged } from './errors.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 import { type EngineHarness, engineConformance } from './testing/engine-conformance.ts';
@@ -138,6 +140,24 @@ test('a database that has lost its CURRENT file is reported as damaged, and keep
     const files = readdirSync(directory);
     await assert.rejects(async () => (await openRocksDbEngine(directory)).close(), DataDamaged);
     assert.deepEqual(readdirSync(directory), files);
+  });
+});
+
+test('a paused snapshot of large values has fetched no rows beyond its page', async (t) => {
+  await withEngine(async (engine) => {
+    const keys = Array.from({ length: 20 }, (_, at) => Buffer.from([1, at]));
+    await engine.write(keys.map((key) => ({ kind: 'Put', key, value: Buffer.alloc(600_000) })));
+    const iterators = t.mock.method(RocksDB.prototype, 'iterator').mock;
+    const read: Buffer[] = [];
+    try {
+      for await (const page of allRows(engine)) {
+        assert.ok((iterators.calls.at(-1)!.arguments[1]?.limit ?? Number.POSITIVE_INFINITY) <= 2);
+        read.push(...page.map(({ key }) => key));
+      }
+    } finally {
+      await engine.close();
+    }
+    assert.deepEqual(read, keys);
   });
 });
 

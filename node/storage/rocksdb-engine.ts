@@ -22,6 +22,7 @@ import { CompactionsStopped } from '../store/errors.ts';
 import { DataDamaged } from './errors.ts';
 import { reclaimSpace } from './reclaim-space.ts';
 import { RowIterator } from './row-iterator.ts';
+import { scannedPages } from './scanned-pages.ts';
 import { systemDisk } from './system-disk.ts';
 
 /**
@@ -115,6 +116,7 @@ export class RocksDbReader implements EngineReader {
   async *pages({ from, to }: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
     const { pageRows, pageBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
     if (Buffer.compare(from, to) >= 0) return;
+    if (options.avoidsReadAhead) return yield* scannedPages(this, { from, to }, options);
     const capacity = rowsPerBoundedFetch(hasSmallValues || keysOnly);
     const rows = new RowIterator(this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, capacity }));
     this.#iterators.add(rows);

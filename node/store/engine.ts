@@ -35,6 +35,11 @@ export type PageOptions = {
   readonly hasSmallValues?: boolean;
   /** As in `ScanOptions`. */
   readonly keysOnly?: boolean;
+  /**
+   * Whether to hold no rows between pages, for a consumer that can stall. Pages may then be short, and each one sees the
+   * latest writes unless the reader is a snapshot.
+   */
+  readonly avoidsReadAhead?: boolean;
 };
 
 /**

@@ -16,7 +16,7 @@ import { encodeNumber } from './etcd-number.ts';
 import { roleEntries, settingEntries, userEntries } from './etcd-users.ts';
 
 /** The same batch size that members use to read history for watches. */
-const PAGE = { pageRows: 1000, pageBytes: 1 << 20 };
+const PAGE = { pageRows: 1000, pageBytes: 1 << 20, avoidsReadAhead: true };
 
 /** The revision of an empty etcd. */
 const INITIAL_REVISION = 1;
