@@ -12,6 +12,8 @@ export type BackupReport = {
   readonly backup: Omit<BackupRecord, 'lineage'>;
   /** The time of the oldest remaining backup. */
   readonly oldest_taken_at: string;
+  /** The destination could not be listed, so backups from before `oldest_taken_at` may exist. */
+  readonly listing_failed?: true;
   /** The start of the point-in-time recovery window: the oldest backup after which the archived log has no gap. */
   readonly every_revision_since: string;
   /** Why old backups could not be removed. */
@@ -27,12 +29,14 @@ export async function reportOf(
   pruneProblem: string | null,
 ): Promise<BackupReport> {
   const catalog = cluster.onTimeline(backup.timeline);
-  const all = await readTimelines(cluster).then(allRecords, () => []);
+  const listed = await readTimelines(cluster).then(allRecords, () => null);
+  const all = listed ?? [];
   const records = all.filter(({ timeline }) => timeline === backup.timeline);
   const contiguousAfter = await new ArchivedLog(catalog).contiguousAfter(backup.index).catch(() => backup.index);
   return {
     backup,
     oldest_taken_at: [backup, ...all].map(({ taken_at }) => taken_at).sort()[0]!,
+    ...(listed === null ? { listing_failed: true } : {}),
     every_revision_since: (records.find(({ index }) => index >= contiguousAfter) ?? backup).taken_at,
     ...(pruneProblem === null ? {} : { prune_problem: pruneProblem.slice(0, MAX_PROBLEM_LENGTH) }),
   };

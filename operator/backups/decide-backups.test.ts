@@ -285,3 +285,14 @@ test('a run reports that its backup was pruned, and the last scheduled run is ke
   const conditions = [{ message: 'The backup was verified, but is no longer at the destination.' }];
   assert.partialDeepStrictEqual(plan.steps[0], { status: { conditions }, event: null });
 });
+
+test('a run that could not list the destination does not mark older backups as removed', () => {
+  const takenAt = new Date(nowMs).toISOString();
+  const before = proved(nowMs - 60_000);
+  const older = runOf('older', { ...before, status: { ...before.status, clusterID: 'aa' } });
+  for (const hasFailed of [false, true]) {
+    const report = { ...reportOf(takenAt), oldest_taken_at: takenAt, listing_failed: hasFailed };
+    const done = runOf('done', { createdMs: nowMs, job: jobOf({ outcome: 'Complete', isActive: false, report }) });
+    assert.equal(kinds(decide([older, done])).includes('UpdateStatus older'), !hasFailed);
+  }
+});

@@ -100,7 +100,7 @@ function evaluate(runs: readonly BackupRun[], blocker: string | null, nowMs: num
       const known = { ...run, isRestored: run.isRestored || hasLostStatus };
       return { ...known, next: nextStatus(known, blocker, nowMs) };
     });
-  const latest = evaluated.toSorted(oldestFirst).findLast(({ next }) => next.id !== undefined)?.next;
+  const latest = evaluated.toSorted(oldestFirst).findLast(({ next }) => next.oldestTakenAt !== undefined)?.next;
   return evaluated.map((run) => ({ ...run, next: notingRemoval(run.next, latest) }));
 }
 

@@ -68,7 +68,7 @@ export function nextStatus(
       takenAt: backup.taken_at,
       storedBytes: backup.stored_bytes,
       proof: proof.kind === 'compared' ? 'Compared' : 'ReadBack',
-      oldestTakenAt,
+      ...(job.report.listing_failed === true ? {} : { oldestTakenAt }),
       ...(everyRevisionSince === undefined ? {} : { everyRevisionSince }),
     });
   }

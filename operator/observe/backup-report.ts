@@ -12,6 +12,7 @@ const schema = z.object({
     proof: z.object({ kind: z.string(), reason: z.string().default('') }),
   }),
   oldest_taken_at: z.string(),
+  listing_failed: z.boolean().optional(),
   every_revision_since: z.string().optional(),
   prune_problem: z.string().optional(),
 });
