@@ -4,7 +4,7 @@ import { isBacklogged } from './apply-backlog.ts';
 import { recordLeaderCommit } from './commit-notice.ts';
 import { isMember } from './configuration.ts';
 import type { Core, FollowerState } from './core.ts';
-import { EntriesLost } from './invariant.ts';
+import { HistoryDiverged } from './invariant.ts';
 import { loseLeader } from './transitions.ts';
 import { type AppendRequest, type Heartbeat, type InstallSnapshot, type MemberId, NO_MEMBER } from './types.ts';
 
@@ -38,7 +38,7 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
 /**
  * Whether the request contradicts an entry that this member has committed. Such a request must not be acknowledged.
  *
- * @throws EntriesLost if the leader has committed its entry too, which means that disks were rolled back to different
+ * @throws HistoryDiverged if the leader has committed its entry too, which means that disks were rolled back to different
  * points in time. This member would otherwise serve keys that the cluster does not have.
  */
 function contradictsCommitted({ log }: Core, { previousIndex, previousTerm, entries, commit }: AppendRequest): boolean {
@@ -48,7 +48,7 @@ function contradictsCommitted({ log }: Core, { previousIndex, previousTerm, entr
   const own = log.termAt(index) ?? theirs;
   if (own === theirs) return false;
   if (index > commit) return true;
-  throw new EntriesLost(
+  throw new HistoryDiverged(
     `this member committed entry ${index} of term ${own}, but the leader committed one of term ${theirs}: ` +
       'acknowledged entries were lost on other members',
   );

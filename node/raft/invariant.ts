@@ -10,8 +10,11 @@ export class InvariantBroken extends Error {
   }
 }
 
-/** This member's log contradicts the leader's, because a disk has lost acknowledged entries. */
+/** This member's disk has lost entries that the member had acknowledged. */
 export class EntriesLost extends InvariantBroken {}
+
+/** A quorum has lost entries that this member has committed, so this member may hold their only copy. */
+export class HistoryDiverged extends InvariantBroken {}
 
 /** @param describe the error message, or a function that builds it only on failure, for checks on a hot path */
 export function assert(condition: boolean, describe: string | (() => string)): asserts condition {

@@ -5,7 +5,7 @@
  */
 
 import type { ParkedReason } from '../../client/types.ts';
-import { EntriesLost } from '../raft/invariant.ts';
+import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
 import { clusterIdOf } from '../storage/grants.ts';
@@ -368,6 +368,13 @@ type ParkingCause = Pick<Parking, 'reason' | 'message'>;
 function parkingCauseOf(error: unknown): ParkingCause | null {
   if (error instanceof Superseded) return { reason: 'ForeignCluster', message: error.message };
   if (error instanceof DataDamaged) return { reason: 'Damaged', message: error.message };
+  if (error instanceof HistoryDiverged) {
+    // Not `Damaged`, because the operator deletes the volume of a damaged member.
+    const advice =
+      'Their disks were probably rolled back, so this member may hold the only copy of newer writes. Copy its data ' +
+      'directory if you need them, and then replace this member';
+    return { reason: 'ForeignCluster', message: `${error.message}. ${advice}` };
+  }
   if (!(error instanceof EntriesLost)) return null;
   const remedy = 'If a disk was rolled back, remove this member, give it an empty data directory and add it again';
   return { reason: 'Damaged', message: `${error.message}. ${remedy}` };

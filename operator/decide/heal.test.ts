@@ -151,3 +151,12 @@ test('a local disk is abandoned once its node has been gone for the unavailabili
   assert.match(whyNot(withDisk(inNode(true), minutesAgo(4))), /may still return/);
   assert.equal(replaced(withDisk(inNode(true), minutesAgo(6))), 'db-2');
 });
+
+test('a member that is parked as ForeignCluster keeps its volume, even if the cluster no longer lists it', () => {
+  const status = answerOf(2, { state: 'Parked', reason: 'ForeignCluster', message: 'diverged', leader: 0 });
+  const listed = losing({ report: { kind: 'Answered', status } }, 600, {}, { storage: { scaleDownPolicy: 'Delete' } });
+  assert.match(whyNot(listed), /db-2 is not replaced: .*diverged; .*delete its PersistentVolumeClaim and its pod/);
+  const configuration = listed.configuration!;
+  const members = configuration.members.filter(({ name }) => name !== 'db-2');
+  assert.match(whyNot({ ...listed, configuration: { ...configuration, members } }), /is retained: delete it/);
+});

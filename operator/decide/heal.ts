@@ -85,8 +85,14 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
     case 'NotAMember':
     case 'Removed':
       return { kind: 'Replace', why: `it is parked as ${status.reason}` };
-    case 'NewerFormat':
     case 'ForeignCluster':
+      return {
+        kind: 'Leave',
+        why:
+          `it is parked as ForeignCluster: ${status.message ?? ''}; to discard its data and replace it, delete its ` +
+          'PersistentVolumeClaim and its pod',
+      };
+    case 'NewerFormat':
       return { kind: 'Leave', why: `it is parked as ${status.reason}: ${status.message ?? ''}` };
     case 'NoData':
       return hasMissedSnapshot(view, instance, member)

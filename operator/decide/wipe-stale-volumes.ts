@@ -20,7 +20,8 @@ function wipeOne(view: ConfiguredView, instance: Instance): Outcome {
   }
   if (!isInSet || volume.incarnation === null || volume.clusterId === null) return skip;
   if (holds(configuration, volume.incarnation) || instance.incarnation !== volume.incarnation) return skip;
-  if (spec.storage.scaleDownPolicy === 'Retain' || volume.ownerUid !== view.cluster.metadata.uid) {
+  const mayHoldOnlyCopy = instance.status?.reason === 'ForeignCluster';
+  if (mayHoldOnlyCopy || spec.storage.scaleDownPolicy === 'Retain' || volume.ownerUid !== view.cluster.metadata.uid) {
     return note(
       `volume ${volume.name} holds the data of a former member and is retained: delete it to let ${name} join`,
       null,

@@ -180,7 +180,9 @@ export class Observers implements MachineObserver {
   }
 
   #checkDamage(machine: Machine, { phase }: LocalMember): void {
-    if (phase.state === 'Parked' && phase.reason === 'Damaged') {
+    if (phase.state !== 'Parked') return;
+    // Disks are rolled back only in incidents, which have their own observer.
+    if (phase.reason === 'Damaged' || phase.message.includes('acknowledged entries were lost')) {
       this.#world.count('parked as damaged');
       this.#world.check(
         machine.isDamaged,

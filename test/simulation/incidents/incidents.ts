@@ -154,7 +154,10 @@ async function rollBackAll(site: Site): Promise<void> {
   }
   site.crash(machines);
   for (const [at, machine] of machines.entries()) machine.disk.restore(images[at]!);
-  await site.start(machines);
+  const early = machines.length > 1 && site.random.chance(0.5) ? machines.slice(0, -1) : [];
+  await site.start(early);
+  await site.write(early, 'fork');
+  await site.start(machines.slice(early.length));
   // The member with the newest image may know of commits that a quorum of the others has lost.
   const running = (): Machine[] => machines.filter(({ member }) => member?.phase.state !== 'Parked');
   await sleep(site.world, REDIAL_MS);
@@ -164,6 +167,8 @@ async function rollBackAll(site: Site): Promise<void> {
     const found = await Promise.all(running().map((machine) => site.has(machine, `after ${name}`)));
     site.world.check(new Set(found).size === 1, () => `the members disagree on the key 'after ${name}'`);
   }
+  const newest = machines.at(-1)!;
+  if (!running().includes(newest)) await site.expectStoppedWith(newest, `after ${machines.at(-2)!.name}`);
 }
 
 async function damagedBlock(site: Site): Promise<void> {
