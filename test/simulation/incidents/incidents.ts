@@ -146,7 +146,7 @@ async function rollBackOne(site: Site): Promise<void> {
 }
 
 async function rollBackAll(site: Site): Promise<void> {
-  const machines = await site.form(site.random.pick([1, 3]));
+  const machines = await site.form(site.random.pick([1, 3, 3, 3]));
   const images = [];
   for (const machine of machines) {
     images.push(machine.disk.image());
@@ -154,7 +154,7 @@ async function rollBackAll(site: Site): Promise<void> {
   }
   site.crash(machines);
   for (const [at, machine] of machines.entries()) machine.disk.restore(images[at]!);
-  const early = machines.length > 1 && site.random.chance(0.5) ? machines.slice(0, -1) : [];
+  const early = machines.length === 1 || site.random.chance(0.3) ? [] : machines.slice(0, -1);
   await site.start(early);
   await site.write(early, 'fork');
   await site.start(machines.slice(early.length));
