@@ -18,14 +18,18 @@ export async function useNamespace(t: TestContext): Promise<RaftClusterUnderTest
   const environment = readEnvironment();
   const namespace = `quorate-e2e-${randomBytes(4).toString('hex')}`;
   const kubectl = new Kubectl(environment.context, namespace);
-  await kubectl.apply({
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: namespace, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
-  });
+  await createNamespace(kubectl);
   const cluster = { environment, name: 'db', kubectl };
   t.after(() => kubectl.run(['delete', 'namespace', namespace, '--ignore-not-found', '--wait=false']));
   return cluster;
+}
+
+export async function createNamespace(kubectl: Kubectl): Promise<void> {
+  await kubectl.apply({
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: kubectl.namespace, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+  });
 }
 
 export function manifest(name: string, spec: RaftClusterSpecInput): object {

@@ -41,6 +41,7 @@ const SLOWEST_FIRST: readonly string[] = [
   'test/docs/local-tutorial.test.ts',
   'test/e2e/drill.test.ts',
   'test/e2e/measured.test.ts',
+  'test/e2e/namespace-restore.test.ts',
   'test/e2e/lifecycle.test.ts',
   'test/e2e/drain-under-way.test.ts',
   'test/e2e/healing.test.ts',
