@@ -3,6 +3,7 @@
  * executes its output. An iteration is scheduled when input arrives and none is pending, so batches grow with load and
  * the write path never waits for a timer.
  */
+
 import type {
   AppendToken,
   Entry,
@@ -14,6 +15,7 @@ import type {
   SnapshotMetadata,
 } from '../raft/types.ts';
 import { configurationOf } from '../store/execute/membership.ts';
+import type { WaitingClients } from '../store/execute/responses.ts';
 import type { Store } from '../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../store/types.ts';
 import type { PeerFrame } from '../transport/types.ts';
@@ -236,6 +238,10 @@ export class RaftLoop implements ComponentEvents {
     const { leader } = this.components;
     if (!leader.isKnown || leader.isSelf) return;
     leader.ask('reportSpace', true, { timeoutMs: SPACE_REPORT_TIMEOUT_MS }).catch(() => {});
+  }
+
+  waitingClients(): WaitingClients {
+    return this.components.writes.waitingClients;
   }
 
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void {

@@ -59,6 +59,10 @@ export type WriteOptions = RequestOptions & {
   /** See `Proposal.user`. It is omitted from the entry unless all members support it. */
   readonly user?: string;
   readonly idempotency?: { readonly key: string; readonly fingerprint: Buffer };
+  /** As in `ReadOptions`, for the range reads of the write. */
+  readonly encode?: EncodeItems;
+  /** Called if the write is applied, but its result remains to be read. */
+  readonly onResultDeferred?: () => void;
 };
 
 export type ReadOptions = RequestOptions & {

@@ -14,10 +14,19 @@ import type { Engine, EngineOperation } from './engine.ts';
 import { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
 import { keysPutBy, mayWriteTombstone } from './execute/batch-end.ts';
-import { Draft } from './execute/draft.ts';
+import { Draft, MAX_HELD_BYTES } from './execute/draft.ts';
 import { executeEntry } from './execute/execute.ts';
 import { readTxn } from './execute/execute-txn.ts';
 import { RESULT_LIMITS } from './execute/idempotency.ts';
+import type { StoredResult } from './execute/idempotent-results.ts';
+import { isPlan, loadedBytes, type Plan, rangesOf } from './execute/planned-result.ts';
+import {
+  NO_CLIENTS,
+  plannedResponse,
+  storedResponse,
+  type UnreadResponse,
+  type WaitingClients,
+} from './execute/responses.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { Mutex } from './mutex.ts';
@@ -29,7 +38,7 @@ import { pacedRead, tryHoldResult, type WrapReader } from './reads/paced-read.ts
 import { PointReads } from './reads/point-reads.ts';
 import { readRange } from './reads/range-read.ts';
 import { isReadOnly } from './reads/read-only.ts';
-import { responseBytes, resultBytes } from './reads/result-bytes.ts';
+import { responseBytes } from './reads/result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 import { SnapshotReads } from './reads/snapshot-reads.ts';
 import type { Replication } from './replication/state.ts';
@@ -43,6 +52,7 @@ import { type Applied, type Meta, readMeta } from './rows/meta.ts';
 import { prefetch, prefetchCommand } from './rows/prefetch.ts';
 import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
 import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
+import { RecentDeletes } from './rows/recent-deletes.ts';
 import { RECORD_BYTES, RetainedSize } from './rows/retained-size.ts';
 import { recordedTimes } from './rows/revision-times.ts';
 import { attachmentRange, attachmentTable, currentKey } from './rows/row-keys.ts';
@@ -58,6 +68,7 @@ import type {
   Lease,
   LeaseId,
   Membership,
+  Proposal,
   Range,
   RangeResult,
   Result,
@@ -108,12 +119,6 @@ export type StoreOptions = {
   readonly tracksSize?: boolean | undefined;
 };
 
-/**
- * The approximate limit on the total result size of one `apply`. A transaction's result can be 16 MiB. Every member
- * holds the result until the batch completes, and again when it reapplies the entries after a restart. Hundreds of
- * these results in one batch would put all members in a crash loop.
- */
-const MAX_RESULT_BYTES = 16 << 20;
 /** The default of `maxHeldEvents`. Each event takes a few kilobytes of memory until its batch completes. */
 const MAX_HELD_EVENTS = 5000;
 /**
@@ -141,6 +146,7 @@ export class Store {
   readonly #storedBlocks: StoredBlocks;
   readonly #blockSplitter: BlockSplitter;
   readonly #tombstones: RangeTombstones;
+  readonly #recentDeletes: RecentDeletes;
   readonly #hub: WatchHub;
   readonly #options: StoreOptions;
   readonly #lineage: LineageRecorder;
@@ -175,7 +181,8 @@ export class Store {
     this.#storedBlocks = storedBlocks;
     this.#tombstones = tombstones;
     this.#blockSplitter = new BlockSplitter(engine, writeBuffer, storedBlocks.blocks);
-    this.#snapshotReads = new SnapshotReads(engine, writeBuffer, storedBlocks, tombstones);
+    this.#recentDeletes = new RecentDeletes(meta.applied.revision);
+    this.#snapshotReads = new SnapshotReads(engine, writeBuffer, storedBlocks, tombstones, this.#recentDeletes);
     this.#pointReads = new PointReads(writeBuffer.reader, {
       readAlone: (range, recipient) => this.#pacedRange(range, recipient),
       isGone: (key, modRevision, revision) => this.#tombstones.isGone(key, modRevision, revision),
@@ -289,17 +296,18 @@ export class Store {
    * it after `writeBack`. Calls must not overlap. If the promise rejects, the engine's state is unknown, so the member
    * must stop.
    *
-   * @returns the results in order, with null for an entry without a command. If the batch grows too large, only a
-   * prefix of the entries (at least one) is applied, and the caller must offer the rest again.
+   * @returns the results in order. A result is null if its entry has no command, or if it needs a range read or is a
+   * large stored result; `clients` then gets it instead. If the batch grows too large, only a prefix of the entries (at
+   * least one) is applied, and the caller must offer the rest again.
    */
-  async apply(offered: readonly CommittedEntry[]): Promise<(Result | null)[]> {
+  async apply(offered: readonly CommittedEntry[], clients: WaitingClients = NO_CLIENTS): Promise<(Result | null)[]> {
     invariant(!this.#isApplying, 'batches are applied one at a time');
     if (offered.length === 0) return [];
     this.#isApplying = true;
     try {
       this.#assertNext(offered);
       await this.#writeBuffer.waitForCapacity();
-      const entries = await this.#avoidRangeTombstones(offered);
+      const applicable = await this.#avoidRangeTombstones(offered);
       const { blocks } = this.#storedBlocks;
       blocks.joinIfMany();
       const prewrite = (rows: readonly EngineOperation[]): Promise<void> => this.#writeBuffer.prewrite(rows);
@@ -307,10 +315,12 @@ export class Store {
         reader: this.#writeBuffer.reader,
         blocks,
         tombstonedAt: this.#tombstones.inSnapshot(),
+        recentDeletes: this.#recentDeletes,
+        largestItem: this.#memory.absent.largestItem,
         prewrite,
       };
       const draft = new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.#maxHeldEvents);
-      await prefetch(draft, entries, {
+      const entries = await prefetch(draft, applicable, {
         version: (keyText, key) => this.#known(keyText, key),
         answer: (rowKeyText) =>
           this.#memory.absent.includes(rowKeyText) ? null : this.#writeBuffer.findStoredResult(rowKeyText),
@@ -318,14 +328,20 @@ export class Store {
         engine: this.#engine,
       });
       const results: (Result | null)[] = [];
+      const responses: [Proposal, UnreadResponse][] = [];
       let bytes = 0;
       for (const entry of entries) {
         if (results.length > 0 && mayWriteTombstone(draft, entry)) break;
         const executed = executeEntry(draft, entry);
         const result = executed instanceof Promise ? await executed : executed;
-        results.push(result);
-        if (result !== null) bytes += resultBytes(result);
-        if (bytes >= MAX_RESULT_BYTES || draft.isFull) break;
+        if (result !== null && result.kind !== 'StoredResult') bytes += loadedBytes(result);
+        if (result !== null && (result.kind === 'StoredResult' || isPlan(result))) {
+          results.push(null);
+          const proposal = entry.proposal!;
+          if (clients.isWaitingFor(proposal))
+            responses.push([proposal, await this.#responseTo(proposal, result, draft)]);
+        } else results.push(result);
+        if (Math.max(bytes, draft.heldBytes) >= MAX_HELD_BYTES || draft.isFull) break;
       }
       const last = entries[results.length - 1]!;
       const applied = draft.stateAfter(last.index, last.term);
@@ -336,17 +352,26 @@ export class Store {
       this.#meta = { applied, cluster, auth, corrupt, overQuota, replication, noted, limits };
       for (let at = 0; at < results.length; at++) this.#lineage.add(entries[at]!);
       blocks.change(draft.events);
-      this.#size?.applied(draft.events);
-      const isLarge = draft.tombstoned.length > 0 || draft.prewrittenDeletes !== null;
+      this.#size?.applied(draft.events, draft.prewrittenPuts);
+      this.#recentDeletes.applied(draft.events);
+      if (draft.prewrittenPuts.length > 0) this.#hub.largeValueRevision = applied.revision;
+      const isLarge = draft.lacksEvents;
       if (isLarge) operations.push(...this.#forget(draft, applied));
-      this.#writeBuffer.add({ operations, versions, answers: draft.answers.added, applied });
+      this.#writeBuffer.add({
+        operations,
+        versions,
+        answers: draft.answers.added,
+        applied,
+        preparation: draft.prewrittenDeletes?.preparation,
+      });
       this.#memory.changed(draft, versions);
       this.usage.changed(draft, applied.timeMs);
       draft.leases.commitTo(this.#leases);
       if (isLarge) this.#hub.publishTombstoned(draft.events, applied, draft.tombstonedRanges);
       else this.#hub.publish(draft.events, applied);
       // Write the deletes now, because later entries look up these keys in the engine and must not find them.
-      if (draft.prewrittenDeletes !== null) await this.#writeBuffer.write();
+      if (draft.hasPrewritten) await this.#writeBuffer.write();
+      for (const [proposal, response] of responses) clients.respond(proposal, response);
       return results;
     } finally {
       this.#isApplying = false;
@@ -392,6 +417,12 @@ export class Store {
     );
   }
 
+  async #responseTo({ command }: Proposal, result: Plan | StoredResult, draft: Draft): Promise<UnreadResponse> {
+    if (result.kind === 'StoredResult') return storedResponse(result, command, this.#writeBuffer.reader);
+    await this.#writeBuffer.write();
+    return plannedResponse(result, draft.changesIn(rangesOf(result)), this.#engine.snapshot());
+  }
+
   /**
    * A key under a pending range tombstone cannot be put until the tombstone is split around it. This method splits
    * tombstones for the first entry, so that it can always be applied. It returns the entries before the next one that
@@ -421,6 +452,7 @@ export class Store {
     });
     if (prewrittenDeletes !== null) blocks.remove(prewrittenDeletes.removal);
     this.#memory.forget(revision);
+    this.#recentDeletes.forgetThrough(revision);
     return this.#tombstones.begin(begun);
   }
 

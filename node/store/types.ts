@@ -290,6 +290,7 @@ export type StoreErrorCode =
   | 'too_large' // the result of a write would be too large
   | 'idempotency_key_reused' // the key was already used for a different request
   | 'too_many_idempotency_keys'
+  | 'outcome_unknown' // the write was applied, but its result is not stored under its idempotency key
   | 'config_index_mismatch'
   | 'member_exists' // another member has the name, address or incarnation
   | 'member_not_found'

@@ -2,6 +2,7 @@
  * One cluster: the production store, with a queue in place of Raft. The member simulation covers consensus. An etcd is modeled as the
  * same store plus CORRUPT alarms and restores that keep the cluster ID.
  */
+
 import { decodeProposal, encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
 import { FORMAT } from '../../node/store/formats.ts';
@@ -10,7 +11,7 @@ import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { acceptsWrites, type Replication } from '../../node/store/replication/state.ts';
 import { Store, type StoreOptions } from '../../node/store/store.ts';
 import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
-import { INITIAL_MEMBERS } from '../../node/store/testing/store-under-test.ts';
+import { applyBatch, INITIAL_MEMBERS } from '../../node/store/testing/store-under-test.ts';
 import type { Command, Keys, LeaseId, Result } from '../../node/store/types.ts';
 import type { World } from './world.ts';
 
@@ -101,7 +102,7 @@ export class Site {
       const proposal = decodeProposal(
         encodeProposal({ origin: 1, sequence: 1, timeMs: 0, idempotency: null, command }),
       );
-      const [result] = await store.apply([
+      const [result] = await applyBatch(store, [
         { index: store.appliedIndex + 1, term: 1, isConfiguration: false, proposal },
       ]);
       await this.#record();

@@ -23,6 +23,7 @@ import { bootstrapRows } from '../../store/initial-state.ts';
 import type { Replication } from '../../store/replication/state.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
+import { applyBatch } from '../../store/testing/store-under-test.ts';
 import type { Command, Lease, LeaseId, Membership, Result } from '../../store/types.ts';
 
 const initialMembership: Membership = {
@@ -331,7 +332,7 @@ export class StoreMember implements Member {
     };
     // Round-trip through the log encoding, so that commands that cannot be encoded fail here too.
     const proposal = decodeProposal(encodeProposal(asked));
-    const [result] = await this.store.apply([{ index, term: 1, isConfiguration: false, proposal }]);
+    const [result] = await applyBatch(this.store, [{ index, term: 1, isConfiguration: false, proposal }], options);
     return result!;
   }
 

@@ -69,7 +69,8 @@ export class LeaderDuties {
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void {
     for (let i = 0; i < entries.length; i++) {
       const command = entries[i]?.proposal?.command;
-      if (command !== undefined) this.#follow(command, results[i] as Result);
+      const result = results[i];
+      if (command !== undefined && result) this.#follow(command, result);
     }
   }
 

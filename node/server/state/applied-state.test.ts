@@ -5,6 +5,7 @@ import { type Entry, EntryKind } from '../../raft/types.ts';
 import type { DataDirectory, DurableConfiguration, RaftLog } from '../../storage/types.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { Engine } from '../../store/engine.ts';
+import { NO_CLIENTS } from '../../store/execute/responses.ts';
 import { Store } from '../../store/store.ts';
 import { applyAll, bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
 import { LogWriter } from '../disk/log-writer.ts';
@@ -33,6 +34,7 @@ async function bootstrapped(
       storeOptions: OPTIONS,
       recordConfiguration,
       events: {
+        waitingClients: () => NO_CLIENTS,
         entriesApplied: () => {},
         membershipApplied: () => {},
         snapshotInstalled: () => {},

@@ -12,6 +12,7 @@ import type {
   SnapshotToSend,
 } from '../../storage/types.ts';
 import type { Engine } from '../../store/engine.ts';
+import type { WaitingClients } from '../../store/execute/responses.ts';
 import { OLDEST_FORMAT } from '../../store/formats.ts';
 import { type StateHash, Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
@@ -28,6 +29,7 @@ import { newerOf } from './state-at-start.ts';
 import { WriteBack } from './write-back.ts';
 
 export type AppliedStateEvents = {
+  waitingClients(): WaitingClients;
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void;
   /** The Configuration entry at `index` was applied, and `membership` is now durable and in use. */
   membershipApplied(index: number, membership: Membership): void;
@@ -300,6 +302,7 @@ export class AppliedState {
   #createApplier(store: Store): Applier {
     const { clock, observer, events } = this.#with;
     return new Applier(store, clock, observer, {
+      waitingClients: () => events.waitingClients(),
       entriesApplied: (entries, results, bytes) => {
         this.#writeBack.entriesApplied();
         events.entriesApplied(entries, results, bytes);

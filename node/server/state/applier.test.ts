@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { EntryKind } from '../../raft/types.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
+import { NO_CLIENTS } from '../../store/execute/responses.ts';
 import { Store } from '../../store/store.ts';
 import { bootstrappedEngine, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Txn } from '../../store/types.ts';
@@ -14,6 +15,7 @@ test('after an entry fails to apply, nothing else runs and no caller blocks', as
   const failures: unknown[] = [];
   const store = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
   const applier = new Applier(store, new ManualClock(), silentObserver, {
+    waitingClients: () => NO_CLIENTS,
     entriesApplied: () => assert.fail('nothing was applied'),
     configurationApplied: async () => {},
     fatal: (error) => failures.push(error),
@@ -35,6 +37,7 @@ test('the results of a batch are limited in size, and the remaining entries foll
   for (let n = 0; n < 10; n += 1) await subject.apply(put(`k${n}`, value));
   const batches: number[][] = [];
   const applier = new Applier(subject.store, new ManualClock(), silentObserver, {
+    waitingClients: () => NO_CLIENTS,
     entriesApplied: (entries, results) => {
       assert.equal(results.length, entries.length);
       for (const result of results) assert.equal(result?.kind === 'Txn' && result.results[0]?.kind, 'Range');

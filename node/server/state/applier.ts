@@ -2,8 +2,10 @@
  * Applies committed entries to the store in order, one batch at a time. A configuration entry ends its batch, because
  * it must be durable before it is used or acknowledged.
  */
+
 import { type Entry, EntryKind } from '../../raft/types.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
+import type { WaitingClients } from '../../store/execute/responses.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
@@ -11,6 +13,7 @@ import { assertFormatEnabled } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 
 export type ApplierEvents = {
+  waitingClients(): WaitingClients;
   /**
    * The entries are applied and visible to reads. `results` is in entry order, and `bytes` is the total size of their
    * data.
@@ -114,7 +117,7 @@ export class Applier {
   async #applyBatch(batch: readonly Entry[]): Promise<void> {
     const startedMs = this.#clock.nowMs();
     const offered = batch.map(decodeEntry);
-    const results = await this.#store.apply(offered);
+    const results = await this.#store.apply(offered, this.#events.waitingClients());
     const entries = offered.slice(0, results.length);
     if (results.length < batch.length) this.#queue.unshift(...batch.slice(results.length));
     assertFormatEnabled(this.#store.format);

@@ -8,8 +8,11 @@
  * A queued write has not reached a leader, so it can fail safely at any time. It may wait until its caller's deadline
  * while other writes make progress.
  */
+
+import type { UnreadResponse, WaitingClients } from '../../store/execute/responses.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
+import type { WriteOptions } from '../types.ts';
 
 export type Pending = {
   readonly sequence: number;
@@ -28,6 +31,7 @@ export type Pending = {
   readonly isWanted: () => boolean;
   /** Whether the write has an idempotency key, so that it can be resubmitted even if its outcome is unknown. */
   readonly isIdempotent: boolean;
+  readonly recipient?: Pick<WriteOptions, 'request' | 'encode' | 'onResultDeferred'>;
   readonly mayForward: boolean;
   /** A membership change is never resubmitted, because the leader's safety checks are valid only for its own term. */
   readonly isConfiguration: boolean;
@@ -43,7 +47,7 @@ export type Pending = {
  */
 const UNSTORED_REJECTIONS: ReadonlySet<StoreErrorCode> = new Set(['auth_outdated', 'corrupt', 'follower', 'no_space']);
 
-export class PendingWrites {
+export class PendingWrites implements WaitingClients {
   readonly origin: number;
   readonly #maxCount: number;
   readonly #maxBytes: number;
@@ -173,6 +177,25 @@ export class PendingWrites {
       if (pending !== undefined && pending.term === term) again.push(pending);
     }
     this.putBack(again);
+  }
+
+  isWaitingFor({ origin, sequence }: Proposal): boolean {
+    return origin === this.origin && this.#pending.has(sequence);
+  }
+
+  respond({ sequence }: Proposal, response: UnreadResponse): void {
+    const pending = this.#pending.get(sequence);
+    if (pending === undefined) return response.discard();
+    this.#forget(pending);
+    pending.recipient?.onResultDeferred?.();
+    // Any other error would tell the client that it can safely repeat the write.
+    response
+      .read(pending.recipient ?? {})
+      .then(pending.resolve, ({ message }: Error) =>
+        pending.reject(
+          new RequestError('outcome_unknown', `the write was applied, but reading its result failed: ${message}`),
+        ),
+      );
   }
 
   answer(proposal: Proposal, result: Result): void {

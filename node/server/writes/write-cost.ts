@@ -25,14 +25,17 @@ export function submitInTurn(
   if (request === undefined || (cost <= UNQUEUED.cost && request.client.requestCount <= UNQUEUED.requests)) {
     return writes.submit(command, options);
   }
-  const submit = (): Promise<Result> => {
-    if (request.queuedMs === 0) return writes.submit(command, options);
-    return writes.submit(command, {
-      ...options,
-      maxWaitMs: (options.maxWaitMs ?? options.timeoutMs) - request.queuedMs,
-    });
-  };
-  return request.runIn(queue, submit, cost);
+  return new Promise((resolve, reject) => {
+    // The turn ends when the write is applied. Reading its result can take much longer, but delays no other write.
+    const submit = (endTurn: () => void): void => {
+      const maxWaitMs = (options.maxWaitMs ?? options.timeoutMs) - request.queuedMs;
+      void writes
+        .submit(command, { ...options, maxWaitMs, onResultDeferred: endTurn })
+        .then(resolve, reject)
+        .then(endTurn);
+    };
+    request.runIn(queue, () => new Promise<void>(submit), cost).catch(reject);
+  });
 }
 
 function operationsCost(command: Command): number {

@@ -1,9 +1,11 @@
 /**
  * The path of a write from command to outcome. The leader appends it to the log directly, and other members forward it.
  */
+
 import type { MemberId, RaftCore, Refusal } from '../../raft/types.ts';
 import { decodeProposal, encodeProposal, stampTime } from '../../store/codec/codec.ts';
 import { growsStore } from '../../store/commands.ts';
+import type { WaitingClients } from '../../store/execute/responses.ts';
 import { AUTHORS_FORMAT } from '../../store/formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
@@ -81,6 +83,10 @@ export class WritePath {
   /** The number of writes from this member's clients that were pending and then failed. */
   get failedCount(): number {
     return this.#own.failedCount;
+  }
+
+  get waitingClients(): WaitingClients {
+    return this.#own;
   }
 
   /** When this member last applied a write from any member. */
@@ -192,7 +198,8 @@ export class WritePath {
       const { term, proposal } = entries[i] as CommittedEntry;
       this.#own.reachedTerm(term);
       if (proposal === null) continue;
-      this.#own.answer(proposal, results[i] as Result);
+      const result = results[i];
+      if (result) this.#own.answer(proposal, result);
       count += 1;
     }
     if (count === 0) return;
@@ -265,6 +272,7 @@ export class WritePath {
       timeoutMs: options.timeoutMs,
       sinceMs: nowMs,
       isWanted: options.isWanted ?? isAlwaysWanted,
+      recipient: options,
       isIdempotent: idempotency !== null,
       mayForward: options.mayForward ?? true,
       isConfiguration: command.kind === 'ChangeMembership',

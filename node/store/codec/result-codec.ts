@@ -1,7 +1,7 @@
 /** Encodes results. A result is stored under its idempotency key, so that a retry gets the original response. */
 
 import { DamagedRecord } from '../errors.ts';
-import type { KeyValue, RangeResult, Result, StoreErrorCode, TxnResult } from '../types.ts';
+import type { DeleteRangeResult, KeyValue, RangeResult, Result, StoreErrorCode, TxnResult } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readMembership, writeMembership } from './membership-codec.ts';
@@ -36,6 +36,27 @@ export function decodeResult(data: Uint8Array): Result {
   const result = readResult(reader);
   reader.end();
   return result;
+}
+
+/** Encodes the part of a result that precedes its `length` items or inner results. Its own list must be empty. */
+export function encodeHead(empty: RangeResult | DeleteRangeResult | TxnResult, length: number): Buffer {
+  const writer = new ByteWriter(32);
+  // The last byte is the length of the empty list.
+  writer.raw(encodeResult(empty).subarray(0, -1));
+  writer.varint(length);
+  return writer.finish();
+}
+
+/** Encodes some of the items that follow `encodeHead`. */
+export function encodeItems(items: readonly KeyValue[]): Buffer {
+  const writer = new ByteWriter(items.reduce((bytes, { key, value }) => bytes + key.length + value.length + 24, 0));
+  for (const item of items) writeKeyValue(writer, item);
+  return writer.finish();
+}
+
+/** Whether an encoded result has a list of items or of inner results. */
+export function hasList([kind]: Uint8Array): boolean {
+  return kind === Kind.DeleteRange || kind === Kind.Range || kind === Kind.Txn;
 }
 
 function writeResult(writer: ByteWriter, result: Result): void {
@@ -148,32 +169,34 @@ function readResult(reader: ByteReader): Result {
 }
 
 function readOperationResult(reader: ByteReader, kind: number): TxnResult['results'][number] {
+  const head = readHead(reader, kind);
+  switch (head.kind) {
+    case 'Put':
+      return head;
+    case 'DeleteRange':
+      return { ...head, previous: readMany(reader, readKeyValue) };
+    case 'Range':
+      return { ...head, items: readMany(reader, readKeyValue) };
+    case 'Txn':
+      return { ...head, results: readMany(reader, () => readOperationResult(reader, reader.u8())) };
+  }
+}
+
+/** Reads an operation's result up to the length of its list, and leaves the list empty. */
+export function readHead(reader: ByteReader, kind: number): TxnResult['results'][number] {
   const revision = reader.varint();
   switch (kind) {
     case Kind.Put:
       return { kind: 'Put', revision, previous: reader.u8() === 0 ? null : readKeyValue(reader) };
     case Kind.DeleteRange:
-      return { kind: 'DeleteRange', revision, deleted: reader.varint(), previous: readMany(reader, readKeyValue) };
+      return { kind: 'DeleteRange', revision, deleted: reader.varint(), previous: [] };
     case Kind.Range:
-      return readRangeResult(reader, revision);
-    case Kind.Txn: {
-      const succeeded = reader.u8() === 1;
-      return {
-        kind: 'Txn',
-        revision,
-        succeeded,
-        results: readMany(reader, () => readOperationResult(reader, reader.u8())),
-      };
-    }
+      return { kind: 'Range', revision, count: reader.varint(), more: reader.u8() === 1, items: [] };
+    case Kind.Txn:
+      return { kind: 'Txn', revision, succeeded: reader.u8() === 1, results: [] };
     default:
       throw new DamagedRecord(`a stored transaction result has the unknown kind ${kind}`);
   }
-}
-
-function readRangeResult(reader: ByteReader, revision: number): RangeResult {
-  const count = reader.varint();
-  const more = reader.u8() === 1;
-  return { kind: 'Range', revision, items: readMany(reader, readKeyValue), count, more };
 }
 
 function writeKeyValues(writer: ByteWriter, items: readonly KeyValue[]): void {
@@ -190,7 +213,7 @@ function writeKeyValue(writer: ByteWriter, item: KeyValue): void {
   writer.u64(item.lease);
 }
 
-function readKeyValue(reader: ByteReader): KeyValue {
+export function readKeyValue(reader: ByteReader): KeyValue {
   return {
     key: reader.bytes(),
     value: reader.bytes(),

@@ -25,7 +25,7 @@ export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean 
     hasRange ||= isRange;
     mostEvents += isRange ? draft.mostKeys(write) : 1;
   }
-  return hasRange && !draft.canHold(mostEvents);
+  return hasRange && !(draft.canHold(mostEvents) && draft.canHoldKeys(mostEvents));
 }
 
 function writesOfEntry({ proposal }: CommittedEntry): ReturnType<typeof writesOf> {

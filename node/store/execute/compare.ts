@@ -18,6 +18,13 @@ export function satisfies(compare: Compare, version: Version | null): boolean {
   }
 }
 
+/** Whether every key that exists at this revision must satisfy the comparison, so that no range has to be scanned. */
+export function holdsForAnyKey(compare: Compare, revision: number): boolean {
+  if (compare.target === 'Value' || compare.target === 'Lease' || compare.comparison === 'Equal') return false;
+  if (compare.number === 0) return compare.comparison !== 'Less';
+  return compare.target !== 'Version' && compare.number > revision && compare.comparison !== 'Greater';
+}
+
 /** Negative, zero or positive if the key's field is less than, equal to or greater than the operand. */
 function orderOf(compare: Compare, version: Version | null): number | null {
   switch (compare.target) {

@@ -20,8 +20,11 @@ import type { Replication } from '../replication/state.ts';
 import { amongMembers, putAlarm } from '../rows/alarms.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
 import { isIndexed } from '../rows/indexed-events.ts';
+import type { LargestItem } from '../rows/largest-item.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, type Cluster, type Meta, putCluster } from '../rows/meta.ts';
+import { forgetPrewrittenRows, putPrewrittenRows } from '../rows/prewritten-rows.ts';
+import type { RecentDeletes } from '../rows/recent-deletes.ts';
 import { RemovalCounts } from '../rows/removal-counts.ts';
 import { RevisionSource } from '../rows/revision-source.ts';
 import type { RecordedTime } from '../rows/revision-times.ts';
@@ -38,10 +41,11 @@ import {
   type Version,
 } from '../rows/row-values.ts';
 import type { NewestVersion } from '../rows/write-buffer.ts';
-import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit } from '../types.ts';
+import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit, Range } from '../types.ts';
 import type { ResultLimits } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
+import type { BatchChanges, DraftPoint } from './planned-result.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 
 /** An event with additional fields that are kept only in memory. */
@@ -62,6 +66,11 @@ type DraftKey = {
   isChanged: boolean;
 };
 
+/** A batch ends when its loaded values, new rows and stored results reach this size. */
+export const MAX_HELD_BYTES: number = 16 << 20;
+/** A command that deletes keys of a larger total size creates its events later, as if there were too many. */
+export const MAX_DELETED_KEY_BYTES: number = 4 << 20;
+const OPERATIONS_PER_SLICE = 4096;
 const PAGE_ROWS = 1000;
 /**
  * The maximum number of keys that `clearBetween` reads. It reads only the two blocks at the ends of a range, which
@@ -76,6 +85,9 @@ export type Stored = {
   readonly blocks: { readonly counts: BlockCounts | null };
   /** The ranges that are deleted as of a revision but whose rows still exist. See range-tombstones.ts. */
   readonly tombstonedAt: (revision: number) => KeyRanges;
+  readonly recentDeletes?: RecentDeletes;
+  /** Absent for a read-only draft. */
+  readonly largestItem?: LargestItem;
   /** Writes rows of a batch before it is applied (see prewritten-rows.ts). Null for a read-only draft. */
   readonly prewrite: ((operations: readonly EngineOperation[]) => Promise<void>) | null;
 };
@@ -114,6 +126,12 @@ export class Draft {
   readonly tombstoned: TombstonedRange[] = [];
   /** The deletes that `deleteAhead` has made, or null if it was not called. */
   prewrittenDeletes: PrewrittenDeletes | null = null;
+  /** The versions that `putAhead` has made. `events` does not include them. */
+  readonly prewrittenPuts: Version[] = [];
+  /** The size of the keys that the current command has deleted one by one. */
+  deletedKeyBytes = 0;
+  #heldBytes = 0;
+  #operationCount = 0;
   readonly #eventRows: EngineOperation[] = [];
   readonly #stored: Stored;
   /** Ranges whose keys are deleted although the engine still has their rows. */
@@ -202,9 +220,68 @@ export class Draft {
     return this.#maxHeldEvents - this.#sub;
   }
 
+  /** How many keys a large delete holds at once. A key takes much less memory than its event. */
+  get maxHeldKeys(): number {
+    return 4 * this.#maxHeldEvents;
+  }
+
   /** Whether the batch must end after the last executed command. */
   get isFull(): boolean {
-    return this.tombstoned.length > 0 || this.prewrittenDeletes !== null || this.events.length >= this.#maxHeldEvents;
+    return this.lacksEvents || this.events.length >= this.#maxHeldEvents;
+  }
+
+  /** Whether the last command has changes that are not in `events`. */
+  get lacksEvents(): boolean {
+    return this.tombstoned.length > 0 || this.hasPrewritten;
+  }
+
+  get hasPrewritten(): boolean {
+    return this.prewrittenDeletes !== null || this.prewrittenPuts.length > 0;
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes + this.answers.heldBytes;
+  }
+
+  /** Returns true if it is time to yield to the event loop. */
+  countOperation(weight = 1): boolean {
+    this.#operationCount += weight;
+    if (this.#operationCount < OPERATIONS_PER_SLICE) return false;
+    this.#operationCount = 0;
+    return true;
+  }
+
+  get point(): DraftPoint {
+    return { nextEvent: { revision: this.revision + 1, sub: this.#sub }, keyCount: this.#keyCount };
+  }
+
+  /** Call before the next command executes. */
+  changesIn(ranges: readonly Keys[]): BatchChanges {
+    const keys = new KeyRanges(ranges);
+    return {
+      events: this.events.filter(({ event }) => keys.includes(event.item.key)).map(({ event }) => event),
+      prewrittenPuts: [...this.prewrittenPuts],
+      tombstoned: [...this.tombstoned],
+      counts: this.#counts,
+      tombstonedAt: this.#stored.tombstonedAt,
+      recentDeletes: this.#stored.recentDeletes,
+    };
+  }
+
+  /** An upper bound on the size of a read's keys and values, computed without reading them. It may be infinite. */
+  mostBytes(range: Range): number {
+    const mostKeys = range.revision === 0 ? this.mostKeys(range) + this.events.length : Number.POSITIVE_INFINITY;
+    const items = Math.min(mostKeys, range.limit ?? mostKeys);
+    return items === 0 ? 0 : items * this.#mostItemBytes(range.revision || this.revision, range.keysOnly);
+  }
+
+  /** Whether a command can delete this many stored keys, and those of the batch, within `MAX_DELETED_KEY_BYTES`. */
+  canHoldKeys(count: number): boolean {
+    return (count + this.events.length) * this.#mostItemBytes(this.revision, true) <= MAX_DELETED_KEY_BYTES;
+  }
+
+  #mostItemBytes(revision: number, keysOnly: boolean): number {
+    return this.#stored.largestItem?.bytesAt(revision, keysOnly) ?? Number.POSITIVE_INFINITY;
   }
 
   /** An upper bound on the number of keys in the range at the start of the batch, computed without reading them. */
@@ -236,6 +313,7 @@ export class Draft {
   endCommand(): void {
     if (this.hasWritten) this.revision += 1;
     this.#sub = 0;
+    this.deletedKeyBytes = 0;
   }
 
   /** Loads the stored versions of `keys`, so that `version` can return them. */
@@ -276,6 +354,7 @@ export class Draft {
     );
     absent.forEach((entry, n) => {
       entry.version = { ...entry.version!, value: values[n]! };
+      this.#heldBytes += values[n]!.length;
     });
   }
 
@@ -296,9 +375,32 @@ export class Draft {
    * them, because it may lack the key's earlier versions.
    */
   put(key: Buffer, value: Buffer, lease: LeaseId, past: Past | null = null): void {
-    const keyText = textOf(key);
-    const entry = this.#loaded(keyText);
+    const entry = this.#loaded(textOf(key));
     const previous = entry.version;
+    const version = this.#replace(entry, key, value, lease, past);
+    this.#addEvent(putEvent(version, value, previous), entry.keyText, previous);
+  }
+
+  /**
+   * Puts a key's stored value again without keeping it in memory. Its event is written to the engine ahead of the batch,
+   * because a small transaction can do this for any number of large values.
+   */
+  async putAhead(key: Buffer, lease: LeaseId): Promise<void> {
+    const { prewrite } = this.#stored;
+    const entry = this.#loaded(textOf(key));
+    const previous = entry.version;
+    invariant(prewrite !== null && previous !== null, 'only a write can keep a value, and only of an existing key');
+    const [value] = (await loadValues(this.reader, [previous])) as [Buffer];
+    entry.version = { ...this.#replace(entry, key, value, lease, null), value: null };
+    this.prewrittenPuts.push(entry.version);
+    const event = putEvent(entry.version, value, previous);
+    const revision = entry.version.modRevision;
+    this.#index(event, previous);
+    await prewrite([this.#historyRow(event), putPrewrittenRows({ revision, first: key, last: key })]);
+  }
+
+  #replace(entry: DraftKey, key: Buffer, value: Buffer, lease: LeaseId, past: Past | null): Version {
+    const { keyText, version: previous } = entry;
     if (previous?.lease !== lease) {
       if (previous !== null && previous.lease !== 0n) this.leases.detach(previous.lease, keyText, key);
       if (lease !== 0n) this.leases.attach(lease, keyText, key);
@@ -317,7 +419,8 @@ export class Draft {
     this.#markChanged(entry);
     this.#sub += 1;
     if (previous === null) this.#keyCount += 1;
-    this.#addEvent(putEvent(entry.version, value, previous), keyText, previous);
+    this.#stored.largestItem?.add(entry.version);
+    return entry.version;
   }
 
   /**
@@ -331,6 +434,7 @@ export class Draft {
     invariant(previous !== null, 'only an existing key can be deleted');
     if (previous.lease !== 0n) this.leases.detach(previous.lease, keyText, key);
     entry.version = null;
+    this.deletedKeyBytes += key.length;
     this.#markChanged(entry);
     this.#addEvent(deleteEvent(previous, this.revision + 1, this.#sub), keyText, previous);
     this.#sub += 1;
@@ -389,7 +493,7 @@ export class Draft {
     const { reader, prewrite } = this.#stored;
     const counts = this.#counts;
     invariant(counts !== null && prewrite !== null, 'a read-only draft cannot delete');
-    this.prewrittenDeletes ??= new PrewrittenDeletes(reader, counts, this.authorship);
+    this.prewrittenDeletes ??= new PrewrittenDeletes(reader, counts, this.authorship, this.maxHeldKeys);
     const stored = await this.prewrittenDeletes.find(keys);
     for (const [n, key] of keys.entries()) {
       const keyText = textOf(key);
@@ -415,6 +519,7 @@ export class Draft {
         this.reader,
         revision,
         this.events.map(({ event }) => event),
+        this.#stored.recentDeletes,
       );
       return withoutRanges(past, this.#stored.tombstonedAt(revision));
     }
@@ -432,9 +537,10 @@ export class Draft {
     return this.#takenCounts;
   }
 
-  /** The ranges that cover all deleted keys whose events are not in `events`. */
+  /** The ranges that cover all changed keys whose events are not in `events`. */
   get tombstonedRanges(): Keys[] {
     const ranges = this.tombstoned.map(({ keys }) => keys);
+    for (const { key } of this.prewrittenPuts) ranges.push({ key, rangeEnd: keyAfter(key) });
     const span = this.prewrittenDeletes?.span ?? null;
     return span === null ? ranges : [...ranges, span];
   }
@@ -465,6 +571,7 @@ export class Draft {
     const operations = [...this.#eventRows];
     if (this.prewrittenDeletes !== null)
       for (const operation of this.prewrittenDeletes.operations()) operations.push(operation);
+    if (this.prewrittenPuts.length > 0) operations.push(forgetPrewrittenRows);
     this.leases.addOperations(operations);
     for (const operation of this.answers.operations) operations.push(operation);
     for (const operation of this.times) operations.push(operation);
@@ -485,13 +592,22 @@ export class Draft {
 
   #addEvent(event: StoredEvent, keyText: string, previous: Version | null): void {
     this.events.push({ event, keyText, previous });
-    const { key, modRevision } = event.item;
-    this.#eventRows.push({
+    this.#heldBytes += keyText.length + event.item.value.length;
+    this.#eventRows.push(this.#historyRow(event));
+    this.#index(event, previous);
+  }
+
+  #historyRow(event: StoredEvent): EngineOperation {
+    return {
       kind: 'Put',
-      key: historyKey(modRevision, event.sub),
+      key: historyKey(event.item.modRevision, event.sub),
       value: encodeEvent(event, this.authorship),
-    });
+    };
+  }
+
+  #index(event: StoredEvent, previous: Version | null): void {
     if (!isIndexed(event, this.cluster.format)) return;
+    const { key, modRevision } = event.item;
     this.#eventRows.push({ kind: 'Put', key: indexKey(key, modRevision), value: encodeIndex(event, previous) });
   }
 

@@ -157,8 +157,10 @@ async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promi
 /** Removes a lease unless it still has keys, which happens if the source has granted the same lease ID again. */
 async function endIfUnused(draft: Draft, id: LeaseId): Promise<void> {
   if (draft.leases.get(id) === null) return;
-  const attached = draft.notTombstoned(await draft.leases.keyTextsOf([id]));
-  if (attached.length === 0) draft.leases.remove(id);
+  for await (const group of draft.leases.keyGroupsOf([id], draft.maxHeldKeys)) {
+    if (draft.notTombstoned(group).length > 0) return;
+  }
+  draft.leases.remove(id);
 }
 
 function textOf(key: Buffer): string {

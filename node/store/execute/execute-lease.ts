@@ -12,7 +12,7 @@ import type {
   LeasesResult,
 } from '../types.ts';
 import { buffersOf, deleteMany, KEYS_PER_BATCH } from './delete-many.ts';
-import type { Draft } from './draft.ts';
+import { type Draft, MAX_DELETED_KEY_BYTES } from './draft.ts';
 
 export function executeLeaseGrant(draft: Draft, { id, ttlSeconds }: LeaseGrant, index: number): LeaseResult | Failed {
   if (draft.leases.get(id) !== null) return failed('lease_exists', `there is a lease ${id} already`);
@@ -43,9 +43,12 @@ export function executeLeaseCheckpoint(draft: Draft, { leases }: LeaseCheckpoint
 
 /** Removes leases and deletes all their keys, in one revision and in key order. */
 async function drop(draft: Draft, ids: readonly LeaseId[]): Promise<LeasesResult> {
-  const keyTexts = draft.notTombstoned(await draft.leases.keyTextsOf(ids));
-  if (keyTexts.length > draft.eventCapacity) await deleteMany(draft, keyTexts);
-  else await deleteFew(draft, keyTexts, new Set(ids));
+  for await (const group of draft.leases.keyGroupsOf(ids, draft.maxHeldKeys)) {
+    const keyTexts = draft.notTombstoned(group);
+    if (keyTexts.length === 0) continue;
+    const areFew = keyTexts.length <= draft.eventCapacity && draft.deletedKeyBytes <= MAX_DELETED_KEY_BYTES;
+    await (areFew ? deleteFew(draft, keyTexts, new Set(ids)) : deleteMany(draft, keyTexts));
+  }
   for (const id of ids) draft.leases.remove(id);
   return { kind: 'Leases', revision: draft.readRevision, affected: ids };
 }

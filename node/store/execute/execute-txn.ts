@@ -5,14 +5,17 @@
  */
 
 import { invariant } from '../errors.ts';
-import { type ReadMemory, readRange } from '../reads/range-read.ts';
+import { pagesOf } from '../reads/encoded-pages.ts';
+import { pointResult, type ReadMemory, readRange } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
-import { fetchFailureValues } from '../rows/prefetch.ts';
 import { loadValues } from '../rows/row-source.ts';
+import type { Version } from '../rows/row-values.ts';
+import { yieldTurn } from '../rows/yield-turn.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
-import { satisfies } from './compare.ts';
+import { holdsForAnyKey, satisfies } from './compare.ts';
 import type { Draft } from './draft.ts';
-import { deleteKeys, putKey, refusePut, refuseRange, runRange } from './execute-key.ts';
+import { needsValue, refusePut, refuseRange, runOperation } from './execute-key.ts';
+import { isPlan, type OperationResult, type Plan, type PlannedTxn } from './planned-result.ts';
 
 /** A transaction whose branches have been chosen. */
 type Path = { readonly succeeded: boolean; readonly steps: readonly Step[] };
@@ -20,7 +23,7 @@ type Step = Exclude<TxnOperation, Txn> | { readonly kind: 'Path'; readonly path:
 
 const PAGE_ROWS = 1000;
 
-export async function executeTxn(draft: Draft, txn: Txn): Promise<TxnResult | Failed> {
+export async function executeTxn(draft: Draft, txn: Txn): Promise<TxnResult | PlannedTxn | Failed> {
   const path = await decide(draft, txn);
   return (await refuse(draft, path, new ResultBudget(draft))) ?? (await run(draft, path));
 }
@@ -60,24 +63,29 @@ async function readStep(
 ): Promise<RangeResult | Failed> {
   const refusal = refuseRange(draft, range);
   if (refusal !== null) return refusal;
-  if (range.rangeEnd === null && range.revision === 0) return (await answer.refuse(range)) ?? runRange(draft, range);
+  if (range.rangeEnd === null && range.revision === 0) return (await answer.refuse(range)) ?? readKey(draft, range);
   const isNewest = range.revision === 0 || range.revision === draft.revision;
   const source = draft.source(isNewest ? 0 : range.revision, range);
   const result = await readRange(source, { ...range, maxBytes: answer.left + 1 }, draft.revision, memory);
   return answer.refuseResult(result) ?? result;
 }
 
+async function readKey(draft: Draft, range: Range): Promise<RangeResult> {
+  const bytesBefore = draft.heldBytes;
+  if (needsValue(range)) await draft.loadValues([range.key]);
+  draft.reader.retain?.(draft.heldBytes - bytesBefore);
+  return pointResult(range, draft.version(range.key), draft.readRevision);
+}
+
 async function decide(draft: Draft, txn: Txn): Promise<Path> {
   let succeeded = true;
   for (const compare of txn.compares) {
-    const holds =
-      compare.rangeEnd === null ? satisfies(compare, draft.version(compare.key)) : await allSatisfy(draft, compare);
-    if (!holds) {
+    const holds = compare.rangeEnd === null ? keySatisfies(draft, compare) : allSatisfy(draft, compare);
+    if (!(holds instanceof Promise ? await holds : holds)) {
       succeeded = false;
       break;
     }
   }
-  if (!succeeded) await fetchFailureValues(draft, txn);
   const steps: Step[] = [];
   for (const operation of succeeded ? txn.success : txn.failure) {
     steps.push(operation.kind === 'Txn' ? { kind: 'Path', path: await decide(draft, operation) } : operation);
@@ -85,20 +93,38 @@ async function decide(draft: Draft, txn: Txn): Promise<Path> {
   return { succeeded, steps };
 }
 
+function keySatisfies(draft: Draft, compare: Compare): boolean | Promise<boolean> {
+  const version = draft.version(compare.key);
+  const lacksValue = compare.target === 'Value' && version?.value === null;
+  return lacksValue ? pageSatisfies(draft, compare, [version]) : satisfies(compare, version);
+}
+
 async function allSatisfy(draft: Draft, compare: Compare): Promise<boolean> {
+  const isFirstKeyEnough = holdsForAnyKey(compare, draft.revision);
+  const pageRows = isFirstKeyEnough ? 1 : PAGE_ROWS;
   let isEmpty = true;
-  for await (const page of draft.source(0, compare).pages(compare, { descending: false, pageRows: PAGE_ROWS })) {
-    const values = compare.target === 'Value' ? await loadValues(draft.reader, page) : null;
-    for (const [n, version] of page.entries()) {
-      isEmpty = false;
-      if (!satisfies(compare, values === null ? version : { ...version, value: values[n]! })) return false;
-    }
+  for await (const page of draft.source(0, compare).pages(compare, { descending: false, pageRows })) {
+    if (page.length === 0) continue;
+    isEmpty = false;
+    if (!(await pageSatisfies(draft, compare, page))) return false;
+    if (isFirstKeyEnough) break;
   }
   return isEmpty ? satisfies(compare, null) : true;
 }
 
+/** Keeps no value in memory, because nothing limits the total size of the compared values. */
+async function pageSatisfies(draft: Draft, compare: Compare, page: readonly Version[]): Promise<boolean> {
+  if (compare.target !== 'Value') return page.every((version) => satisfies(compare, version));
+  for (const slice of pagesOf(page, ({ valueBytes }) => valueBytes)) {
+    const values = await loadValues(draft.reader, slice);
+    if (!slice.every((version, n) => satisfies(compare, { ...version, value: values[n]! }))) return false;
+  }
+  return true;
+}
+
 async function refuse(draft: Draft, path: Path, answer: ResultBudget): Promise<Failed | null> {
   for (const step of path.steps) {
+    if (draft.countOperation()) await yieldTurn(draft.reader);
     let refusal: Failed | null = null;
     if (step.kind === 'Put') refusal = refusePut(draft, step);
     else if (step.kind === 'Range') refusal = refuseRange(draft, step);
@@ -108,24 +134,14 @@ async function refuse(draft: Draft, path: Path, answer: ResultBudget): Promise<F
   return null;
 }
 
-async function run(draft: Draft, path: Path): Promise<TxnResult> {
-  const results: TxnResult['results'][number][] = [];
-  for (const step of path.steps) {
-    const result = runStep(draft, step);
+async function run(draft: Draft, { steps, succeeded }: Path): Promise<TxnResult | PlannedTxn> {
+  const results: (OperationResult | Plan)[] = [];
+  for (const step of steps) {
+    if (draft.countOperation()) await yieldTurn(draft.reader);
+    const result = step.kind === 'Path' ? run(draft, step.path) : runOperation(draft, step);
     results.push(result instanceof Promise ? await result : result);
   }
-  return { kind: 'Txn', revision: draft.readRevision, succeeded: path.succeeded, results };
-}
-
-function runStep(draft: Draft, step: Step): TxnResult['results'][number] | Promise<TxnResult['results'][number]> {
-  switch (step.kind) {
-    case 'Put':
-      return putKey(draft, step);
-    case 'DeleteRange':
-      return deleteKeys(draft, step);
-    case 'Range':
-      return runRange(draft, step);
-    case 'Path':
-      return run(draft, step.path);
-  }
+  const revision = draft.readRevision;
+  if (results.every((result) => !isPlan(result))) return { kind: 'Txn', revision, succeeded, results };
+  return { kind: 'PlannedTxn', revision, succeeded, results };
 }

@@ -27,17 +27,22 @@ import type {
 } from '../types.ts';
 import type { Draft } from './draft.ts';
 import { executeReplay } from './execute-follow.ts';
-import { deleteKeys, putKey, refusePut, refuseRange, runRange } from './execute-key.ts';
+import { refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { executeLeaseCheckpoint, executeLeaseExpire, executeLeaseGrant, executeLeaseRevoke } from './execute-lease.ts';
 import { executeFollow, executeReplicate } from './execute-replicate.ts';
 import { executeTxn } from './execute-txn.ts';
+import type { StoredResult } from './idempotent-results.ts';
 import { applyMembershipChange, leaveJoint } from './membership.ts';
+import { isPlan, type Plan } from './planned-result.ts';
+import { encodePlan } from './stored-result.ts';
 import { validate } from './validate.ts';
+
+export type Executed = Result | Plan | StoredResult;
 
 /**
  * Returns null for an entry without a command. Returns a promise only if the entry needs data that was not prefetched.
  */
-export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null | Promise<Result | null> {
+export function executeEntry(draft: Draft, entry: CommittedEntry): Executed | null | Promise<Executed> {
   const { proposal, index, isConfiguration } = entry;
   if (proposal === null) {
     if (!isConfiguration) return null;
@@ -66,14 +71,23 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null
   }
   if (idempotency === null) return execute(draft, command, index);
   const result = execute(draft, command, index);
-  if (result instanceof Promise) {
-    return result.then((settled) => {
-      draft.answers.add(idempotency, settled);
-      return settled;
-    });
+  if (result instanceof Promise) return result.then((settled) => store(draft, idempotency, settled));
+  return store(draft, idempotency, result);
+}
+
+function store(
+  draft: Draft,
+  idempotency: NonNullable<Proposal['idempotency']>,
+  result: Result | Plan,
+): Executed | Promise<Executed> {
+  if (!isPlan(result)) {
+    draft.answers.add(idempotency, result);
+    return result;
   }
-  draft.answers.add(idempotency, result);
-  return result;
+  return encodePlan(draft, result).then((encoded) => {
+    draft.answers.addEncoded(idempotency, encoded);
+    return encoded.chunks === null ? result : draft.answers.find(idempotency)!;
+  });
 }
 
 /** Revisions that a standby copies have no author, because the source cluster does not report one. */
@@ -90,7 +104,7 @@ function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Fai
   return failed('auth_outdated', 'users or roles changed while the request was in flight, so it had no effect');
 }
 
-function execute(draft: Draft, command: Command, index: number): Result | Promise<Result> {
+function execute(draft: Draft, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
   const refusal = validate(command, txnOperationsIn(draft.cluster.format));
   if (refusal !== null) return refusal;
   const result = run(draft, command, index);
@@ -104,16 +118,16 @@ function execute(draft: Draft, command: Command, index: number): Result | Promis
   return result;
 }
 
-function run(draft: Draft, command: Command, index: number): Result | Promise<Result> {
+function run(draft: Draft, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
   switch (command.kind) {
     case 'Put':
-      return refusePut(draft, command) ?? putKey(draft, command);
+      return refusePut(draft, command) ?? runOperation(draft, command);
     case 'DeleteRange':
       return command.returnPrevious && command.rangeEnd !== null
-        ? ifItFits(draft, command, () => deleteKeys(draft, command))
-        : deleteKeys(draft, command);
+        ? ifItFits(draft, command)
+        : runOperation(draft, command);
     case 'Range':
-      return refuseRange(draft, command) ?? ifItFits(draft, command, () => runRange(draft, command));
+      return refuseRange(draft, command) ?? ifItFits(draft, command);
     case 'Txn':
       return executeTxn(draft, command);
     case 'Compact':
@@ -194,12 +208,8 @@ function executeSetLimit(draft: Draft, { kind: _, ...limit }: SetLimit): Result 
   return { kind: 'Limit', revision: draft.revision, hadLimit };
 }
 
-async function ifItFits(
-  draft: Draft,
-  command: DeleteRange | Range,
-  run: () => Result | Promise<Result>,
-): Promise<Result> {
-  return (await new ResultBudget(draft).refuse(command)) ?? run();
+async function ifItFits(draft: Draft, command: DeleteRange | Range): Promise<Result | Plan> {
+  return (await new ResultBudget(draft).refuse(command)) ?? runOperation(draft, command);
 }
 
 /**

@@ -3,7 +3,7 @@
  * key-value pair).
  */
 
-import { decodeResult, encodeResult } from '../codec/result-codec.ts';
+import { decodeResult, encodeResult, hasList } from '../codec/result-codec.ts';
 import type { EngineOperation } from '../engine.ts';
 import { failed } from '../errors.ts';
 import { storedResultKey, storedResultsBefore } from '../rows/row-keys.ts';
@@ -17,10 +17,19 @@ import {
   type ResultWindow,
   withAnswer,
 } from './idempotency.ts';
+import type { EncodedPlan } from './stored-result.ts';
 
 type Idempotency = NonNullable<Proposal['idempotency']>;
 
-const FINGERPRINT_BYTES = 32;
+export const FINGERPRINT_BYTES = 32;
+/** A larger result is decoded after its batch, and only for a waiting client. */
+const MAX_DECODED_BYTES = 4096;
+export const NOT_STORED: Failed = failed(
+  'outcome_unknown',
+  'the write was applied, but its result is not stored: read the keys',
+);
+
+export type StoredResult = { readonly kind: 'StoredResult'; readonly rowKey: Buffer; readonly sizeBytes: number };
 
 export class IdempotentResults {
   readonly operations: EngineOperation[] = [];
@@ -30,6 +39,7 @@ export class IdempotentResults {
   /** Row values by idempotency key, loaded from the engine or added by this batch. */
   readonly #known = new Map<string, { readonly generation: number; readonly row: Buffer }>();
   #window: ResultWindow;
+  #heldBytes = 0;
 
   constructor(window: ResultWindow, limits: ResultLimits) {
     this.#window = { generation: window.generation, answers: window.answers };
@@ -38,6 +48,11 @@ export class IdempotentResults {
 
   get window(): ResultWindow {
     return this.#window;
+  }
+
+  /** The size of the rows that this batch has loaded or added. */
+  get heldBytes(): number {
+    return this.#heldBytes;
   }
 
   advance(timeMs: number): void {
@@ -61,6 +76,7 @@ export class IdempotentResults {
   }
 
   remember(key: string, generation: number, row: Buffer): void {
+    this.#heldBytes += row.length;
     this.#known.set(key, { generation, row });
   }
 
@@ -68,22 +84,31 @@ export class IdempotentResults {
    * Returns the stored result for the key, or a failure if the key cannot be used. Null means that the command should
    * run.
    */
-  find({ key, fingerprint }: Idempotency): Result | null {
+  find({ key, fingerprint }: Idempotency): Result | StoredResult | null {
     const known = this.#known.get(key);
     if (known === undefined) return isFull(this.#window, this.#limits) ? full(this.#limits) : null;
     if (known.row.subarray(0, FINGERPRINT_BYTES).equals(fingerprint)) {
-      return decodeResult(known.row.subarray(FINGERPRINT_BYTES));
+      const sizeBytes = known.row.length;
+      const encoded = known.row.subarray(FINGERPRINT_BYTES);
+      if (sizeBytes <= MAX_DECODED_BYTES || !hasList(encoded)) return decodeResult(encoded);
+      return { kind: 'StoredResult', rowKey: storedResultKey(known.generation, key), sizeBytes };
     }
     return failed('idempotency_key_reused', `the idempotency key ${key} was already used for a different request`);
   }
 
-  add({ key, fingerprint }: Idempotency, result: Result): void {
+  add(idempotency: Idempotency, result: Result): void {
     if (result.kind === 'Failed' && !isDecidedByState(result)) return;
+    const encoded = encodeResult(result);
+    this.addEncoded(idempotency, { chunks: [encoded], sizeBytes: encoded.length });
+  }
+
+  /** A result that is too large to store still counts in full, as it does on members of earlier releases. */
+  addEncoded({ key, fingerprint }: Idempotency, { chunks, sizeBytes }: EncodedPlan): void {
     const { generation } = this.#window;
-    const row = Buffer.concat([fingerprint, encodeResult(result)]);
+    const row = Buffer.concat([fingerprint, ...(chunks ?? [encodeResult(NOT_STORED)])]);
     const rowKey = storedResultKey(generation, key);
-    this.#window = withAnswer(this.#window, rowKey.length + row.length);
-    this.#known.set(key, { generation, row });
+    this.#window = withAnswer(this.#window, rowKey.length + fingerprint.length + sizeBytes);
+    this.remember(key, generation, row);
     this.added.set(rowKey.toString('latin1'), row);
     this.operations.push({ kind: 'Put', key: rowKey, value: row });
   }

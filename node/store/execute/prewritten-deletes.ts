@@ -1,12 +1,19 @@
 /**
  * Deletes a set of keys, such as those of a lease, whose delete events do not fit in memory. The keys may be scattered.
  * The events are written to the engine as rows (key-value pairs), in chunks, while the entry executes
- * (prewritten-rows.ts). The keys themselves are deleted with the entry's batch.
+ * (prewritten-rows.ts). The keys themselves are deleted with the entry's batch, or just before it if there are too many.
  */
+
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
-import { forgetPrewrittenRows, type PrewrittenRows, putPrewrittenRows, spanning } from '../rows/prewritten-rows.ts';
+import {
+  forgetPrewrittenRows,
+  type PrewrittenRows,
+  putPrewrittenRows,
+  removeDeletedKeys,
+  spanning,
+} from '../rows/prewritten-rows.ts';
 import { RemovalCounts } from '../rows/removal-counts.ts';
 import {
   attachmentKey,
@@ -18,7 +25,10 @@ import {
   keyOfCurrent,
 } from '../rows/row-keys.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } from '../rows/row-values.ts';
+import type { Preparation } from '../rows/write-buffer.ts';
 import type { Authorship, Keys } from '../types.ts';
+
+const MAX_HELD_KEY_BYTES = 4 << 20;
 
 export class PrewrittenDeletes {
   /** The number of deleted keys in each block of consecutive keys (block-counts.ts). */
@@ -27,12 +37,16 @@ export class PrewrittenDeletes {
   readonly #authorship: Authorship | null;
   /** Ranges in which every key is deleted. */
   readonly #ranges: Keys[] = [];
-  /** Deleted keys that are interleaved with surviving keys. */
-  readonly #keyTexts: string[] = [];
+  /** Deleted keys that are interleaved with surviving keys. Null once they no longer fit in memory. */
+  #keyTexts: string[] | null = [];
+  #keyBytes = 0;
+  #eventCount = 0;
+  readonly #maxHeldKeys: number;
   #written: PrewrittenRows | null = null;
   #rows: EngineOperation[] = [];
 
-  constructor(reader: EngineReader, counts: BlockCounts, authorship: Authorship | null) {
+  constructor(reader: EngineReader, counts: BlockCounts, authorship: Authorship | null, maxHeldKeys: number) {
+    this.#maxHeldKeys = maxHeldKeys;
     this.#reader = reader;
     this.#authorship = authorship;
     this.removal = new RemovalCounts(counts);
@@ -51,7 +65,7 @@ export class PrewrittenDeletes {
     const isWholeRange =
       found.length === keys.length && found.every(({ key }, n) => keyOfCurrent(key).equals(keys[n]!));
     if (isWholeRange) this.#ranges.push(range);
-    else for (const key of keys) this.#keyTexts.push(key.toString('latin1'));
+    else this.#hold(keys);
     const rows = isWholeRange ? found.map(({ value }) => value) : await this.#reader.getMany(keys.map(currentKey));
     return rows.map((row, n) => row && decodeCurrent(keys[n]!, row));
   }
@@ -65,6 +79,7 @@ export class PrewrittenDeletes {
       { kind: 'Put', key: indexKey(key, revision), value: encodeIndex(event, version) },
     );
     if (lease !== 0n) this.#rows.push({ kind: 'Delete', key: attachmentKey(lease, key) });
+    this.#eventCount += 1;
     this.removal.add([keyText]);
     this.#written = spanning(this.#written, { revision, first: key, last: key });
   }
@@ -82,7 +97,23 @@ export class PrewrittenDeletes {
     return [
       forgetPrewrittenRows,
       ...this.#ranges.map((keys) => ({ kind: 'DeleteRange' as const, ...currentRange(keys) })),
-      ...this.#keyTexts.map((keyText) => ({ kind: 'Delete' as const, key: currentKeyOf(keyText) })),
+      ...(this.#keyTexts ?? []).map((keyText) => ({ kind: 'Delete' as const, key: currentKeyOf(keyText) })),
     ];
+  }
+
+  /** Removes the rows of the keys that `operations` omits. */
+  get preparation(): Preparation | undefined {
+    if (this.#keyTexts !== null || this.#written === null) return undefined;
+    const { revision } = this.#written;
+    return { rowCount: this.#eventCount, run: (engine, written) => removeDeletedKeys(engine, revision, written) };
+  }
+
+  #hold(keys: readonly Buffer[]): void {
+    if (this.#keyTexts === null) return;
+    for (const key of keys) {
+      this.#keyTexts.push(key.toString('latin1'));
+      this.#keyBytes += key.length;
+    }
+    if (this.#keyTexts.length > this.#maxHeldKeys || this.#keyBytes > MAX_HELD_KEY_BYTES) this.#keyTexts = null;
   }
 }

@@ -13,20 +13,31 @@ const LEASES_PER_SWEEP = 64;
 /** Completes a sweep in one scan if each lease has one key and half of the scanned rows belong to other leases. */
 const FIRST_PAGE_ROWS = 2 * LEASES_PER_SWEEP;
 const PAGE_ROWS = 1000;
+const GROUP_BYTES = 4 << 20;
 
 type Visit = (lease: LeaseId, key: Buffer) => void;
 
 /** Calls `visit` for every key attached to these leases. The keys of each lease are visited in order. */
-export async function visitAttachedKeys(reader: EngineReader, ids: readonly LeaseId[], visit: Visit): Promise<void> {
+export async function visitAttachedKeys(
+  reader: EngineReader,
+  ids: readonly LeaseId[],
+  visit: Visit,
+  shouldStop: () => boolean = () => false,
+): Promise<void> {
   const ordered = [...ids].sort(byId);
   const sweeps: Promise<void>[] = [];
   for (let start = 0; start < ordered.length; start += LEASES_PER_SWEEP) {
-    sweeps.push(sweep(reader, ordered.slice(start, start + LEASES_PER_SWEEP), visit));
+    sweeps.push(sweep(reader, ordered.slice(start, start + LEASES_PER_SWEEP), visit, shouldStop));
   }
   await Promise.all(sweeps);
 }
 
-async function sweep(reader: EngineReader, ids: readonly LeaseId[], visit: Visit): Promise<void> {
+async function sweep(
+  reader: EngineReader,
+  ids: readonly LeaseId[],
+  visit: Visit,
+  shouldStop: () => boolean,
+): Promise<void> {
   const wanted = new Set(ids);
   const { to } = attachmentRange(ids.at(-1)!);
   let { from } = attachmentRange(ids[0]!);
@@ -40,12 +51,79 @@ async function sweep(reader: EngineReader, ids: readonly LeaseId[], visit: Visit
       visit(lease, keyOfAttachment(key));
       visited += 1;
     }
-    if (rows.length < limit) return;
+    if (rows.length < limit || shouldStop()) return;
     const last = rows.at(-1)!.key;
     const reached = leaseOfKey(last);
     while (ids[next]! < reached) next += 1;
     from = ids[next] === reached ? keyAfter(last) : attachmentRange(ids[next]!).from;
     limit = 2 * visited >= rows.length ? PAGE_ROWS : FIRST_PAGE_ROWS;
+  }
+}
+
+/** The keys of one lease that are read but not yet yielded. `from` is where the scan continues, or null at its end. */
+type Cursor = { readonly id: LeaseId; from: Uint8Array | null; readonly keyTexts: string[] };
+
+/**
+ * Yields the keys of these leases as latin1 strings, in key order across all leases and about `groupKeys` at a time.
+ *
+ * @param added sorted keys to yield in addition
+ * @param isSkipped whether a stored attachment is outdated
+ */
+export async function* attachedKeyGroups(
+  reader: EngineReader,
+  ids: readonly LeaseId[],
+  added: string[],
+  isSkipped: (lease: LeaseId, keyText: string) => boolean,
+  groupKeys: number,
+): AsyncGenerator<string[]> {
+  const all: string[] = [];
+  let allBytes = 0;
+  const isTooLarge = (): boolean => all.length > groupKeys || allBytes > GROUP_BYTES;
+  const collect: Visit = (lease, key) => {
+    if (isTooLarge() || isSkipped(lease, key.toString('latin1'))) return;
+    all.push(key.toString('latin1'));
+    allBytes += key.length;
+  };
+  await visitAttachedKeys(reader, ids, collect, isTooLarge);
+  if (!isTooLarge()) {
+    yield all.concat(added).sort();
+    return;
+  }
+  all.length = 0;
+  const cursors: Cursor[] = ids.map((id) => ({ id, from: attachmentRange(id).from, keyTexts: [] }));
+  cursors.push({ id: 0n, from: null, keyTexts: added });
+  for (let open = cursors.slice(0, -1); open.length > 0; ) {
+    const share = { keys: Math.ceil(groupKeys / open.length), bytes: GROUP_BYTES / open.length };
+    for (const cursor of open) await refill(reader, cursor, share, isSkipped);
+    open = open.filter(({ from }) => from !== null);
+    // No unread key can precede this one.
+    const last = open.map(({ keyTexts }) => keyTexts.at(-1)!).sort()[0];
+    yield cursors
+      .flatMap(({ keyTexts }) =>
+        keyTexts.splice(0, keyTexts.findLastIndex((text) => last === undefined || text <= last) + 1),
+      )
+      .sort();
+  }
+}
+
+async function refill(
+  reader: EngineReader,
+  cursor: Cursor,
+  share: { readonly keys: number; readonly bytes: number },
+  isSkipped: (lease: LeaseId, keyText: string) => boolean,
+): Promise<void> {
+  const { id, keyTexts } = cursor;
+  let bytes = keyTexts.reduce((sum, { length }) => sum + length, 0);
+  while (cursor.from !== null && 2 * keyTexts.length < share.keys && bytes < share.bytes) {
+    const options = { limit: Math.min(share.keys, PAGE_ROWS), maxBytes: share.bytes, keysOnly: true };
+    const rows = await reader.scan({ from: cursor.from, to: attachmentRange(id).to }, options);
+    cursor.from = rows.length === 0 ? null : keyAfter(rows.at(-1)!.key);
+    for (const { key } of rows) {
+      const keyText = keyOfAttachment(key).toString('latin1');
+      if (isSkipped(id, keyText)) continue;
+      keyTexts.push(keyText);
+      bytes += keyText.length;
+    }
   }
 }
 

@@ -4,7 +4,7 @@ import { invariant } from '../errors.ts';
 import { attachmentKey, leaseKey } from '../rows/row-keys.ts';
 import { encodeLease } from '../rows/row-values.ts';
 import type { Lease, LeaseId } from '../types.ts';
-import { visitAttachedKeys } from './attached-keys.ts';
+import { attachedKeyGroups } from './attached-keys.ts';
 
 const EMPTY = Buffer.alloc(0);
 
@@ -58,20 +58,14 @@ export class LeaseDraft {
     this.#setAttachment(id, keyText, key, false);
   }
 
-  /**
-   * The sorted keys of these leases as latin1 strings. There can be very many keys, and buffers would take five times
-   * the memory.
-   */
-  async keyTextsOf(ids: readonly LeaseId[]): Promise<string[]> {
+  /** The keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
+  keyGroupsOf(ids: readonly LeaseId[], groupKeys: number): AsyncIterable<string[]> {
     const keyTexts: string[] = [];
-    await visitAttachedKeys(this.#reader, ids, (lease, key) => {
-      const keyText = key.toString('latin1');
-      if (!this.#attachments.get(lease)?.has(keyText)) keyTexts.push(keyText);
-    });
     for (const id of ids) {
       for (const [keyText, { isAttached }] of this.#attachments.get(id) ?? []) if (isAttached) keyTexts.push(keyText);
     }
-    return keyTexts.sort();
+    const isChanged = (id: LeaseId, keyText: string): boolean => this.#attachments.get(id)?.has(keyText) ?? false;
+    return attachedKeyGroups(this.#reader, ids, keyTexts.sort(), isChanged, groupKeys);
   }
 
   /** The leases whose set of keys changed in this batch. */

@@ -11,7 +11,7 @@ import type { EncodeItems } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
 import { type Filling, type RangeCache, sizeOf } from './range-cache.ts';
 import { ResultItems } from './result-items.ts';
-import { isWithinBounds, selectAll } from './sorted-selection.ts';
+import { isWithinBounds, selectAndCount } from './sorted-selection.ts';
 import { textSpan } from './text-span.ts';
 
 const PAGE_ROWS = 1000;
@@ -29,32 +29,24 @@ export type ReadMemory = {
 
 /**
  * @param revision the store's revision, reported in the result
- * @param memory the caches to use, or null for a write transaction, whose reads see changes that have no revision yet
  */
 export async function readRange(
   source: RowSource,
   range: Range,
   revision: number,
-  memory: ReadMemory | null,
+  memory: ReadMemory,
 ): Promise<RangeResult> {
   if (range.countOnly) {
     const count = await source.count(range);
-    if (range.rangeEnd !== null && isNewest(range, revision)) memory?.counts.setNewest(range, revision, count);
+    if (range.rangeEnd !== null && isNewest(range, revision)) memory.counts.setNewest(range, revision, count);
     return { kind: 'Range', revision, items: [], count, more: false };
   }
-  const items = new ResultItems(source.reader, range.keysOnly, memory?.encode);
-  const { count, more } = await select(source, range, revision, memory, (versions) => items.add(versions));
+  const items = new ResultItems(source.reader, range.keysOnly, memory.encode);
+  const emit: Emit = (versions) => items.add(versions);
+  const { count, more } = await (isStreamable(range)
+    ? selectInKeyOrder(source, range, revision, memory, emit)
+    : selectAndCount(source, range, emit));
   return { kind: 'Range', revision, ...items.fields, count, more };
-}
-
-/** The size of the keys and values that a read would return. Counting stops at the item that exceeds `mostBytes`. */
-export async function rangeBytes(source: RowSource, range: Range, mostBytes: number): Promise<number> {
-  if (range.countOnly) return 0;
-  let bytes = 0;
-  await select(source, { ...range, maxBytes: mostBytes + 1 }, 0, null, (versions) => {
-    for (const { key, valueBytes } of versions) bytes += key.length + (range.keysOnly ? 0 : valueBytes);
-  });
-  return bytes;
 }
 
 /** The result of a single-key read at the newest revision. The value must already be loaded. */
@@ -94,25 +86,12 @@ export function unreadable(
 type Emit = (versions: readonly Version[]) => Promise<void> | void;
 type Totals = Pick<RangeResult, 'count' | 'more'>;
 
-async function select(
-  source: RowSource,
-  range: Range,
-  revision: number,
-  memory: ReadMemory | null,
-  emit: Emit,
-): Promise<Totals> {
-  if (isStreamable(range)) return selectInKeyOrder(source, range, revision, memory, emit);
-  const selection = await selectAll(source, range);
-  await emit(selection.versions);
-  return selection;
-}
-
 /** Stops reading at the limit. The remaining keys are only counted. */
 async function selectInKeyOrder(
   source: RowSource,
   range: Range,
   revision: number,
-  memory: ReadMemory | null,
+  memory: ReadMemory,
   emit: Emit,
 ): Promise<Totals> {
   const descending = range.sort?.descending ?? false;
@@ -156,10 +135,10 @@ async function selectInKeyOrder(
   const readRevision = range.revision === 0 ? revision : range.revision;
   // The store's total key count is known without a scan.
   const count =
-    memory?.counts.get(range, readRevision) ??
+    memory.counts.get(range, readRevision) ??
     (coversAllKeys(range) ? await source.count(range) : selectedCount + (await source.count(rest)));
-  memory?.counts.set(rest, readRevision, count - selectedCount);
-  if (isNewest(range, revision)) memory?.counts.setNewest(range, revision, count);
+  memory.counts.set(rest, readRevision, count - selectedCount);
+  if (isNewest(range, revision)) memory.counts.setNewest(range, revision, count);
   return { count, more: true };
 }
 

@@ -9,8 +9,8 @@ import type { Draft } from '../execute/draft.ts';
 import { KeyIndex } from '../execute/key-index.ts';
 import type { DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
 import { rangeOf } from './range-of.ts';
-import { rangeBytes } from './range-read.ts';
 import { resultBytes } from './result-bytes.ts';
+import { visitSelected } from './sorted-selection.ts';
 
 /**
  * The maximum size of the keys and values in one result. It must be the same on every member, because it decides
@@ -18,11 +18,16 @@ import { resultBytes } from './result-bytes.ts';
  */
 export const MAX_WRITE_RESULT_BYTES: number = 16 << 20;
 
-/** Computes the result size of a command's operations before any of them is executed. */
+/**
+ * Checks the result size of a command's operations before any of them is executed. It reads a range only if an upper
+ * bound on its size does not prove that the result fits, so the bounds never change the verdict.
+ */
 export class ResultBudget {
   readonly #draft: Draft;
   /** The puts so far, which later reads in the command will see. */
   readonly #puts = new KeyIndex<Put>();
+  readonly #unmeasured: { readonly range: Range; readonly mostBytes: number }[] = [];
+  #unmeasuredBytes = 0;
   #left = MAX_WRITE_RESULT_BYTES;
 
   constructor(draft: Draft) {
@@ -36,13 +41,13 @@ export class ResultBudget {
       this.#puts.add(operation);
     } else if (operation.kind === 'Range' ? !operation.countOnly : operation.returnPrevious) {
       if (operation.rangeEnd === null) this.#takeKey(operation.key);
-      else
-        this.#left -= await rangeBytes(
-          this.#draft.source(revisionOf(operation), operation),
-          asRange(operation),
-          this.#left,
-        );
+      else await this.#takeRange(asRange(operation));
       for (const { key, value } of this.#puts.within(operation)) this.#left -= key.length + value.length;
+    }
+    while (this.#left >= 0 && this.#unmeasuredBytes > this.#left) {
+      const { range, mostBytes } = this.#unmeasured.pop()!;
+      this.#unmeasuredBytes -= mostBytes;
+      await this.#measure(range);
     }
     return this.#refuseIfOver();
   }
@@ -66,14 +71,26 @@ export class ResultBudget {
     );
   }
 
+  async #takeRange(range: Range): Promise<void> {
+    const mostBytes = this.#draft.mostBytes(range);
+    if (mostBytes > this.#left) return this.#measure(range);
+    this.#unmeasured.push({ range, mostBytes });
+    this.#unmeasuredBytes += mostBytes;
+  }
+
+  async #measure(range: Range): Promise<void> {
+    const draft = this.#draft;
+    // Without a limit, the order does not affect the size.
+    const measured = { ...range, sort: range.limit === null ? null : range.sort, maxBytes: this.#left + 1 };
+    await visitSelected(draft.source(range.revision, range), measured, (versions) => {
+      for (const { key, valueBytes } of versions) this.#left -= key.length + (range.keysOnly ? 0 : valueBytes);
+    });
+  }
+
   #takeKey(key: Buffer): void {
     const version = this.#draft.version(key);
     if (version !== null) this.#left -= key.length + version.valueBytes;
   }
-}
-
-function revisionOf(operation: DeleteRange | Range): number {
-  return operation.kind === 'Range' ? operation.revision : 0;
 }
 
 function asRange(operation: DeleteRange | Range): Range {

@@ -8,6 +8,7 @@ import type { Stored } from '../execute/draft.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
 import type { RangeTombstones } from '../rows/range-tombstones.ts';
+import type { RecentDeletes } from '../rows/recent-deletes.ts';
 import { RevisionSource } from '../rows/revision-source.ts';
 import { keyOfAttachment } from '../rows/row-keys.ts';
 import { CurrentSource, type RowSource } from '../rows/row-source.ts';
@@ -25,17 +26,20 @@ export class SnapshotReads {
   readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
   readonly #storedBlocks: StoredBlocks;
   readonly #tombstones: RangeTombstones;
+  readonly #recentDeletes: RecentDeletes;
 
   constructor(
     engine: Engine,
     writeBuffer: Pick<WriteBuffer, 'write'>,
     storedBlocks: StoredBlocks,
     tombstones: RangeTombstones,
+    recentDeletes: RecentDeletes,
   ) {
     this.#engine = engine;
     this.#writeBuffer = writeBuffer;
     this.#storedBlocks = storedBlocks;
     this.#tombstones = tombstones;
+    this.#recentDeletes = recentDeletes;
   }
 
   /**
@@ -59,11 +63,12 @@ export class SnapshotReads {
       const isNewest = revision === 0 || revision === applied.revision;
       const source = isNewest
         ? new CurrentSource(reader, applied.keyCount, [], counts, tombstonedAt(applied.revision))
-        : withoutRanges(new RevisionSource(reader, revision, []), tombstonedAt(revision));
+        : withoutRanges(new RevisionSource(reader, revision, [], this.#recentDeletes), tombstonedAt(revision));
       return await read(source, applied, {
         reader,
         blocks: { counts },
         tombstonedAt,
+        recentDeletes: this.#recentDeletes,
         prewrite: null,
       });
     } finally {

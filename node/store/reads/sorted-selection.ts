@@ -1,39 +1,57 @@
-/** Selects the versions of a read that has revision filters or is not in key order. */
-import { loadValues, type RowSource } from '../rows/row-source.ts';
+/** Selects the versions of any read, including one that has revision filters or is not in key order. */
+import type { RowSource } from '../rows/row-source.ts';
 import type { Version } from '../rows/row-values.ts';
-import type { Range, SortTarget } from '../types.ts';
+import type { Range, RangeResult } from '../types.ts';
 import { PageBudget } from './page-budget.ts';
+import { SortCandidates } from './sort-candidates.ts';
 
 const PAGE_ROWS = 1000;
 
-export type Selection = { readonly versions: readonly Version[]; readonly count: number; readonly more: boolean };
+/** `count` is the number of keys in the range, or null if the selection did not read all of them. */
+type Visited = { readonly count: number | null; readonly more: boolean };
+type Visit = (versions: readonly Version[]) => Promise<void> | void;
 
-export async function selectAll(source: RowSource, range: Range): Promise<Selection> {
-  let versions: Version[] = [];
+/** Calls `visit` with the versions of the result, in order and page by page. Their values may not be loaded. */
+export async function visitSelected(source: RowSource, range: Range, visit: Visit): Promise<Visited> {
+  const { sort } = range;
+  if (range.countOnly) return { count: null, more: false };
+  // Only the newest state can be read in reverse. See `RevisionSource`.
+  if (sort === null || (sort.target === 'Key' && (!sort.descending || range.revision === 0))) {
+    return visitInKeyOrder(source, range, visit);
+  }
+  const candidates = new SortCandidates(source.reader, range, sort);
   let count = 0;
   for await (const page of source.pages(range, { descending: false, pageRows: PAGE_ROWS })) {
     count += page.length;
-    for (const version of page) {
-      if (isWithinBounds(range, version)) versions.push(version);
-    }
+    await candidates.add(page.filter((version) => isWithinBounds(range, version)));
   }
-  if (range.sort?.target === 'Value') {
-    const values = await loadValues(source.reader, versions);
-    versions = versions.map((version, n) => ({ ...version, value: values[n]! }));
-  }
-  if (range.sort !== null) {
-    const order = ORDERS[range.sort.target];
-    const sign = range.sort.descending ? -1 : 1;
-    versions.sort((a, b) => sign * order(a, b));
-  }
+  for await (const page of candidates.pages()) await visit(page);
+  return { count, more: candidates.hasDropped };
+}
+
+/** Like `visitSelected`, but always counts the keys of the range. */
+export async function selectAndCount(
+  source: RowSource,
+  range: Range,
+  visit: Visit,
+): Promise<Pick<RangeResult, 'count' | 'more'>> {
+  const { count, more } = await visitSelected(source, range, visit);
+  return { count: count ?? (await source.count(range)), more };
+}
+
+async function visitInKeyOrder(source: RowSource, range: Range, visit: Visit): Promise<Visited> {
   const budget = new PageBudget(range);
-  const fitting: Version[] = [];
-  for (const version of versions) {
-    if (budget.isFull) break;
-    budget.take(version);
-    fitting.push(version);
+  const pageRows = Math.min(Math.max((range.limit ?? PAGE_ROWS) + 1, PAGE_ROWS / 10), PAGE_ROWS);
+  let count = 0;
+  for await (const page of source.pages(range, { descending: range.sort?.descending ?? false, pageRows })) {
+    count += page.length;
+    const matching = page.filter((version) => isWithinBounds(range, version));
+    let taken = 0;
+    while (taken < matching.length && !budget.isFull) budget.take(matching[taken++]!);
+    await visit(matching.slice(0, taken));
+    if (taken < matching.length) return { count: null, more: true };
   }
-  return { versions: fitting, count, more: fitting.length < versions.length };
+  return { count, more: false };
 }
 
 export function isWithinBounds(range: Range, { modRevision, createRevision }: Version): boolean {
@@ -44,12 +62,3 @@ export function isWithinBounds(range: Range, { modRevision, createRevision }: Ve
     (range.maxCreateRevision === null || createRevision <= range.maxCreateRevision)
   );
 }
-
-/** Ties stay in key order, so that every member returns the same result. */
-const ORDERS: Record<SortTarget, (a: Version, b: Version) => number> = {
-  Key: (a, b) => a.key.compare(b.key),
-  Version: (a, b) => a.version - b.version,
-  Create: (a, b) => a.createRevision - b.createRevision,
-  Mod: (a, b) => a.modRevision - b.modRevision,
-  Value: (a, b) => a.value!.compare(b.value!),
-};

@@ -2,13 +2,16 @@
  * A Bloom filter that identifies keys and idempotent results that certainly do not exist, so that the first put of a
  * key needs no engine read. A Bloom filter does not support removal. Once half of the rows (RocksDB key-value pairs) in
  * the filter are deleted, a new filter is built in small steps while the old one keeps serving. The first filter after
- * startup is built the same way.
+ * startup is built the same way, and its scan also finds the size of the largest item.
  */
-import type { Engine, KeyRange } from '../engine.ts';
+
+import type { Engine, KeyRange, Row } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { BloomFilter } from './bloom-filter.ts';
-import type { Applied } from './meta.ts';
+import { LargestItem } from './largest-item.ts';
+import { type Applied, appliedRowKey, decodeApplied } from './meta.ts';
 import { currentTable, keyOfCurrent, storedResultTable } from './row-keys.ts';
+import { decodeCurrent } from './row-values.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
 /** 32 KiB, so that a small store uses little memory. */
@@ -16,7 +19,7 @@ const MIN_CAPACITY = 1 << 14;
 /** About 32 MiB. A store with more rows always reads the engine. */
 const MAX_ROWS = 1 << 23;
 
-type RowCounts = Pick<Applied, 'keyCount' | 'answers'>;
+type RowCounts = Pick<Applied, 'revision' | 'keyCount' | 'answers'>;
 
 /** A range of rows that remains to be scanned, and the function that maps a row to its filter key. */
 type Part = { readonly range: KeyRange; readonly textOf: (rowKey: Buffer) => string };
@@ -30,6 +33,7 @@ const ALL: readonly Part[] = [
 type Filling = { readonly filter: BloomFilter; readonly left: readonly Part[] };
 
 export class AbsentRows {
+  readonly largestItem: LargestItem = new LargestItem();
   readonly #engine: Engine;
   readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
   readonly #minCapacity: number;
@@ -47,6 +51,7 @@ export class AbsentRows {
     this.#writeBuffer = writeBuffer;
     this.#minCapacity = minCapacity;
     this.#filter = rowCount(counts) === 0 ? new BloomFilter(minCapacity) : null;
+    if (counts.keyCount === 0) this.largestItem.completeAt(counts.revision);
   }
 
   /** @param text a user key or the row key of an idempotent result, as a latin1 string */
@@ -76,7 +81,8 @@ export class AbsentRows {
     }
     const { filter, left } = this.#filling;
     const [{ range, textOf }, ...others] = left as [Part, ...Part[]];
-    const rows = await this.#engine.scan(range, { limit: maxRows, keysOnly: true });
+    const rows = await this.#engine.scan(range, { limit: maxRows, keysOnly: this.largestItem.isKnown });
+    if (!this.largestItem.isKnown) await this.#measure(rows, rows.length < maxRows);
     for (const { key } of rows) filter.add(textOf(key));
     if (rows.length === maxRows) others.unshift({ range: { from: keyAfter(rows.at(-1)!.key), to: range.to }, textOf });
     if (others.length > 0) {
@@ -86,6 +92,13 @@ export class AbsentRows {
     this.#filling = null;
     this.#filter = filter;
     return false;
+  }
+
+  /** @param rows rows of current versions, which are scanned first */
+  async #measure(rows: readonly Row[], isLast: boolean): Promise<void> {
+    for (const { key, value } of rows) this.largestItem.add(decodeCurrent(keyOfCurrent(key), value));
+    // The scan has missed the versions that were replaced while it ran, so earlier revisions are not covered.
+    if (isLast) this.largestItem.completeAt(decodeApplied((await this.#engine.get(appliedRowKey))!).revision);
   }
 }
 

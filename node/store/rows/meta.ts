@@ -57,6 +57,8 @@ const VERSION = 1;
  * (range-tombstones.ts). They would also not roll back a partly written delete (prewritten-rows.ts).
  */
 const VERSION_WHILE_DELETING = 2;
+/** The version while the rows of live keys are missing, which only `undoPrewrittenRows` of this release restores. */
+const VERSION_WHILE_REMOVING = 3;
 const APPLIED = metaKey('applied');
 const CLUSTER = metaKey('cluster');
 
@@ -78,7 +80,17 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
 
 /** Whether a large delete was in progress when the metadata was written. */
 export async function isDeleteInProgress(engine: EngineReader): Promise<boolean> {
-  return (await engine.get(APPLIED))?.[0] === VERSION_WHILE_DELETING;
+  return ((await engine.get(APPLIED))?.[0] ?? VERSION) >= VERSION_WHILE_DELETING;
+}
+
+export async function isRemovalInProgress(engine: EngineReader): Promise<boolean> {
+  return (await engine.get(APPLIED))?.[0] === VERSION_WHILE_REMOVING;
+}
+
+export function putAppliedWhileRemoving(applied: Applied): EngineOperation {
+  const operation = putApplied(applied);
+  operation.value[0] = VERSION_WHILE_REMOVING;
+  return operation;
 }
 
 /** @param isDeleting whether a large delete has left rows that earlier releases would misread */
@@ -110,7 +122,7 @@ export function putCluster(cluster: Cluster): EngineOperation {
 }
 
 export function decodeApplied(row: Buffer): Applied {
-  const reader = versioned(row, VERSION_WHILE_DELETING);
+  const reader = versioned(row, VERSION_WHILE_REMOVING);
   const applied: Applied = {
     index: reader.varint(),
     term: reader.varint(),

@@ -8,6 +8,7 @@ import type { EngineReader } from '../engine.ts';
 import { satisfies } from '../execute/compare.ts';
 import type { Draft } from '../execute/draft.ts';
 import { isLargeDelete } from '../execute/execute-follow.ts';
+import { needsValue } from '../execute/execute-key.ts';
 import type { Command, CommittedEntry, Compare, Txn, TxnOperation } from '../types.ts';
 import { currentKey } from './row-keys.ts';
 import type { Version } from './row-values.ts';
@@ -23,6 +24,14 @@ type KeyRows = {
 
 /** Limits the previous values that a batch loads for watches. The watches look up the rest, one revision at a time. */
 const MAX_WATCHED_BYTES = 1 << 20;
+/** Further values are loaded when they are used. */
+const MAX_VALUE_BYTES = 4 << 20;
+/** A batch ends with the entry that reaches this many keys, or this size of idempotent results. */
+const MAX_KEYS = 5000;
+const MAX_RESULT_BYTES = 8 << 20;
+const KEYS_PER_TRIP = 2048;
+/** Kept small, because the size of a result is unknown until it is read. */
+const RESULTS_PER_TRIP = 4;
 
 /**
  * Where to look up rows. The draft's own reader is not used, because it would first write all applied changes to the
@@ -42,12 +51,27 @@ export type RowSources = {
 };
 
 /**
- * Loads into `draft` all single keys that the entries name, the values that they need, and their idempotent results.
+ * Loads into `draft` all single keys that the entries name, their idempotent results, and the first values that they
+ * need.
+ *
+ * @returns the entries that can be executed, which include at least the first
  */
-export async function prefetch(draft: Draft, entries: readonly CommittedEntry[], sources: RowSources): Promise<void> {
+export async function prefetch(
+  draft: Draft,
+  entries: readonly CommittedEntry[],
+  sources: RowSources,
+): Promise<readonly CommittedEntry[]> {
   const rows = noRows();
   const answers: ResultRow[] = [];
+  const [current, previous] = draft.answers.window.answers;
+  const largestResultBytes = current.sizeBytes + previous.sizeBytes;
+  let count = 0;
   for (const { proposal } of entries) {
+    if (answers.length >= RESULTS_PER_TRIP && answers.length * largestResultBytes > MAX_RESULT_BYTES) {
+      await fetchRows(draft, sources.engine, [], answers.splice(0));
+    }
+    if (rows.keys.size >= MAX_KEYS || draft.heldBytes >= MAX_RESULT_BYTES) break;
+    count += 1;
     if (proposal === null) continue;
     addRowsOf(rows, proposal.command);
     if (proposal.idempotency === null) continue;
@@ -69,14 +93,18 @@ export async function prefetch(draft: Draft, entries: readonly CommittedEntry[],
     if (!compares.every((compare) => isLikelyToHold(draft, compare))) for (const key of values) rows.values.push(key);
   }
   addWatchedValues(rows, draft, sources);
-  if (rows.values.length > 0) await draft.loadValues(rows.values, sources.engine);
+  if (rows.values.length > 0) await draft.loadValues(firstValues(draft, rows), sources.engine);
+  return count === entries.length ? entries : entries.slice(0, count);
 }
 
-/** Loads the values for a transaction's failure branch, in case `prefetch` expected the transaction to succeed. */
-export function fetchFailureValues(draft: Draft, { failure }: Txn): Promise<void> {
-  const rows = noRows();
-  addAll(rows, failure);
-  return draft.loadValues(rows.values);
+function firstValues(draft: Draft, { values }: KeyRows): Buffer[] {
+  let bytes = 0;
+  return values.filter((key) => {
+    const version = draft.version(key);
+    if (version?.value !== null) return false;
+    bytes += version.valueBytes;
+    return bytes <= MAX_VALUE_BYTES;
+  });
 }
 
 /** Whether the comparison holds at the start of the batch. An earlier entry of the batch can change that. */
@@ -102,7 +130,7 @@ export async function prefetchCommand(draft: Draft, command: Command): Promise<v
   const rows = noRows();
   addRowsOf(rows, command);
   if (rows.keys.size > 0) await fetchRows(draft, draft.reader, [...rows.keys.values()], NO_RESULTS);
-  if (rows.values.length > 0) await draft.loadValues(rows.values);
+  if (rows.values.length > 0) await draft.loadValues(firstValues(draft, rows));
 }
 
 type ResultRow = { readonly key: string; readonly generation: number; readonly rowKey: Buffer };
@@ -115,6 +143,10 @@ async function fetchRows(
   keys: readonly Buffer[],
   answers: readonly ResultRow[],
 ): Promise<void> {
+  if (keys.length > KEYS_PER_TRIP) {
+    await fetchRows(draft, reader, keys.slice(0, KEYS_PER_TRIP), answers);
+    return fetchRows(draft, reader, keys.slice(KEYS_PER_TRIP), NO_RESULTS);
+  }
   const rows = await reader.getMany([...keys.map(currentKey), ...answers.map(({ rowKey }) => rowKey)]);
   for (let n = 0; n < keys.length; n += 1) draft.remember(keys[n]!, rows[n]!);
   answers.forEach(({ key, generation }, n) => {
@@ -127,12 +159,9 @@ function addRowsOf(rows: KeyRows, command: Command): void {
   if (!namesKeys(command)) return;
   switch (command.kind) {
     case 'Put':
-      return addKey(rows, command.key, command.returnPrevious || command.value === 'Keep');
     case 'DeleteRange':
-      if (command.rangeEnd === null) addKey(rows, command.key, command.returnPrevious);
-      return;
     case 'Range':
-      if (command.rangeEnd === null) addKey(rows, command.key, !command.keysOnly && !command.countOnly);
+      if (command.kind === 'Put' || command.rangeEnd === null) addKey(rows, command.key, needsValue(command));
       return;
     case 'Txn':
       for (const compare of command.compares) {

@@ -10,21 +10,33 @@
  * Earlier releases lack this rollback, and would keep the detached keys after their lease ends. A metadata version
  * stops them from opening such a store (meta.ts).
  */
+
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
-import { appliedRowKey, decodeApplied, putApplied } from './meta.ts';
+import {
+  type Applied,
+  appliedRowKey,
+  decodeApplied,
+  isRemovalInProgress,
+  putApplied,
+  putAppliedWhileRemoving,
+} from './meta.ts';
 import { readRangeTombstones } from './range-tombstones.ts';
-import { attachmentKey, historyKey, indexKey, metaKey } from './row-keys.ts';
+import { attachmentKey, currentKey, historyKey, indexKey, metaKey, positionOfHistory } from './row-keys.ts';
 import { CurrentSource } from './row-source.ts';
+import { decodeEvent, encodeCurrent, type StoredEvent, toVersion } from './row-values.ts';
 
 /** The keys from `first` through `last` may have rows at `revision`, which the store has not reached. */
 export type PrewrittenRows = { readonly revision: number; readonly first: Buffer; readonly last: Buffer };
 
 const ROW = metaKey('ahead');
 const PAGE_ROWS = 1000;
+const PAGE_BYTES = 1 << 20;
+/** Kept small, because each event could have a value of the maximum size. */
+const ROWS_PER_LOOKUP = 32;
 
 export const forgetPrewrittenRows: EngineOperation = { kind: 'Delete', key: ROW };
 
@@ -46,6 +58,35 @@ export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows):
   };
 }
 
+/**
+ * Deletes the current rows of the keys whose delete events are prewritten, in several writes. Nothing may read the
+ * engine until the entry's batch is written.
+ */
+export async function removeDeletedKeys(engine: Engine, revision: number, written: Applied): Promise<void> {
+  await engine.write([putAppliedWhileRemoving(written)]);
+  for await (const events of eventsAt(engine, revision, PAGE_ROWS)) {
+    await engine.write(events.map(({ item }) => ({ kind: 'Delete', key: currentKey(item.key) })));
+  }
+}
+
+async function restoreDeletedKeys(engine: Engine, revision: number): Promise<void> {
+  for await (const events of eventsAt(engine, revision, ROWS_PER_LOOKUP)) {
+    const positions = events.map(({ previous }) => previous!);
+    const rows = await engine.getMany(positions.map((at) => historyKey(at.revision, at.sub)));
+    const versions = positions.map((at, n) => toVersion(decodeEvent(at, rows[n]!)));
+    await engine.write(
+      versions.map((version) => ({ kind: 'Put', key: currentKey(version.key), value: encodeCurrent(version) })),
+    );
+  }
+}
+
+async function* eventsAt(engine: Engine, revision: number, pageRows: number): AsyncGenerator<StoredEvent[]> {
+  const range = { from: historyKey(revision, 0), to: historyKey(revision + 1, 0) };
+  for await (const rows of engine.pages(range, { pageRows, pageBytes: PAGE_BYTES, hasSmallValues: true })) {
+    yield rows.map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
+  }
+}
+
 /** Rolls back any prewritten rows. Call before anything else reads the engine. */
 export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   const row = await engine.get(ROW);
@@ -53,6 +94,7 @@ export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   const reader = new ByteReader(row);
   const revision = reader.varint();
   const keys = { key: reader.bytes(), rangeEnd: keyAfter(reader.rest()) };
+  if (await isRemovalInProgress(engine)) await restoreDeletedKeys(engine, revision);
   // Skip keys that an earlier range delete has deleted but not yet removed. They may already be detached from their
   // leases, and must not be attached again.
   const tombstoned = new KeyRanges((await readRangeTombstones(engine)).map((tombstone) => tombstone.keys));

@@ -9,7 +9,7 @@
 import type { EngineReader } from '../engine.ts';
 import { HistoryPages } from './history-pages.ts';
 import { historyKey, positionOfHistory } from './row-keys.ts';
-import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
+import { decodeEvent, type Position, type StoredEvent, type Version } from './row-values.ts';
 
 /** The nominal size of an empty store's metadata. */
 export const EMPTY_STORE_BYTES = 4096;
@@ -53,7 +53,8 @@ export class RetainedSize {
     return next !== null;
   }
 
-  applied(events: readonly { readonly event: StoredEvent }[]): void {
+  applied(events: readonly { readonly event: StoredEvent }[], prewrittenPuts: readonly Version[]): void {
+    for (const { key, valueBytes } of prewrittenPuts) this.#bytes += RECORD_BYTES + key.length + valueBytes;
     for (const { event } of events) this.#bytes += bytesOf(event);
   }
 

@@ -100,7 +100,7 @@ test('every historical read matches a naive store, however sparse the index is',
           const expected = model.range(range) as RangeResult;
           assert.deepEqual(await store.range(range), expected);
           // Repeat the check across page boundaries.
-          const source = new RevisionSource(engine, revision, [], rows);
+          const source = new RevisionSource(engine, revision, [], undefined, rows);
           assert.deepEqual(await readRange(source, range, model.revision, null), expected);
           const events = await eventsOfKeys(engine, read, revision);
           if (events !== null) assert.deepEqual(events, eventsIn(engine, read, revision));

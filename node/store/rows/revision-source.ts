@@ -5,12 +5,17 @@
  * back through history, in which each event points to the version that it replaced. A sparse index of events
  * (indexed-events.ts) shortens the walk: it starts at the key's first indexed event after the revision. If there is no
  * such event, it starts at the newest version.
+ *
+ * The index also finds the keys that were deleted since. If it is full of deletes that do not matter, the read stops
+ * scanning it, and takes those keys from recent-deletes.ts.
  */
+
 import type { EngineReader, Row } from '../engine.ts';
 import { invariant } from '../errors.ts';
-import { keyAfter, rangeAfter } from '../key-range.ts';
+import { includes, rangeAfter } from '../key-range.ts';
 import type { Keys } from '../types.ts';
 import { type Overlaid, overlay } from './overlay.ts';
+import type { RecentDeletes } from './recent-deletes.ts';
 import {
   currentKey,
   historyKey,
@@ -41,11 +46,21 @@ type Trail = { readonly key: Buffer; readonly at: Position; readonly version: Ve
 const PAGE_ROWS = 1000;
 /** Limits the history rows read at once, because each can have a value of the maximum size. */
 const HISTORY_READS = 64;
+/** A walk that starts at an indexed event ends within this many steps. A longer one looks up such an event. */
+const MAX_WALK_STEPS = 5;
+/** The first page of the index is this many times smaller, because it may show that the index is not worth reading. */
+const FIRST_PAGE_DIVISOR = 10;
+/** The most deleted keys that a read holds in memory at once. */
+const MAX_DELETED = { keys: 10_000, keyBytes: 1 << 20 };
+
+/** The trails that override the newest versions, for the keys up to `last`, or to the end of the range if it is null. */
+type IndexedPart = { readonly indexed: Overlaid<Trail>[]; readonly last: Buffer | null };
 
 export class RevisionSource implements RowSource {
   readonly reader: EngineReader;
   readonly #revision: number;
   readonly #events: readonly StoredEvent[];
+  readonly #recentDeletes: RecentDeletes | undefined;
   readonly #indexPageRows: number;
 
   /** @param events the events that are not in the engine yet, in revision order */
@@ -53,11 +68,13 @@ export class RevisionSource implements RowSource {
     reader: EngineReader,
     revision: number,
     events: readonly StoredEvent[],
+    recentDeletes?: RecentDeletes,
     indexPageRows: number = PAGE_ROWS,
   ) {
     this.reader = reader;
     this.#revision = revision;
     this.#events = events;
+    this.#recentDeletes = recentDeletes;
     this.#indexPageRows = indexPageRows;
   }
 
@@ -83,7 +100,13 @@ export class RevisionSource implements RowSource {
   async #follow(trails: readonly Trail[]): Promise<Version[]> {
     const versions = trails.map(({ version }) => version);
     let open = trails.flatMap(({ at, version }, n) => (version === null ? [{ n, at }] : []));
-    while (open.length > 0) {
+    for (let steps = 0; open.length > 0; steps += 1) {
+      if (steps === MAX_WALK_STEPS) {
+        for (const walk of open) {
+          const at = (await this.#indexedTrail(trails[walk.n]!.key))?.at;
+          if (at !== undefined && at.revision < walk.at.revision) walk.at = at;
+        }
+      }
       const rows = await this.reader.getMany(open.map(({ at }) => historyKey(at.revision, at.sub)));
       open = open.flatMap(({ n, at }, read) => {
         const row = rows[read];
@@ -106,10 +129,23 @@ export class RevisionSource implements RowSource {
       if (trail !== null) yield [trail];
       return;
     }
-    const current = new CurrentSource(this.reader, 0, []);
-    for await (const { part, indexed } of this.#indexed(keys)) {
-      const pages = current.pages(part, { descending: false, pageRows });
-      yield* overlay(this.#fromNewest(pages), indexed, false);
+    // One scan serves all parts. Each new scan would make RocksDB skip the same deleted rows again.
+    const newest = this.#fromNewest(new CurrentSource(this.reader, 0, []).pages(keys, { descending: false, pageRows }));
+    let page: Trail[] = [];
+    async function* through(last: Buffer | null): AsyncGenerator<Trail[]> {
+      for (;;) {
+        const end = last === null ? -1 : page.findIndex(({ key }) => key.compare(last) > 0);
+        yield page.splice(0, end === -1 ? page.length : end);
+        if (end !== -1) return;
+        const next = await newest.next();
+        if (next.done) return;
+        page = next.value;
+      }
+    }
+    try {
+      for await (const { indexed, last } of this.#indexed(keys)) yield* overlay(through(last), indexed, false);
+    } finally {
+      await newest.return(undefined);
     }
   }
 
@@ -143,25 +179,61 @@ export class RevisionSource implements RowSource {
   }
 
   /** Yields consecutive parts of a range, each with its keys that have an indexed event after the revision. */
-  async *#indexed(keys: Keys): AsyncGenerator<{ readonly part: Keys; readonly indexed: Overlaid<Trail>[] }> {
+  async *#indexed(keys: Keys): AsyncGenerator<IndexedPart> {
     let rest = keys;
-    for (;;) {
+    let wastedRows = 0;
+    let limit = Math.ceil(this.#indexPageRows / FIRST_PAGE_DIVISOR);
+    for (let nextTryRows = limit / 2; ; limit = this.#indexPageRows) {
       const range = indexRange(rest);
       const isEmpty = Buffer.compare(range.from, range.to) >= 0;
-      const rows = isEmpty ? [] : await this.reader.scan(range, { limit: this.#indexPageRows });
+      const rows = isEmpty ? [] : await this.reader.scan(range, { limit });
       const indexed = this.#trailsOf(rows);
-      if (rows.length < this.#indexPageRows) {
-        yield { part: rest, indexed };
+      if (rows.length < limit) {
+        yield { indexed, last: null };
         return;
+      }
+      wastedRows += rows.filter(({ value }) => decodeIndex(value).isDelete).length;
+      wastedRows -= indexed.filter(({ row }) => row !== null).length;
+      if (wastedRows >= nextTryRows) {
+        nextTryRows = 2 * wastedRows;
+        // The recent deletes include those of other ranges, so reading them must not cost more than has been wasted.
+        const deleted = await this.#recentlyDeleted(rest, Math.min(wastedRows, MAX_DELETED.keys));
+        if (deleted !== null) {
+          yield { indexed: deleted, last: null };
+          return;
+        }
       }
       // The last key's rows may continue beyond this page, so look it up separately.
       const last = keyOfIndex(rows.at(-1)!.key);
       if (indexed.at(-1)?.key.equals(last)) indexed.pop();
       const row = await this.#indexedTrail(last);
       if (row !== undefined) indexed.push({ key: last, row });
-      yield { part: { key: rest.key, rangeEnd: keyAfter(last) }, indexed };
+      yield { indexed, last };
       rest = rangeAfter(rest, last);
     }
+  }
+
+  /** The trails of the range's keys that were deleted after the revision, or null if the index must find them. */
+  async #recentlyDeleted(keys: Keys, maxCount: number): Promise<Overlaid<Trail>[] | null> {
+    const positions = this.#recentDeletes?.ofKeysAliveAt(this.#revision, maxCount) ?? null;
+    if (positions === null) return null;
+    const trails = new Map<string, Overlaid<Trail>>();
+    let keyBytes = 0;
+    while (positions.length > 0) {
+      const some = positions.splice(0, HISTORY_READS);
+      const rows = await this.reader.getMany(some.map(({ revision, sub }) => historyKey(revision, sub)));
+      for (const [n, row] of rows.entries()) {
+        // The reader's snapshot is older than this delete.
+        if (row === null) continue;
+        const { item, previous } = decodeEvent(some[n]!, row);
+        const { key } = item;
+        if (!includes(keys, key)) continue;
+        trails.set(key.toString('latin1'), { key, row: { key, at: previous!, version: null } });
+        keyBytes += key.length;
+      }
+      if (keyBytes > MAX_DELETED.keyBytes) return null;
+    }
+    return [...trails.values()].sort((a, b) => a.key.compare(b.key));
   }
 
   /** @param rows all index rows of some keys */

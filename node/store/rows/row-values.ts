@@ -67,9 +67,9 @@ const HAS_AUTHOR = 16;
 const EMPTY = Buffer.alloc(0);
 
 export function encodeCurrent(version: Version): Buffer {
-  const { value, lease } = version;
-  invariant(value !== null, 'a current row is written from a version whose value is at hand');
-  const isInline = value.length <= MAX_INLINE_VALUE_BYTES;
+  const { value, valueBytes, lease } = version;
+  const isInline = value !== null && valueBytes <= MAX_INLINE_VALUE_BYTES;
+  invariant(isInline || valueBytes > MAX_INLINE_VALUE_BYTES, 'a small value must be loaded to write its current row');
   const writer = new ByteWriter(40 + (isInline ? value.length : 0));
   writer.u8((lease === 0n ? 0 : HAS_LEASE) | (isInline ? IS_INLINE : 0));
   writer.varint(version.modRevision);
@@ -78,7 +78,7 @@ export function encodeCurrent(version: Version): Buffer {
   writer.varint(version.version);
   if (lease !== 0n) writer.u64(lease);
   if (isInline) writer.raw(value);
-  else writer.varint(value.length);
+  else writer.varint(valueBytes);
   return writer.finish();
 }
 

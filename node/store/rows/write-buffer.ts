@@ -3,11 +3,13 @@
  * responses and watchers need not wait for the engine. Their rows (RocksDB key-value pairs) are written together a few
  * times per second, or when a read needs them. A row that is overwritten in the meantime is never written.
  */
+
 import type { Engine, EngineOperation, EngineReader, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import type { Mutex } from '../mutex.ts';
 import { type Applied, putApplied } from './meta.ts';
 import { currentKeyOf } from './row-keys.ts';
 import { encodeCurrent, type Version } from './row-values.ts';
+import { yieldTurn } from './yield-turn.ts';
 
 /** The maximum size of the buffered operations. A write of about the same size may also be in flight. */
 const MAX_GATHERED_BYTES = 1 << 20;
@@ -16,6 +18,11 @@ const OPERATION_OVERHEAD_BYTES = 64;
 
 /** The newest version of a key, or null if it is deleted. `keyText` is the key as a latin1 string. */
 export type NewestVersion = { readonly keyText: string; readonly version: Version | null };
+
+/** Writes that must directly precede a batch, and whose intermediate states no reader may see. */
+export type Preparation = { readonly rowCount: number; run(engine: Engine, written: Applied): Promise<void> };
+/** Preparing a row takes about as long as writing this many bytes. The buffer's size decides when a write is stalled. */
+const PREPARED_ROW_BYTES = 512;
 
 /** The changes of one batch. */
 export type Changes = {
@@ -26,6 +33,7 @@ export type Changes = {
   /** The idempotent results among `operations`, which may be looked up before they are written. */
   readonly answers: Iterable<readonly [rowKeyText: string, row: Buffer]>;
   readonly applied: Applied;
+  readonly preparation?: Preparation | undefined;
 };
 
 type Gathered = {
@@ -34,11 +42,12 @@ type Gathered = {
   readonly answers: Map<string, Buffer>;
   bytes: number;
   applied: Applied | null;
+  preparation?: Preparation;
 };
 
 export class WriteBuffer {
   /** A reader that sees every change applied before each call. */
-  readonly reader: EngineReader;
+  readonly reader: EngineReader & { readonly lookupCount: number };
   /** Whether the engine has, or is about to have, rows of keys that are already deleted. See range-tombstones.ts. */
   hasRangeTombstones = false;
   /** Whether some rows of the next batch are already in the engine. See prewritten-rows.ts. */
@@ -84,7 +93,7 @@ export class WriteBuffer {
     return this.#gathered.bytes + this.#inFlight.bytes;
   }
 
-  add({ operations, versions, answers, applied }: Changes): void {
+  add({ operations, versions, answers, applied, preparation }: Changes): void {
     const gathered = this.#gathered;
     for (const operation of operations) {
       gathered.operations.push(operation);
@@ -96,6 +105,9 @@ export class WriteBuffer {
     }
     for (const [rowKeyText, row] of answers) gathered.answers.set(rowKeyText, row);
     gathered.applied = applied;
+    if (preparation === undefined) return;
+    gathered.preparation = preparation;
+    gathered.bytes += PREPARED_ROW_BYTES * preparation.rowCount;
   }
 
   /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */
@@ -164,6 +176,12 @@ export class WriteBuffer {
     for (const operation of this.#alongWith(batch.applied!)) batch.operations.push(operation);
     this.#write = this.#writes
       .run(async () => {
+        if (batch.preparation !== undefined) {
+          // New readers wait for this write. Earlier ones must first take their snapshots or finish their lookups.
+          do await yieldTurn(this.#engine);
+          while (this.reader.lookupCount > 0);
+          await batch.preparation.run(this.#engine, this.#written);
+        }
         this.#isAhead = false;
         const operations = operationsOf(batch);
         operations.push(this.putApplied(batch.applied!));
@@ -180,6 +198,8 @@ export class WriteBuffer {
 const NOTHING = nothing();
 
 class AppliedReader implements EngineReader {
+  /** The lookups that the engine is executing. Only lookups read current rows outside a snapshot or a batch. */
+  lookupCount = 0;
   readonly #engine: Engine;
   readonly #writeBuffer: WriteBuffer;
 
@@ -189,13 +209,17 @@ class AppliedReader implements EngineReader {
   }
 
   async get(key: Uint8Array): Promise<Buffer | null> {
-    await this.#writeBuffer.write();
-    return this.#engine.get(key);
+    return (await this.getMany([key]))[0]!;
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Buffer | null)[]> {
     await this.#writeBuffer.write();
-    return this.#engine.getMany(keys);
+    this.lookupCount += 1;
+    try {
+      return await this.#engine.getMany(keys);
+    } finally {
+      this.lookupCount -= 1;
+    }
   }
 
   async scan(range: KeyRange, options: ScanOptions): Promise<Row[]> {

@@ -1,7 +1,10 @@
 /** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
+
 import type { Row } from '../engine.ts';
+import type { UnreadResponse } from '../execute/responses.ts';
 import { FORMAT } from '../formats.ts';
 import { bootstrapRows } from '../initial-state.ts';
+import type { Recipient } from '../reads/encoded-pages.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
@@ -92,7 +95,23 @@ export function rowsInCommon(engine: MemoryEngine): Row[] {
 /** Applies all entries, in as many batches as the store needs. */
 export async function applyAll(store: Store, entries: readonly CommittedEntry[]): Promise<(Result | null)[]> {
   const results: (Result | null)[] = [];
-  while (results.length < entries.length) results.push(...(await store.apply(entries.slice(results.length))));
+  while (results.length < entries.length) results.push(...(await applyBatch(store, entries.slice(results.length))));
+  return results;
+}
+
+/** Applies one batch as the member whose clients wait for every entry, and returns the complete results. */
+export async function applyBatch(
+  store: Store,
+  entries: readonly CommittedEntry[],
+  recipient: Recipient = {},
+): Promise<(Result | null)[]> {
+  const responses = new Map<Proposal | null, UnreadResponse>();
+  const results = await store.apply(entries, {
+    isWaitingFor: () => true,
+    respond: (proposal, response) => responses.set(proposal, response),
+  });
+  for (const [proposal, response] of responses)
+    results[entries.findIndex((one) => one.proposal === proposal)] = await response.read(recipient);
   return results;
 }
 

@@ -1,0 +1,89 @@
+/**
+ * The range reads of a write, and the previous values of its range deletes, change no state. Executing the write only
+ * plans them. They are read later, and only where the result is needed (responses.ts, stored-result.ts).
+ */
+import type { EngineReader } from '../engine.ts';
+import { includes } from '../key-range.ts';
+import { KeyRanges } from '../key-ranges.ts';
+import { resultBytes } from '../reads/result-bytes.ts';
+import type { BlockCounts } from '../rows/block-counts.ts';
+import { withoutRanges } from '../rows/masked-source.ts';
+import type { RecentDeletes } from '../rows/recent-deletes.ts';
+import { RevisionSource } from '../rows/revision-source.ts';
+import { CurrentSource, type RowSource } from '../rows/row-source.ts';
+import { type Position, type StoredEvent, toVersion, type Version } from '../rows/row-values.ts';
+import type { Keys, Range, Result, TxnResult } from '../types.ts';
+
+export type OperationResult = TxnResult['results'][number];
+
+/** A point during the execution of a batch. */
+export type DraftPoint = { readonly nextEvent: Position; readonly keyCount: number };
+
+export type PlannedRead = {
+  readonly kind: 'PlannedRead';
+  readonly range: Range;
+  readonly at: DraftPoint;
+  /** The revision that the result reports. */
+  readonly revision: number;
+  /** Whether the items are the previous values of a delete. */
+  readonly isDelete: boolean;
+};
+
+export type PlannedTxn = Pick<TxnResult, 'revision' | 'succeeded'> & {
+  readonly kind: 'PlannedTxn';
+  readonly results: readonly (OperationResult | Plan)[];
+};
+
+export type Plan = PlannedRead | PlannedTxn;
+
+export function isPlan(result: Result | Plan): result is Plan {
+  return result.kind === 'PlannedRead' || result.kind === 'PlannedTxn';
+}
+
+export function rangesOf(result: OperationResult | Plan): Range[] {
+  if (result.kind === 'PlannedTxn') return result.results.flatMap(rangesOf);
+  return result.kind === 'PlannedRead' ? [result.range] : [];
+}
+
+/** The size of the keys and values that are already in memory. */
+export function loadedBytes(result: Result | Plan): number {
+  if (result.kind === 'PlannedTxn') return result.results.reduce((bytes, inner) => bytes + loadedBytes(inner), 0);
+  return result.kind === 'PlannedRead' ? 0 : resultBytes(result);
+}
+
+/** What a batch has changed in the ranges of one plan. It does not keep the rest of the batch in memory. */
+export type BatchChanges = {
+  readonly events: readonly StoredEvent[];
+  readonly prewrittenPuts: readonly Version[];
+  readonly tombstoned: readonly { readonly keys: Keys; readonly first: Position }[];
+  /** This and the following fields describe the store before the batch. */
+  readonly counts: BlockCounts | null;
+  readonly tombstonedAt: (revision: number) => KeyRanges;
+  readonly recentDeletes: RecentDeletes | undefined;
+};
+
+/** @param reader a reader that sees the store before the batch */
+export function sourceOf({ range, at }: PlannedRead, changes: BatchChanges, reader: EngineReader): RowSource {
+  const { events, tombstonedAt } = changes;
+  if (range.revision !== 0) {
+    const past = new RevisionSource(reader, range.revision, events, changes.recentDeletes);
+    return withoutRanges(past, tombstonedAt(range.revision));
+  }
+  const isVisible = (revision: number, sub: number): boolean =>
+    revision < at.nextEvent.revision || sub < at.nextEvent.sub;
+  const changed = new Map<string, { key: Buffer; row: Version | null; wasStored: boolean }>();
+  const change = (key: Buffer, row: Version | null, existed: boolean): void => {
+    const keyText = key.toString('latin1');
+    changed.set(keyText, { key, row, wasStored: changed.get(keyText)?.wasStored ?? existed });
+  };
+  for (const event of events) {
+    const { kind, item, sub, previous } = event;
+    if (!isVisible(item.modRevision, sub) || !includes(range, item.key)) continue;
+    change(item.key, kind === 'Put' ? toVersion(event) : null, previous !== null);
+  }
+  for (const put of changes.prewrittenPuts) if (isVisible(put.modRevision, put.sub)) change(put.key, put, true);
+  const sorted = [...changed.values()].sort((a, b) => a.key.compare(b.key));
+  const current = new CurrentSource(reader, at.keyCount, sorted, changes.counts, tombstonedAt(at.nextEvent.revision));
+  const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first.revision, first.sub));
+  return withoutRanges(current, new KeyRanges(tombstoned.map(({ keys }) => keys)));
+}

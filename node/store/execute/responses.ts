@@ -1,0 +1,120 @@
+/**
+ * Completes the results of writes after their batch, so that their reads delay no other write. Only the member whose
+ * client is waiting does this work.
+ */
+
+import { ByteReader } from '../codec/byte-reader.ts';
+import { readHead, readKeyValue } from '../codec/result-codec.ts';
+import type { EngineReader, EngineSnapshot } from '../engine.ts';
+import type { Recipient } from '../reads/encoded-pages.ts';
+import { pacedRead, tryHoldResult, type WrapReader } from '../reads/paced-read.ts';
+import { responseBytes } from '../reads/result-bytes.ts';
+import { ResultItems } from '../reads/result-items.ts';
+import { selectAndCount } from '../reads/sorted-selection.ts';
+import { yieldTurn } from '../rows/yield-turn.ts';
+import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../types.ts';
+import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './idempotent-results.ts';
+import { type BatchChanges, isPlan, loadedBytes, type OperationResult, type Plan, sourceOf } from './planned-result.ts';
+
+const ITEMS_PER_SLICE = 500;
+
+/** A response that remains to be read. Exactly one method must be called, because it may hold an engine snapshot. */
+export type UnreadResponse = { read(recipient: Recipient): Promise<Result>; discard(): void };
+
+/** The clients that wait for entries on this member. */
+export interface WaitingClients {
+  isWaitingFor(proposal: Proposal): boolean;
+  /** Called once the proposal is applied. */
+  respond(proposal: Proposal, response: UnreadResponse): void;
+}
+
+/** For replaying a log. */
+export const NO_CLIENTS: WaitingClients = { isWaitingFor: () => false, respond: () => {} };
+
+/** @param snapshot the store before the batch */
+export function plannedResponse(plan: Plan, changes: BatchChanges, snapshot: EngineSnapshot): UnreadResponse {
+  return {
+    async read({ request, encode }) {
+      try {
+        // Values that are already loaded cannot wait for memory, because more of them would pile up.
+        if (!tryHoldResult(request, loadedBytes(plan)))
+          throw new Error('the memory budget for clients is spent (--memory-limit)');
+        return await pacedRead(
+          request,
+          (wrap) => complete(plan, changes, { reader: wrap(snapshot), encode }),
+          responseBytes,
+        );
+      } finally {
+        await snapshot.close();
+      }
+    },
+    discard: () => void snapshot.close().catch(() => {}),
+  };
+}
+
+/** Reads the result's row again, so that a client that waits for its turn holds no memory. */
+export function storedResponse(
+  { rowKey, sizeBytes }: StoredResult,
+  command: Command,
+  engine: EngineReader,
+): UnreadResponse {
+  return {
+    read({ request, encode }) {
+      const read = async (wrap: WrapReader): Promise<Result> => {
+        const reader = wrap(engine);
+        reader.retain?.(sizeBytes);
+        const row = await reader.get(rowKey);
+        return row === null ? NOT_STORED : decode(new ByteReader(row, FINGERPRINT_BYTES), command, { reader, encode });
+      };
+      return pacedRead(request, read, responseBytes);
+    },
+    discard: () => {},
+  };
+}
+
+type Reading = { readonly reader: EngineReader; readonly encode: Recipient['encode'] };
+
+async function complete(plan: Plan, changes: BatchChanges, reading: Reading): Promise<OperationResult> {
+  const { revision } = plan;
+  if (plan.kind === 'PlannedTxn') {
+    const results: OperationResult[] = [];
+    for (const inner of plan.results) results.push(isPlan(inner) ? await complete(inner, changes, reading) : inner);
+    return { kind: 'Txn', revision, succeeded: plan.succeeded, results };
+  }
+  const items = itemsFor(reading, plan.isDelete, plan.range.keysOnly);
+  if (changes.events.length > ITEMS_PER_SLICE) await yieldTurn(reading.reader);
+  const source = sourceOf(plan, changes, reading.reader);
+  const { count, more } = await selectAndCount(source, plan.range, (versions) => items.add(versions));
+  if (plan.isDelete) return withItems({ kind: 'DeleteRange', revision, deleted: count, previous: [] }, items);
+  return withItems({ kind: 'Range', revision, count, more, items: [] }, items);
+}
+
+async function decode(fields: ByteReader, command: Command | undefined, reading: Reading): Promise<OperationResult> {
+  const head = readHead(fields, fields.u8());
+  if (head.kind === 'Put') return head;
+  const length = fields.varint();
+  if (head.kind === 'Txn') {
+    const branch = command?.kind === 'Txn' ? command[head.succeeded ? 'success' : 'failure'] : [];
+    const results: OperationResult[] = [];
+    while (results.length < length) results.push(await decode(fields, branch[results.length], reading));
+    return { ...head, results };
+  }
+  const items = itemsFor(reading, head.kind === 'DeleteRange', command?.kind === 'Range' && command.keysOnly);
+  for (let left = length; left > 0; left -= ITEMS_PER_SLICE) {
+    if (length > 1) await yieldTurn(reading.reader);
+    const slice = Array.from({ length: Math.min(left, ITEMS_PER_SLICE) }, () => readKeyValue(fields));
+    await items.add(slice.map((item) => ({ ...item, valueBytes: item.value.length, sub: 0 })));
+  }
+  return withItems(head, items);
+}
+
+function itemsFor({ reader, encode }: Reading, isDelete: boolean, keysOnly: boolean): ResultItems {
+  return new ResultItems(reader, keysOnly, encode && isDelete ? (items) => encode(items, 'Deleted') : encode);
+}
+
+function withItems(
+  head: RangeResult | DeleteRangeResult,
+  { fields: { items, ...encoded } }: ResultItems,
+): OperationResult {
+  return head.kind === 'Range' ? { ...head, ...encoded, items } : { ...head, ...encoded, previous: items };
+}
