@@ -31,13 +31,14 @@ const END: Boundary = '\x7f';
 export async function reclaimSpace(
   db: RocksDB,
   reader: EngineReader,
-  { spareBytes, shouldContinue }: ReclaimOptions,
+  { table, spareBytes, shouldContinue }: ReclaimOptions,
 ): Promise<number> {
   await db.flush();
   if (await isFullyCompacted(db)) return 0;
   let missingBytes = 0;
-  for (let from = BEGIN; from < END; ) {
-    const to = await endOfPiece(db, from);
+  const [begin, end] = table ? [String.fromCharCode(...table.from), String.fromCharCode(...table.to)] : [BEGIN, END];
+  for (let from = begin; from < end; ) {
+    const to = await endOfPiece(db, from, end);
     if (!(await shouldContinue())) return missingBytes;
     const spare = await spareBytes();
     const needed = await neededBytes(db, reader, from, to, spare);
@@ -98,9 +99,9 @@ async function bytesOfRows(reader: EngineReader, from: Boundary, to: Boundary): 
 }
 
 /** Finds the end of the next range to compact. If possible, its size is between half and all of `CHUNK_BYTES`. */
-async function endOfPiece(db: RocksDB, from: Boundary): Promise<Boundary> {
-  if ((await db.approximateSize(from, END)) <= CHUNK_BYTES) return END;
-  let [low, high] = [from, END];
+async function endOfPiece(db: RocksDB, from: Boundary, end: Boundary): Promise<Boundary> {
+  if ((await db.approximateSize(from, end)) <= CHUNK_BYTES) return end;
+  let [low, high] = [from, end];
   for (;;) {
     const middle = boundaryBetween(low, high);
     if (middle === null) return high;

@@ -4,6 +4,7 @@
  * background threads. Reads and writes are batched, because a call through the binding for one row (key-value pair)
  * costs more than RocksDB's own work.
  */
+
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
 import type {
@@ -21,6 +22,7 @@ import type {
 import { CompactionsStopped } from '../store/errors.ts';
 import { DataDamaged } from './errors.ts';
 import { reclaimSpace } from './reclaim-space.ts';
+import { trimInfoLogs } from './rocksdb-info-log.ts';
 import { RowIterator } from './row-iterator.ts';
 import { scannedPages } from './scanned-pages.ts';
 import { systemDisk } from './system-disk.ts';
@@ -47,6 +49,7 @@ const OPTIONS: RocksDB.Options = {
 const ROWS_PER_FETCH = 1024;
 const SMALL_ROWS_PER_BOUNDED_FETCH = 256;
 const ROWS_PER_BOUNDED_FETCH = 32;
+const TRIM_LOGS_INTERVAL_MS = 60_000;
 
 /**
  * Opens the database in this directory as of its last flush, creating it if needed.
@@ -163,6 +166,10 @@ class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
 
 class RocksDbEngine extends RocksDbReader implements Engine {
   readonly #snapshots = new Set<RocksDbSnapshot>();
+  #trimming = this.#trimLogs();
+  readonly #trimTimer = setInterval(() => {
+    this.#trimming = this.#trimming.then(() => this.#trimLogs());
+  }, TRIM_LOGS_INTERVAL_MS).unref();
 
   async write(operations: readonly EngineOperation[]): Promise<void> {
     const batch = this.db.write({ capacity: Math.max(1, operations.length), autoDestroy: true });
@@ -203,9 +210,15 @@ class RocksDbEngine extends RocksDbReader implements Engine {
     return Number(files) + Number(buffers);
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    clearInterval(this.#trimTimer);
     for (const reader of [this, ...this.#snapshots]) reader.closeIterators();
-    return this.db.close();
+    await Promise.all([this.db.close(), this.#trimming]);
+  }
+
+  /** A failure affects no data, and the next interval tries again. */
+  #trimLogs(): Promise<void> {
+    return trimInfoLogs(this.directory).catch(() => {});
   }
 }
 

@@ -54,7 +54,7 @@ import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
 import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
 import { RecentDeletes } from './rows/recent-deletes.ts';
 import { RECORD_BYTES, RetainedSize } from './rows/retained-size.ts';
-import { recordedTimes } from './rows/revision-times.ts';
+import { type RecordedTime, recordedTimes } from './rows/revision-times.ts';
 import { attachmentRange, attachmentTable, currentKey } from './rows/row-keys.ts';
 import { decodeCurrent, type Version } from './rows/row-values.ts';
 import { hashKeys } from './rows/state-hash.ts';
@@ -152,6 +152,7 @@ export class Store {
   readonly #lineage: LineageRecorder;
   #meta: Meta;
   #isApplying = false;
+  #deletedKeys = 0;
 
   private constructor(
     engine: Engine,
@@ -349,6 +350,7 @@ export class Store {
       const operations = draft.operations();
       const { cluster, auth, corrupt, overQuota, replication, noted, limits } = draft;
       if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
+      this.#deletedKeys += draft.deletedKeys;
       this.#meta = { applied, cluster, auth, corrupt, overQuota, replication, noted, limits };
       for (let at = 0; at < results.length; at++) this.#lineage.add(entries[at]!);
       blocks.change(draft.events);
@@ -549,6 +551,18 @@ export class Store {
     return this.#compaction.checksumAt(revision);
   }
 
+  /** Returns the number of keys deleted since the last call. They slow down scans until the engine reclaims their rows. */
+  takeDeletedKeys(): number {
+    const count = this.#deletedKeys;
+    this.#deletedKeys = 0;
+    return count;
+  }
+
+  /** See `Compaction.erasedRevision`. */
+  get erasedRevision(): number {
+    return this.#compaction.erasedRevision;
+  }
+
   /** The number of events that `compactStep` has deleted. The engine reclaims their disk space only on request. */
   get erasedEvents(): number {
     return this.#compaction.erasedEvents;
@@ -589,6 +603,11 @@ export class Store {
     const found = await pacedRead(request, read, (result) => (result === null ? 0 : historyBytes(result)));
     // A large delete removed the key in the meantime.
     return found ?? this.history(key, page, { request });
+  }
+
+  /** The times that leaders have recorded since the compacted revision, in log order. */
+  recordedTimes(): AsyncIterable<RecordedTime> {
+    return recordedTimes(this.#writeBuffer.reader);
   }
 
   /** The revision at a time on the leader's wall clock, to the precision of the recorded times. */

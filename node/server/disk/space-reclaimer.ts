@@ -1,9 +1,15 @@
 /**
  * Decides when a member reclaims the disk space of deleted rows (RocksDB key-value pairs). If space is low or a user
  * requests it, the work runs immediately. Otherwise it is throttled, so that clients are not affected.
+ *
+ * Deleted keys also cost time: the binding sets no bounds on RocksDB's iterators, so a scan skips all deleted rows up to
+ * the next live one, even beyond its range. The table of current keys is therefore reclaimed after many deletes, whether
+ * or not history is compacted.
  */
-import type { Engine } from '../../store/engine.ts';
+
+import type { Engine, KeyRange } from '../../store/engine.ts';
 import { CompactionsStopped } from '../../store/errors.ts';
+import { currentTable } from '../../store/rows/row-keys.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
@@ -31,6 +37,10 @@ const MIN_REST_MS = 10_000;
 const MIN_ERASED_SHARE = 0.5;
 const MAX_WAIT_MS = 3_600_000;
 const WAIT_STEP_MS = 100;
+/** Skipping this many deleted keys costs about as much as the rest of a small read. */
+const MIN_DELETED_KEYS = 1000;
+/** A run for deleted keys waits until it would cost each of them about this much, or for `MAX_WAIT_MS`. */
+const RUN_MS_PER_DELETED_KEY = 0.1;
 
 export class SpaceReclaimer {
   readonly #with: SpaceReclaimerDependencies;
@@ -42,6 +52,7 @@ export class SpaceReclaimer {
   #deletedRows: 'Unknown' | 'Some' | 'None' = 'Unknown';
   /** The deletions since the last run started. */
   #erased: { readonly sinceMs: number; share: number } | null = null;
+  #deletedKeys = 0;
   #isUrgent = false;
   #isHeld = false;
   #last = { endedMs: Number.NEGATIVE_INFINITY, tookMs: 0 };
@@ -61,15 +72,19 @@ export class SpaceReclaimer {
     this.#deletedRows = 'Some';
   }
 
+  keysDeleted(count: number): void {
+    this.#deletedKeys += count;
+  }
+
   /** @param isLow whether the disk is so full that writes are rejected */
   tick(isLow: boolean): void {
     if (isLow && this.#running !== null) this.#isUrgent = true;
     const restMs = Math.max(MIN_REST_MS, (isLow ? 1 : REST_FACTOR) * this.#last.tookMs);
     if (this.#running !== null || this.#isHeld || this.#with.clock.nowMs() < this.#last.endedMs + restMs) return;
     const wasDeleted = this.#deletedRows === 'Some';
-    if (!wasDeleted && !(isLow && this.#deletedRows === 'Unknown')) return;
-    if (!isLow && this.#isWaitingForMore) return;
-    this.#start(isLow).catch((error: unknown) => {
+    const isSpaceDue = isLow ? this.#deletedRows !== 'None' : wasDeleted && !this.#isWaitingForMore;
+    if (!isSpaceDue && (isLow || !this.#areDeletedKeysDue)) return;
+    this.#start(isLow, isSpaceDue ? undefined : currentTable()).catch((error: unknown) => {
       // After its disk fills up, RocksDB does not compact until it is reopened. A fatal error restarts the member,
       // which reopens RocksDB. That helps only if rows were deleted since the disk filled up. Otherwise compaction
       // would fail again.
@@ -120,26 +135,34 @@ export class SpaceReclaimer {
     return this.#erased.share < MIN_ERASED_SHARE && this.#with.clock.nowMs() < this.#erased.sinceMs + MAX_WAIT_MS;
   }
 
-  #start(isUrgent: boolean): Promise<number> {
-    this.#erased = null;
+  get #areDeletedKeysDue(): boolean {
+    if (this.#deletedKeys < MIN_DELETED_KEYS) return false;
+    const { endedMs, tookMs } = this.#last;
+    return this.#deletedKeys * RUN_MS_PER_DELETED_KEY >= tookMs || this.#with.clock.nowMs() >= endedMs + MAX_WAIT_MS;
+  }
+
+  #start(isUrgent: boolean, table?: KeyRange): Promise<number> {
+    if (table === undefined) this.#erased = null;
+    this.#deletedKeys = 0;
     this.#isUrgent = isUrgent;
-    this.#running = this.#run().finally(() => {
+    this.#running = this.#run(table).finally(() => {
       this.#running = null;
     });
     return this.#running;
   }
 
-  async #run(): Promise<number> {
+  async #run(table: KeyRange | undefined): Promise<number> {
     const { clock, observer, engine, freeBytes } = this.#with;
     const present = engine();
     if (present === null) return 0;
     const before = this.#deletedRows;
-    this.#deletedRows = 'None';
+    if (table === undefined) this.#deletedRows = 'None';
     const startedMs = clock.nowMs();
     let pieceStartedMs: number | null = null;
     let isDone = false;
     try {
       const missingBytes = await present.reclaim({
+        table,
         spareBytes: async () => Math.max(0, (await freeBytes()) - KEPT_FREE_BYTES),
         shouldContinue: async () => {
           if (pieceStartedMs !== null) await this.#pause(PAUSE_FACTOR * (clock.nowMs() - pieceStartedMs));
@@ -149,6 +172,11 @@ export class SpaceReclaimer {
       });
       isDone = missingBytes === 0 && !this.#isHeld;
       if (missingBytes > 0) observer.log('warn', 'space_not_reclaimed', { missing_bytes: missingBytes });
+      if (isDone)
+        observer.log('info', 'space_reclaimed', {
+          scope: table === undefined ? 'all' : 'keys',
+          duration_ms: Math.round(clock.nowMs() - startedMs),
+        });
       return missingBytes;
     } finally {
       this.#last = { endedMs: clock.nowMs(), tookMs: clock.nowMs() - startedMs };

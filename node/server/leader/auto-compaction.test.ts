@@ -7,7 +7,8 @@ function compactions(policy: CompactionPolicy): [number, number][] {
   const compactor = new AutoCompactor(policy);
   const made: [number, number][] = [];
   for (let nowMs = 0; nowMs <= 100; nowMs++) {
-    const target = compactor.tick(nowMs, 1000 + nowMs, made.at(-1)?.[1] ?? 0);
+    compactor.tick(nowMs, 1000 + nowMs);
+    const target = compactor.takeTarget(made.at(-1)?.[1] ?? 0);
     if (target !== null) made.push([nowMs, target]);
   }
   return made;
@@ -34,4 +35,17 @@ test('revision mode keeps the last revisions, and waits until there are more', (
     [80, 1070],
   ]);
   assert.deepEqual(compactions({ kind: 'Revision', revisions: 1050, intervalMs: 40 }), [[80, 30]]);
+});
+
+test('the recorded times continue the schedule after a restart, and never shorten the retention', async () => {
+  const compactor = new AutoCompactor({ kind: 'Periodic', retentionMs: 50, intervalMs: 20 });
+  async function* times() {
+    for (let timeMs = 0; timeMs <= 100; timeMs += 10) yield { revision: 1000 + timeMs, timeMs, wallMs: 0 };
+  }
+  await compactor.recall(times(), 100, 0);
+  const targets = [0, 10, 20, 40].map((nowMs) => {
+    compactor.tick(nowMs, 1100);
+    return compactor.takeTarget(0);
+  });
+  assert.deepEqual(targets, [1050, null, 1070, 1090]);
 });

@@ -11,7 +11,7 @@ import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } f
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import type { StateHashes } from '../reads/state-hashes.ts';
-import { AutoCompactor, type CompactionPolicy } from './auto-compaction.ts';
+import type { AutoCompactor } from './auto-compaction.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 import { LeaseManager } from './lease-manager.ts';
 import { RevisionTimeSampler } from './revision-time-sampler.ts';
@@ -20,7 +20,7 @@ import { StandbyLag } from './standby-lag.ts';
 export type LeaderDutiesDependencies = {
   readonly store: Store;
   readonly clock: Clock;
-  readonly autoCompaction: CompactionPolicy;
+  readonly compactor: AutoCompactor;
   readonly leaderTimeMs: () => number;
   readonly observer: Observer;
   readonly propose: (command: Command) => Promise<Result>;
@@ -37,7 +37,6 @@ const RESUMES_WRITES: ReadonlySet<Replicate['change']['kind']> = new Set(['Promo
 export class LeaderDuties {
   readonly #with: LeaderDutiesDependencies;
   #leases: LeaseManager;
-  readonly #history: AutoCompactor;
   readonly #corruption: CorruptionCheck;
   readonly #time = new RevisionTimeSampler();
   #isProposing = false;
@@ -51,7 +50,6 @@ export class LeaderDuties {
     this.#lag = new StandbyLag(dependencies.clock);
     this.#wasWritable = acceptsWrites(dependencies.store.replication);
     this.#corruption = new CorruptionCheck(dependencies);
-    this.#history = new AutoCompactor(dependencies.autoCompaction);
   }
 
   get leases(): LeaseManager {
@@ -80,7 +78,7 @@ export class LeaderDuties {
     this.#endLeasesDue();
     this.#corruption.tick();
     if (this.#isProposing) return;
-    const compactAt = this.#history.tick(nowMs, store.revision, store.compactedRevision);
+    const compactAt = this.#with.compactor.takeTarget(store.compactedRevision);
     if (compactAt !== null) return this.#proposeOne({ kind: 'Compact', revision: compactAt });
     if (store.format >= COMMANDS.NoteTime.since && this.#time.isDue(nowMs, store.revision)) {
       return this.#proposeOne({ kind: 'NoteTime', timeMs: this.#with.leaderTimeMs(), wallMs: clock.wallMs() });

@@ -11,13 +11,14 @@ import type { CommittedEntry, Lease } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
 import { silentObserver } from '../observer.ts';
 import { WritePath } from '../writes/write-path.ts';
+import type { CompactionPolicy } from './auto-compaction.ts';
 import type { KnownLeader } from './known-leader.ts';
 import { Leadership, type LeadershipDependencies } from './leadership.ts';
 
 const lease: Lease = { id: 7n, ttlSeconds: 10, remainingSeconds: 10, epoch: 1 };
 
 /** A member whose leadership the test controls, and that applies only the first entry of each of its terms. */
-function setUp() {
+function setUp(autoCompaction: CompactionPolicy = { kind: 'Off' }) {
   const proposed: string[] = [];
   const core = {
     role: 'Leader',
@@ -44,6 +45,7 @@ function setUp() {
   });
   const store = {
     leases: () => [lease],
+    recordedTimes: () => [],
     corrupt: [],
     replication: PRIMARY,
     auth: { users: [] },
@@ -55,11 +57,11 @@ function setUp() {
     raft,
     writes,
     clock,
-    state: { servingStore: () => store as unknown as Store, membership: { leaving: null } },
     scrubber: { isDue: () => false },
+    state: { store, servingStore: () => store as unknown as Store, membership: { leaving: null } },
     peers: { commonFormat: () => null },
     observer: silentObserver,
-    options: { autoCompaction: { kind: 'Off' }, timing: { electionTimeoutMs: 1000 } },
+    options: { autoCompaction, timing: { electionTimeoutMs: 1000 } },
   } as unknown as LeadershipDependencies);
   return {
     world,
@@ -105,4 +107,19 @@ test('a command unknown to older members stays out of the log even if a leader d
   assert.deepEqual(await entriesOfTick(), []);
   world.clusterFormat = FORMAT;
   assert.deepEqual(await entriesOfTick(), ['NoteTime']);
+});
+
+test('a new leader continues the compaction schedule that it kept as a follower', () => {
+  const { clock, writes, leadership, proposed, lead } = setUp({
+    kind: 'Periodic',
+    retentionMs: 8000,
+    intervalMs: 8000,
+  });
+  leadership.tick();
+  clock.advance(8000);
+  leadership.tick();
+  lead(3);
+  leadership.tick();
+  writes.handOver();
+  assert.deepEqual(proposed, ['Compact']);
 });

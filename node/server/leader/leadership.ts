@@ -10,6 +10,7 @@ import type { Peers } from '../peers/peers.ts';
 import type { StateHashes } from '../reads/state-hashes.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 import type { WritePath } from '../writes/write-path.ts';
+import { AutoCompactor } from './auto-compaction.ts';
 import { LeaderDuties } from './leader-duties.ts';
 
 export type LeadershipDependencies = {
@@ -27,10 +28,13 @@ export type LeadershipDependencies = {
 
 export class Leadership {
   readonly #with: LeadershipDependencies;
+  readonly #compactor: AutoCompactor;
+  #hasRecalledTimes = false;
   #duties: LeaderDuties | null = null;
 
   constructor(dependencies: LeadershipDependencies) {
     this.#with = dependencies;
+    this.#compactor = new AutoCompactor(dependencies.options.autoCompaction);
   }
 
   /** Null unless this member is the leader and has applied all entries of earlier terms. */
@@ -60,7 +64,20 @@ export class Leadership {
   }
 
   tick(): void {
+    const { state, clock } = this.#with;
+    if (state.store !== null) this.#compactor.tick(clock.nowMs(), state.store.revision);
+    if (this.#duties !== null && !this.#hasRecalledTimes) this.#recallTimes();
     this.#duties?.tick();
+  }
+
+  /** Waits for the first leadership, because the log has been replayed by then. */
+  #recallTimes(): void {
+    const { state, clock, observer } = this.#with;
+    const store = state.servingStore();
+    this.#hasRecalledTimes = true;
+    this.#compactor.recall(store.recordedTimes(), store.timeMs, clock.nowMs()).catch(({ message }: Error) => {
+      observer.log('warn', 'compaction_schedule_restarted', { reason: message });
+    });
   }
 
   #startDuties(): LeaderDuties {
@@ -74,7 +91,7 @@ export class Leadership {
       store: state.servingStore(),
       clock,
       observer,
-      autoCompaction: options.autoCompaction,
+      compactor: this.#compactor,
       leaderTimeMs: () => writes.leaderTimeMs,
       propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted }),
       membership: () => state.membership as Membership,

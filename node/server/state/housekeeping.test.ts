@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import type { Engine } from '../../store/engine.ts';
+import { currentTable } from '../../store/rows/row-keys.ts';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
@@ -45,4 +47,27 @@ test('disk space is reclaimed immediately only if the compaction erased much of 
   const added = [put('a', '1'), put('b', '1'), put('c', '1')];
   assert.equal(await reclaimsAfter([...added, put('a', '2')], 0), 0);
   assert.equal(await reclaimsAfter([...added, put('a', '2'), put('b', '2')], 0), 1);
+});
+
+test('deleted keys are reclaimed without a history compaction, and both kinds of compaction are logged', async (t) => {
+  const subject = await StoreUnderTest.found({ maxQueuedBytesPerWatch: 1 });
+  await subject.applyAll([...Array.from({ length: 1000 }, (_, n) => put(`k${n}`, '')), del('k', 'l')]);
+  const reclaim = t.mock.method(subject.engine as Engine, 'reclaim');
+  const logged: unknown[] = [];
+  const housekeeping = new Housekeeping({
+    clock: new ManualClock(),
+    observer: { ...silentObserver, log: (_level, event, fields) => logged.push({ event, ...fields }) },
+    store: () => subject.store,
+    engine: () => subject.engine,
+    freeBytes: async () => 1e9,
+    fatal: (error) => assert.fail(String(error)),
+  });
+  housekeeping.tick(false);
+  assert.deepEqual(reclaim.mock.calls[0]?.arguments[0].table, currentTable());
+  await subject.apply({ kind: 'Compact', revision: 1002 });
+  await housekeeping.erase();
+  assert.deepEqual(logged, [
+    { event: 'space_reclaimed', scope: 'keys', duration_ms: 0 },
+    { event: 'compaction_finished', revision: 1002, erased_events: 1000, duration_ms: 0 },
+  ]);
 });

@@ -24,14 +24,29 @@ export class Housekeeping {
   readonly #settling: Work = { step: (store) => store.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
   readonly #erasing: Work = {
     step: async (store) => {
-      const { erasedEvents } = store;
+      const { erasedEvents, erasedRevision } = store;
+      const { clock, observer } = this.#with;
+      const compaction = this.#compaction ?? { startedMs: clock.nowMs(), erasedEvents: 0 };
       const hasMore = await store.compactStep(ROWS_PER_STEP);
       const erased = store.erasedEvents - erasedEvents;
       if (erased > 0) this.#reclaimer.erased(erased / Math.max(1, store.keyCount));
+      compaction.erasedEvents += erased;
+      const hasFinished = store.erasedRevision > erasedRevision;
+      this.#compaction = hasMore && !hasFinished ? compaction : null;
+      if (hasFinished) {
+        observer.log('info', 'compaction_finished', {
+          revision: store.erasedRevision,
+          erased_events: compaction.erasedEvents,
+          duration_ms: Math.round(clock.nowMs() - compaction.startedMs),
+        });
+      }
       return hasMore;
     },
     underWay: null,
   };
+
+  /** The history compaction in progress. */
+  #compaction: { readonly startedMs: number; erasedEvents: number } | null = null;
 
   constructor(dependencies: HousekeepingDependencies) {
     this.#with = dependencies;
@@ -40,6 +55,8 @@ export class Housekeeping {
 
   /** Starts the work that is due. */
   tick(isSpaceLow: boolean): void {
+    const store = this.#with.store();
+    if (store?.isSettled) this.#reclaimer.keysDeleted(store.takeDeletedKeys());
     // Reclaim disk space after erasing has finished, when there is more to reclaim.
     if (this.#erasing.underWay === null) this.#reclaimer.tick(isSpaceLow);
     void this.#run(this.#erasing);

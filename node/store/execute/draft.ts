@@ -130,6 +130,7 @@ export class Draft {
   readonly prewrittenPuts: Version[] = [];
   /** The size of the keys that the current command has deleted one by one. */
   deletedKeyBytes = 0;
+  #createdKeys = 0;
   #heldBytes = 0;
   #operationCount = 0;
   readonly #eventRows: EngineOperation[] = [];
@@ -237,6 +238,10 @@ export class Draft {
 
   get hasPrewritten(): boolean {
     return this.prewrittenDeletes !== null || this.prewrittenPuts.length > 0;
+  }
+
+  get deletedKeys(): number {
+    return this.#base.applied.keyCount + this.#createdKeys - this.#keyCount;
   }
 
   get heldBytes(): number {
@@ -418,7 +423,10 @@ export class Draft {
     };
     this.#markChanged(entry);
     this.#sub += 1;
-    if (previous === null) this.#keyCount += 1;
+    if (previous === null) {
+      this.#keyCount += 1;
+      this.#createdKeys += 1;
+    }
     this.#stored.largestItem?.add(entry.version);
     return entry.version;
   }

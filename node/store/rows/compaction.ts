@@ -39,6 +39,7 @@ export class Compaction {
   readonly #size: RetainedSize | null;
   #progress: CompactionProgress;
   #erasedEvents = 0;
+  #erasedRevision = 0;
   /** Null for a scan that started before the store was opened. */
   #checksum: CompactionChecksum | null = null;
 
@@ -61,6 +62,11 @@ export class Compaction {
   /** The number of events that this instance has erased. */
   get erasedEvents(): number {
     return this.#erasedEvents;
+  }
+
+  /** The target of the last scan that this instance has completed, or 0. */
+  get erasedRevision(): number {
+    return this.#erasedRevision;
   }
 
   /** The checksum of the scan up to this revision, or null unless that scan is the latest one and is complete. */
@@ -94,6 +100,7 @@ export class Compaction {
     this.#progress = progress;
     this.#checksum = checksum && extendChecksum(checksum, page.rows);
     this.#erasedEvents += erased.length;
+    if (progress.isDone) this.#erasedRevision = target;
     return !progress.isDone || compactedRevision > target;
   }
 }
