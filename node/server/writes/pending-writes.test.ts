@@ -232,3 +232,15 @@ test('a resubmitted write is copied, because a disk or peer may still be using t
   take(proposals)[0]!.data.fill(1);
   assert.deepEqual(data, Buffer.alloc(10));
 });
+
+test('a write whose result cannot be read is not reported as safe to repeat, and an unwanted result is discarded', async (t) => {
+  const { proposals, add } = setUp();
+  const { pending, outcome } = add();
+  const proposal = { origin: ORIGIN, sequence: pending.sequence } as Proposal;
+  const response = { read: () => Promise.reject(gone()), discard: t.mock.fn() };
+  assert.equal(proposals.isWaitingFor({ ...proposal, origin: ORIGIN + 1 }), false);
+  proposals.respond(proposal, response);
+  proposals.respond(proposal, response);
+  await Promise.resolve();
+  assert.deepEqual([outcome.error?.code, response.discard.mock.callCount()], ['outcome_unknown', 1]);
+});

@@ -11,6 +11,7 @@ import {
   entry,
   put,
   range,
+  rowsInCommon,
   STORE_OPTIONS,
   StoreUnderTest,
 } from '../testing/store-under-test.ts';
@@ -96,6 +97,7 @@ test('a lease with many contiguous keys ends as cheaply as a small one, and its 
 });
 
 test('a crash while a large lease ends is rolled back, and the entry is applied again', async () => {
+  const versions = new Set<number | undefined>();
   for (let failing = 0; ; failing += 1) {
     const { engine, store } = await leased();
     const before = engine.rows;
@@ -110,9 +112,11 @@ test('a crash while a large lease ends is rolled back, and the entry is applied 
     );
     if (!isCutShort) {
       assert.ok(failing >= 2, 'no chunk was written');
+      assert.ok(versions.has(3), 'no crash happened while the keys were being removed');
       return;
     }
     const left = await copyOf(engine);
+    versions.add((await left.get(appliedRowKey))![0]);
     const reopened = await Store.open(left, OPTIONS);
     assert.deepEqual(left.rows, before);
     await reopened.apply([revoke]);
@@ -142,6 +146,22 @@ test('earlier releases refuse the state left by a crash while a lease ends', asy
   assert.equal((await left.get(appliedRowKey))![0], 2);
   await Store.open(left, OPTIONS);
   assert.equal((await left.get(appliedRowKey))![0], 1);
+});
+
+test('interleaved leases expire in key order, whether or not their keys fit in memory', async () => {
+  const rows = [];
+  for (const maxHeldEvents of [2, 5000]) {
+    const subject = await StoreUnderTest.found({ ...OPTIONS, maxHeldEvents });
+    const leases = [1n, 2n, 3n].map((id, n) => ({ id, epoch: subject.store.appliedIndex + 1 + n }));
+    await subject.applyAll(leases.map(({ id }) => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })));
+    await subject.applyAll(Array.from({ length: 90 }, (_, n) => put(`k${n}`, 'x', { lease: BigInt(n % 4) })));
+    await subject.applyAll([put('k5', 'moved', { lease: 3n }), { kind: 'LeaseExpire', leases }]);
+    await subject.store.settle();
+    await subject.store.writeBack();
+    assert.equal(subject.store.keyCount, 23);
+    rows.push(rowsInCommon(subject.engine));
+  }
+  assert.deepEqual(rows[0], rows[1]);
 });
 
 /** The engine's state if the process crashes after the first chunk is written. */

@@ -12,7 +12,7 @@ import type {
   LeasesResult,
 } from '../types.ts';
 import { buffersOf, deleteMany, KEYS_PER_BATCH } from './delete-many.ts';
-import { type Draft, MAX_DELETED_KEY_BYTES } from './draft.ts';
+import type { Draft } from './draft.ts';
 
 export function executeLeaseGrant(draft: Draft, { id, ttlSeconds }: LeaseGrant, index: number): LeaseResult | Failed {
   if (draft.leases.get(id) !== null) return failed('lease_exists', `there is a lease ${id} already`);
@@ -43,14 +43,33 @@ export function executeLeaseCheckpoint(draft: Draft, { leases }: LeaseCheckpoint
 
 /** Removes leases and deletes all their keys, in one revision and in key order. */
 async function drop(draft: Draft, ids: readonly LeaseId[]): Promise<LeasesResult> {
-  for await (const group of draft.leases.keyGroupsOf(ids, draft.maxHeldKeys)) {
-    const keyTexts = draft.notTombstoned(group);
-    if (keyTexts.length === 0) continue;
-    const areFew = keyTexts.length <= draft.eventCapacity && draft.deletedKeyBytes <= MAX_DELETED_KEY_BYTES;
-    await (areFew ? deleteFew(draft, keyTexts, new Set(ids)) : deleteMany(draft, keyTexts));
-  }
+  await deleteAttachedKeys(draft, ids);
   for (const id of ids) draft.leases.remove(id);
   return { kind: 'Leases', revision: draft.readRevision, affected: ids };
+}
+
+async function deleteAttachedKeys(draft: Draft, ids: readonly LeaseId[]): Promise<void> {
+  let firstGroup: string[] = [];
+  let lastKeyText = '';
+  let count = 0;
+  for await (const group of keyGroups(draft, ids)) {
+    if (count === 0) firstGroup = group;
+    lastKeyText = group.at(-1)!;
+    count += group.length;
+  }
+  if (count === firstGroup.length) {
+    return count > draft.eventCapacity ? deleteMany(draft, firstGroup) : deleteFew(draft, firstGroup, new Set(ids));
+  }
+  const [first, last] = buffersOf([firstGroup[0]!, lastKeyText]) as [Buffer, Buffer];
+  if (await draft.clearBetween(first, last, count)) return;
+  for await (const group of keyGroups(draft, ids)) await deleteMany(draft, group);
+}
+
+async function* keyGroups(draft: Draft, ids: readonly LeaseId[]): AsyncGenerator<string[]> {
+  for await (const group of draft.leases.keyGroupsOf(ids, draft.maxHeldKeys)) {
+    const keyTexts = draft.notTombstoned(group);
+    if (keyTexts.length > 0) yield keyTexts;
+  }
 }
 
 async function deleteFew(draft: Draft, keyTexts: readonly string[], dropped: ReadonlySet<LeaseId>): Promise<void> {

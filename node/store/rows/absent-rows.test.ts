@@ -60,7 +60,7 @@ test('a key that is created and overwritten in one batch is found', async () => 
 test('a full filter grows without a scan, and a filter of mostly deleted rows is rebuilt', async () => {
   const { engine } = await StoreUnderTest.found();
   const none = { keys: 0, sizeBytes: 0 };
-  const rowsOf = (keyCount: number) => ({ keyCount, answers: [none, none] }) as const;
+  const rowsOf = (keyCount: number) => ({ revision: 1, keyCount, answers: [none, none] }) as const;
   const absent = new AbsentRows(engine, { write: async () => {} }, rowsOf(0), 8);
   let scans = 0;
   const scan = engine.scan.bind(engine);

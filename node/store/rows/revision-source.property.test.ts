@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { includes } from '../key-range.ts';
-import { readRange } from '../reads/range-read.ts';
+import { ResultItems } from '../reads/result-items.ts';
+import { selectAndCount } from '../reads/sorted-selection.ts';
 import { Store } from '../store.ts';
 import { rangesAt } from '../testing/arbitraries.ts';
 import type { MemoryEngine } from '../testing/memory-engine.ts';
@@ -11,9 +12,10 @@ import { bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../testing/s
 import type { Command, Keys, RangeResult } from '../types.ts';
 import { SPARSE_INDEX_FORMAT } from './indexed-events.ts';
 import { eventsOfKeys } from './key-events.ts';
+import { RecentDeletes } from './recent-deletes.ts';
 import { RevisionSource } from './revision-source.ts';
 import { positionOfHistory } from './row-keys.ts';
-import { decodeEvent, decodeIndex, type StoredEvent } from './row-values.ts';
+import { decodeEvent, decodeIndex, type StoredEvent, toVersion } from './row-values.ts';
 
 /** Few keys, so that each has many versions. Their index rows must not be confused. */
 const keys = fc.constantFrom('a', 'a\0', 'a\0b', 'ab');
@@ -94,14 +96,24 @@ test('every historical read matches a naive store, however sparse the index is',
       await store.writeBack();
       assert.equal(store.revision, model.revision);
       const first = Math.max(1, model.compactedRevision);
+      const deletes = new RecentDeletes(first, 8);
+      const history = eventsIn(engine, del('a', 'b'), 0);
+      for (const event of history.filter(({ kind, item }) => kind === 'Delete' && item.modRevision > first)) {
+        const previous = history.find(
+          ({ item, sub }) => item.modRevision === event.previous?.revision && sub === event.previous.sub,
+        );
+        deletes.applied([{ event, previous: toVersion(previous!) }]);
+      }
       for (let revision = first; revision <= model.revision; revision += 1) {
         for (const read of reads) {
           const range = { ...read, revision };
           const expected = model.range(range) as RangeResult;
           assert.deepEqual(await store.range(range), expected);
           // Repeat the check across page boundaries.
-          const source = new RevisionSource(engine, revision, [], undefined, rows);
-          assert.deepEqual(await readRange(source, range, model.revision, null), expected);
+          const source = new RevisionSource(engine, revision, [], rows % 2 === 0 ? undefined : deletes, rows);
+          const items = new ResultItems(engine, range.keysOnly, undefined);
+          const totals = await selectAndCount(source, range, (versions) => items.add(versions));
+          assert.deepEqual({ kind: 'Range', revision: model.revision, ...items.fields, ...totals }, expected);
           const events = await eventsOfKeys(engine, read, revision);
           if (events !== null) assert.deepEqual(events, eventsIn(engine, read, revision));
         }

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+test('entries that touch every key are applied with a heap that cannot hold the keys', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-large-entries-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const script = fileURLToPath(new URL('./testing/large-entries.ts', import.meta.url));
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    '--max-old-space-size=32',
+    script,
+    directory,
+    '60000',
+  ]);
+  assert.equal(stdout, '1\n');
+});
