@@ -17,6 +17,7 @@ import { fillStore } from '../large/store/fill-store.ts';
 import { Acknowledged, sequentialKey } from './acknowledged.ts';
 import { cell, type Rounds, table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
+import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
 import { etcd } from './etcd.ts';
 import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, type Setting, VALUE_BYTES, warmUp } from './loads.ts';
@@ -54,8 +55,8 @@ console.log(`etcd ${etcdVersion()}`);
 const rounds = options.rounds ?? (options.quick ? 1 : 3);
 const isSelected = (name: string): boolean => options.only.split(',').some((prefix) => name.startsWith(prefix));
 const loads = loadsOf(options.quick).filter(({ name }) => isSelected(name));
-if (loads.length === 0 && !isSelected(CONTROL_PLANE) && !isSelected(LARGE_LISTS)) {
-  const names = new Set([...loadsOf(false).map(({ name }) => name), CONTROL_PLANE, LARGE_LISTS]);
+if (loads.length === 0 && ![CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES].some(isSelected)) {
+  const names = new Set([...loadsOf(false).map(({ name }) => name), CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES]);
   console.error(`bench:etcd: no workload matches --only '${options.only}'. Choose from: ${[...names].join('; ')}`);
   process.exit(2);
 }
@@ -71,6 +72,7 @@ await alternate(async (system, title) => {
 });
 if (isSelected(CONTROL_PLANE)) await compareControlPlanes();
 if (isSelected(LARGE_LISTS)) await alternate(runLargeLists);
+if (isSelected(AFTER_DELETES)) await alternate(runAfterDeletes);
 
 console.log(
   `\netcd ${etcdVersion()}, Node ${process.version}, Linux ${release()}, ${availableParallelism()} cores (${cpus()[0]?.model ?? 'unknown'}), ` +
@@ -119,6 +121,16 @@ async function runLargeLists(system: System, title: string): Promise<void> {
     const { cost, readGapMs } = await measureLargeLists(cluster, options.quick ? QUICK_SHARE : 1);
     record(system, title, LARGE_LISTS, cost);
     recorded.get(system)!.readGapsMs.push(readGapMs);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function runAfterDeletes(system: System, title: string): Promise<void> {
+  const cluster = await system.start();
+  try {
+    const costs = await measureAfterDeletes(cluster, options.quick ? QUICK_SHARE : 1);
+    for (const [load, cost] of costs) record(system, title, load, cost);
   } finally {
     await cluster.stop();
   }
