@@ -89,7 +89,7 @@ export async function deleteRange(exchange: Exchange): Promise<void> {
   }
   const returnPrevious = query.flag('prev', false);
   const command = { kind: 'DeleteRange', ...(given ?? allKeys), returnPrevious } as const;
-  const result = await propose(exchange, command, query, null);
+  const result = await propose(exchange, command, query, null, itemsToJson);
   if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
   const encoded = await encodeWriteResult(result, command, exchange.clientRequest, itemsToJson);
   exchange.pagedJson(deleteToJson(encoded, returnPrevious));

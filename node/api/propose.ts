@@ -1,6 +1,8 @@
 /** Proposes a command with the request's options, and throws if the store rejects it. */
+
 import { refusalOf } from '../server/store-errors.ts';
 import type { WriteOptions } from '../server/types.ts';
+import type { EncodeItems } from '../store/reads/encoded-pages.ts';
 import type { Command, Failed, Result } from '../store/types.ts';
 import type { Exchange } from './exchange.ts';
 import type { Query } from './query.ts';
@@ -11,6 +13,7 @@ export async function propose(
   command: Command,
   query: Query,
   body: Buffer | null,
+  encode?: EncodeItems,
 ): Promise<Exclude<Result, Failed>> {
   const { request, response, path } = exchange;
   const { headers } = request;
@@ -31,7 +34,7 @@ export async function propose(
           exchange,
         );
   const isWanted = (): boolean => !response.destroyed;
-  const result = await exchange.member.propose(command, { ...options, ...adminPrivilege(exchange), isWanted });
+  const result = await exchange.member.propose(command, { ...options, ...adminPrivilege(exchange), isWanted, encode });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;
 }

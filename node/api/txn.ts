@@ -46,7 +46,7 @@ async function proposeOrRead(
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {
-    const written = await propose(exchange, command, query, body);
+    const written = await propose(exchange, command, query, body, itemsToJson);
     return written.kind === 'Txn' ? encodeWriteResult(written, command, exchange.clientRequest, itemsToJson) : written;
   }
   const result = await exchange.member.read(command, {

@@ -60,7 +60,7 @@ export type WriteOptions = RequestOptions & {
   readonly user?: string;
   readonly idempotency?: { readonly key: string; readonly fingerprint: Buffer };
   /** As in `ReadOptions`, for the range reads of the write. */
-  readonly encode?: EncodeItems;
+  readonly encode?: EncodeItems | undefined;
   /** Called if the write is applied, but its result remains to be read. */
   readonly onResultDeferred?: () => void;
 };

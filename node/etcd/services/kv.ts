@@ -1,7 +1,7 @@
 /** `etcdserverpb.KV`. */
 
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
-import type { ReadOptions } from '../../server/types.ts';
+import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import { validate } from '../../store/execute/validate.ts';
 import { isReadOnly } from '../../store/reads/read-only.ts';
@@ -33,7 +33,7 @@ import {
 import { encodeItems } from '../proto/page-encoders.ts';
 import { isSerializable, toCompact, toDeleteRange, toPut, toRange, toTxn } from './kv-commands.ts';
 import { rangeStream } from './range-stream.ts';
-import { write } from './write.ts';
+import { whileCallLasts, write } from './write.ts';
 
 export function kvMethods(etcd: EtcdContext): Methods {
   return {
@@ -52,7 +52,7 @@ export function kvMethods(etcd: EtcdContext): Methods {
       encodeDeleteRangeResponse,
       async (request, call) => {
         const command = checked(etcd, toDeleteRange(request));
-        const written = await write(etcd, command, 'DeleteRange', call);
+        const written = await write(etcd, command, 'DeleteRange', call, encodingOptions(call));
         const result = await encodeWriteResult(written, command, call.request, encodeItems);
         return { header: etcd.header(result.revision), result };
       },
@@ -83,10 +83,20 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
   const isRead = isReadOnly(command);
   const consistency = isRead && isSerializable(request) ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
-  if (!isRead) return encodeWriteResult(await write(etcd, command, 'Txn', call), command, call.request, encodeItems);
+  if (!isRead)
+    return encodeWriteResult(
+      await write(etcd, command, 'Txn', call, encodingOptions(call)),
+      command,
+      call.request,
+      encodeItems,
+    );
   const result = await etcd.memberOf(call).read(command, readOptions(call, consistency));
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   return result;
+}
+
+function encodingOptions(call: Call): WriteOptions {
+  return { ...whileCallLasts(call), encode: encodeItems };
 }
 
 function readOptions({ timeoutMs, request }: Call, consistency: ReadOptions['consistency']): ReadOptions {

@@ -25,7 +25,7 @@ export async function write<K extends Kind>(
   return result as ResultOf<K>;
 }
 
-function whileCallLasts(call: Call): WriteOptions {
+export function whileCallLasts(call: Call): WriteOptions {
   const { timeoutMs, maxWaitMs, request } = call;
   return { timeoutMs, maxWaitMs, request, isWanted: () => !call.isOver };
 }

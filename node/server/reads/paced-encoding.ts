@@ -29,8 +29,8 @@ async function encodeLargeResult(
   request: ClientRequest,
   encode: EncodeItems,
 ): Promise<OperationResult> {
-  const payloadBytes = resultBytes(result);
-  const objectBytes = payloadBytes + OBJECT_OVERHEAD * (responseBytes(result) - payloadBytes);
+  const objectBytes = objectBytesOf(result);
+  if (objectBytes === 0) return result;
   try {
     // The result cannot wait for memory, because more results would pile up behind it.
     if (!request.overdraw(objectBytes)) throw resultDiscarded();
@@ -53,11 +53,20 @@ async function encodeLargeResult(
   }
 }
 
+/** Excludes the ranges that the store has already encoded and charged to the request. */
+function objectBytesOf(result: OperationResult): number {
+  if (result.kind === 'Txn') return result.results.reduce((bytes, inner) => bytes + objectBytesOf(inner), 0);
+  if ('encoded' in result) return 0;
+  const payloadBytes = resultBytes(result);
+  return payloadBytes + OBJECT_OVERHEAD * (responseBytes(result) - payloadBytes);
+}
+
 async function withEncodedItems(
   result: OperationResult,
   operation: TxnOperation | undefined,
   encodeAll: (items: readonly KeyValue[], list: ItemList) => Promise<EncodedPage[]>,
 ): Promise<OperationResult> {
+  if ('encoded' in result) return result;
   switch (result.kind) {
     case 'Put':
       if (result.previous === null) return result;

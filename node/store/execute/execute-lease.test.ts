@@ -21,8 +21,8 @@ const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
 const REVOKE: Command = { kind: 'LeaseRevoke', id: 7n };
 
 /** A store with 1500 keys on one lease. The last of them are interleaved with other keys. */
-async function leased(): Promise<StoreUnderTest> {
-  const subject = await StoreUnderTest.found(OPTIONS);
+async function leased(options = OPTIONS): Promise<StoreUnderTest> {
+  const subject = await StoreUnderTest.found(options);
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   const numbered = Array.from({ length: 1500 }, (_, n) => `k${String(n).padStart(5, '0')}`);
   await subject.applyAll(numbered.map((key) => put(key, 'x', { lease: 7n })));
@@ -32,7 +32,7 @@ async function leased(): Promise<StoreUnderTest> {
 }
 
 test('a lease with very many keys ends in one revision, and its deletes are written in chunks', async () => {
-  const subject = await leased();
+  const subject = await leased({ ...OPTIONS, maxHeldEvents: 400 });
   const { engine, store } = subject;
   const { revision } = store;
   const writes: (readonly EngineOperation[])[] = [];
