@@ -46,7 +46,8 @@ test('the results of a batch are limited in size, and the remaining entries foll
     configurationApplied: async () => {},
     fatal: assert.fail,
   });
-  const all: Txn = { kind: 'Txn', compares: [], success: [range('k', 'l')], failure: [] };
+  const success = Array.from({ length: 10 }, (_, n) => range(`k${n}`));
+  const all: Txn = { kind: 'Txn', compares: [], success, failure: [] };
   const first = subject.store.appliedIndex + 1;
   const data = encodeProposal({ origin: 1, sequence: 1, timeMs: 0, idempotency: null, command: all });
   applier.apply(Array.from({ length: 5 }, (_, n) => ({ index: first + n, term: 1, kind: EntryKind.Normal, data })));

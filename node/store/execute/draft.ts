@@ -45,7 +45,7 @@ import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimi
 import type { ResultLimits } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
-import type { BatchChanges, DraftPoint } from './planned-result.ts';
+import { type BatchChanges, changesByKey, type DraftPoint } from './planned-result.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 
 /** An event with additional fields that are kept only in memory. */
@@ -263,9 +263,10 @@ export class Draft {
   /** Call before the next command executes. */
   changesIn(ranges: readonly Keys[]): BatchChanges {
     const keys = new KeyRanges(ranges);
+    const events = this.events.map(({ event }) => event).filter(({ item }) => keys.includes(item.key));
     return {
-      events: this.events.filter(({ event }) => keys.includes(event.item.key)).map(({ event }) => event),
-      prewrittenPuts: [...this.prewrittenPuts],
+      events,
+      byKey: changesByKey(events, this.prewrittenPuts),
       tombstoned: [...this.tombstoned],
       counts: this.#counts,
       tombstonedAt: this.#stored.tombstonedAt,

@@ -2,6 +2,7 @@
  * The range reads of a write, and the previous values of its range deletes, change no state. Executing the write only
  * plans them. They are read later, and only where the result is needed (responses.ts, stored-result.ts).
  */
+
 import type { EngineReader } from '../engine.ts';
 import { includes } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
@@ -13,6 +14,7 @@ import { RevisionSource } from '../rows/revision-source.ts';
 import { CurrentSource, type RowSource } from '../rows/row-source.ts';
 import { type Position, type StoredEvent, toVersion, type Version } from '../rows/row-values.ts';
 import type { Keys, Range, Result, TxnResult } from '../types.ts';
+import { firstAtOrAfter } from './key-index.ts';
 
 export type OperationResult = TxnResult['results'][number];
 
@@ -51,10 +53,24 @@ export function loadedBytes(result: Result | Plan): number {
   return result.kind === 'PlannedRead' ? 0 : resultBytes(result);
 }
 
+type KeyChange = Position & { readonly key: Buffer; readonly row: Version | null; readonly existed: boolean };
+
+export function changesByKey(events: readonly StoredEvent[], prewrittenPuts: readonly Version[]): KeyChange[] {
+  const changes = events.map((event): KeyChange => {
+    const { kind, item, sub, previous } = event;
+    const row = kind === 'Put' ? toVersion(event) : null;
+    return { revision: item.modRevision, sub, key: item.key, row, existed: previous !== null };
+  });
+  for (const row of prewrittenPuts)
+    changes.push({ revision: row.modRevision, sub: row.sub, key: row.key, row, existed: true });
+  return changes.sort((a, b) => a.key.compare(b.key));
+}
+
 /** What a batch has changed in the ranges of one plan. It does not keep the rest of the batch in memory. */
 export type BatchChanges = {
   readonly events: readonly StoredEvent[];
-  readonly prewrittenPuts: readonly Version[];
+  /** Sorted by key, and then by position. */
+  readonly byKey: readonly KeyChange[];
   readonly tombstoned: readonly { readonly keys: Keys; readonly first: Position }[];
   /** This and the following fields describe the store before the batch. */
   readonly counts: BlockCounts | null;
@@ -64,26 +80,22 @@ export type BatchChanges = {
 
 /** @param reader a reader that sees the store before the batch */
 export function sourceOf({ range, at }: PlannedRead, changes: BatchChanges, reader: EngineReader): RowSource {
-  const { events, tombstonedAt } = changes;
+  const { events, byKey, tombstonedAt } = changes;
   if (range.revision !== 0) {
     const past = new RevisionSource(reader, range.revision, events, changes.recentDeletes);
     return withoutRanges(past, tombstonedAt(range.revision));
   }
   const isVisible = (revision: number, sub: number): boolean =>
     revision < at.nextEvent.revision || sub < at.nextEvent.sub;
-  const changed = new Map<string, { key: Buffer; row: Version | null; wasStored: boolean }>();
-  const change = (key: Buffer, row: Version | null, existed: boolean): void => {
-    const keyText = key.toString('latin1');
-    changed.set(keyText, { key, row, wasStored: changed.get(keyText)?.wasStored ?? existed });
-  };
-  for (const event of events) {
-    const { kind, item, sub, previous } = event;
-    if (!isVisible(item.modRevision, sub) || !includes(range, item.key)) continue;
-    change(item.key, kind === 'Put' ? toVersion(event) : null, previous !== null);
+  const changed: { key: Buffer; row: Version | null; wasStored: boolean }[] = [];
+  for (let n = firstAtOrAfter(byKey, range.key); n < byKey.length && includes(range, byKey[n]!.key); n += 1) {
+    const { revision, sub, key, row, existed } = byKey[n]!;
+    if (!isVisible(revision, sub)) continue;
+    const last = changed.at(-1);
+    if (last?.key.equals(key)) last.row = row;
+    else changed.push({ key, row, wasStored: existed });
   }
-  for (const put of changes.prewrittenPuts) if (isVisible(put.modRevision, put.sub)) change(put.key, put, true);
-  const sorted = [...changed.values()].sort((a, b) => a.key.compare(b.key));
-  const current = new CurrentSource(reader, at.keyCount, sorted, changes.counts, tombstonedAt(at.nextEvent.revision));
+  const current = new CurrentSource(reader, at.keyCount, changed, changes.counts, tombstonedAt(at.nextEvent.revision));
   const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first.revision, first.sub));
   return withoutRanges(current, new KeyRanges(tombstoned.map(({ keys }) => keys)));
 }
