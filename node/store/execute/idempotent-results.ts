@@ -17,7 +17,6 @@ import {
   type ResultWindow,
   withAnswer,
 } from './idempotency.ts';
-import type { EncodedPlan } from './stored-result.ts';
 
 type Idempotency = NonNullable<Proposal['idempotency']>;
 
@@ -28,6 +27,9 @@ export const NOT_STORED: Failed = failed(
   'outcome_unknown',
   'the write was applied, but its result is not stored: read the keys',
 );
+
+/** `chunks` is null if the encoding is too large to store. */
+export type EncodedPlan = { readonly chunks: readonly Buffer[] | null; readonly sizeBytes: number };
 
 export type StoredResult = { readonly kind: 'StoredResult'; readonly rowKey: Buffer; readonly sizeBytes: number };
 

@@ -10,6 +10,7 @@ import { loadValues } from '../rows/row-source.ts';
 import { toKeyValue } from '../rows/row-values.ts';
 import { yieldTurn } from '../rows/yield-turn.ts';
 import type { Draft } from './draft.ts';
+import type { EncodedPlan } from './idempotent-results.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedRead, rangesOf, sourceOf } from './planned-result.ts';
 
 /**
@@ -17,9 +18,6 @@ import { isPlan, type OperationResult, type Plan, type PlannedRead, rangesOf, so
  * before the transaction's deletes.
  */
 const MAX_STORED_BYTES = 64 << 20;
-
-/** `chunks` is null if the encoding is too large to store. */
-export type EncodedPlan = { readonly chunks: readonly Buffer[] | null; readonly sizeBytes: number };
 
 export async function encodePlan(draft: Draft, plan: Plan): Promise<EncodedPlan> {
   const changes = draft.changesIn(rangesOf(plan));
