@@ -54,6 +54,11 @@ export class ClientRequest implements Pacer {
     this.startedMs = nowMs;
   }
 
+  /** The number of slices of work so far. */
+  get slices(): number {
+    return this.#slices;
+  }
+
   get heldBytes(): number {
     return this.#memory?.bytes ?? 0;
   }

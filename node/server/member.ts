@@ -12,7 +12,7 @@ import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
-import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
+import { BACKUP_FORMAT, FORMAT, PRESCAN_FORMAT } from '../store/formats.ts';
 import type { Lineage } from '../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
@@ -21,6 +21,7 @@ import { PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { StateHash, Store, StoreStats } from '../store/store.ts';
 import type {
   Command,
+  DeleteRange,
   Failed,
   LaggingWatch,
   Lease,
@@ -61,6 +62,7 @@ import type {
 import { BackendQuota } from './writes/backend-quota.ts';
 import { withDefaults } from './writes/command-defaults.ts';
 import { LeaseLimit } from './writes/lease-limit.ts';
+import { prescanWrite } from './writes/prescan-write.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
 import { submitInTurn } from './writes/write-cost.ts';
 
@@ -226,6 +228,10 @@ export class LocalMember implements Member {
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
+      const { request, scanCost, idempotency } = options;
+      if (request !== undefined && scanCost === undefined && (whole.kind === 'Txn' || whole.kind === 'DeleteRange')) {
+        if (store?.mayScanLong(whole, idempotency !== undefined)) return this.#proposeAfterPrescan(whole, request, options);
+      }
       if (store !== null && whole.kind === 'LeaseGrant') {
         this.#leaseLimit.admitGrant(options.request?.client ?? this.admission.clients.internal, store.leaseCount);
       }
@@ -248,6 +254,19 @@ export class LocalMember implements Member {
   async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
     await this.raiseFormat(firstFormatOf(command), options);
     return this.propose(command, options);
+  }
+
+  async #proposeAfterPrescan(command: Txn | DeleteRange, request: ClientRequest, options: WriteOptions): Promise<Result> {
+    const replica = this.#serving();
+    const txn: Txn = command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
+    // A result that is too large must have been too large at some point during the request.
+    await replica.reads.barrier(options);
+    const scanned = await prescanWrite(txn, options.idempotency !== undefined, {
+      request,
+      dryRun: (read) => this.#readStore(replica, options, (store) => store.dryRun(txn, { request }, read)),
+      raiseFormat: () => this.raiseFormat(PRESCAN_FORMAT, options),
+    });
+    return this.propose(command, { ...options, ...scanned });
   }
 
   /**

@@ -22,6 +22,7 @@ import type {
   LeaseId,
   Membership,
   MembershipChange,
+  Prescan,
   Range,
   RangeResult,
   Result,
@@ -54,6 +55,9 @@ export type RequestOptions = {
 };
 
 export type WriteOptions = RequestOptions & {
+  readonly prescan?: Prescan;
+  /** The measured cost of the scans that remain for applying the write (writes/prescan-write.ts). */
+  readonly scanCost?: number;
   /** See `Proposal.authRevision`. */
   readonly authRevision?: number;
   /** See `Proposal.user`. It is omitted from the entry unless all members support it. */

@@ -20,6 +20,7 @@ import { readTxn } from './execute/execute-txn.ts';
 import { RESULT_LIMITS } from './execute/idempotency.ts';
 import type { StoredResult } from './execute/idempotent-results.ts';
 import { isPlan, loadedBytes, type Plan, rangesOf } from './execute/planned-result.ts';
+import { mayScanLong, namesRange } from './execute/prescan.ts';
 import {
   NO_CLIENTS,
   plannedResponse,
@@ -62,6 +63,7 @@ import { StoredBlocks } from './rows/stored-blocks.ts';
 import type { CacheLimits } from './rows/version-cache.ts';
 import { WriteBuffer } from './rows/write-buffer.ts';
 import type {
+  Command,
   CommittedEntry,
   Failed,
   LaggingWatch,
@@ -311,16 +313,7 @@ export class Store {
       const applicable = await this.#avoidRangeTombstones(offered);
       const { blocks } = this.#storedBlocks;
       blocks.joinIfMany();
-      const prewrite = (rows: readonly EngineOperation[]): Promise<void> => this.#writeBuffer.prewrite(rows);
-      const stored = {
-        reader: this.#writeBuffer.reader,
-        blocks,
-        tombstonedAt: this.#tombstones.inSnapshot(),
-        recentDeletes: this.#recentDeletes,
-        largestItem: this.#memory.absent.largestItem,
-        prewrite,
-      };
-      const draft = new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.#maxHeldEvents);
+      const draft = this.#newDraft();
       const entries = await prefetch(draft, applicable, {
         version: (keyText, key) => this.#known(keyText, key),
         answer: (rowKeyText) =>
@@ -401,22 +394,49 @@ export class Store {
     const recent = cachedTxn(this.#recent, txn, MAX_UNPACED_BYTES);
     if (recent !== null && tryHoldResult(request, responseBytes(recent))) return Promise.resolve(recent);
     const read = async (wrap: WrapReader): Promise<TxnResult | Failed> =>
-      cachedTxn(this.#recent, txn, MAX_CACHED_BYTES) ?? this.#txnInSnapshot(txn, encode, wrap);
+      cachedTxn(this.#recent, txn, MAX_CACHED_BYTES) ??
+      this.#memory.filling((memory) =>
+        this.#draftInSnapshot(txn, wrap, (draft) => readTxn(draft, txn, { ...memory, encode })),
+      );
     return pacedRead(request, read, responseBytes);
   }
 
-  #txnInSnapshot(txn: Txn, encode: Recipient['encode'], wrap: WrapReader): Promise<TxnResult | Failed> {
-    return this.#memory.filling((memory) =>
-      this.#snapshotReads.read(
-        0,
-        async (_source, applied, stored) => {
-          const draft = new Draft(stored, { ...this.#meta, applied }, this.#leases, RESULT_LIMITS, 0);
-          await prefetchCommand(draft, txn);
-          return readTxn(draft, txn, { ...memory, encode });
-        },
-        wrap,
-      ),
+  #draftInSnapshot<T>(txn: Txn, wrap: WrapReader, read: (draft: Draft) => Promise<T>): Promise<T> {
+    return this.#snapshotReads.read(
+      0,
+      async (_source, applied, stored) => {
+        const draft = new Draft(stored, { ...this.#meta, applied }, this.#leases, RESULT_LIMITS, 0);
+        await prefetchCommand(draft, txn);
+        return read(draft);
+      },
+      wrap,
     );
+  }
+
+  /** Whether applying the command may need a long scan (execute/prescan.ts). */
+  mayScanLong(command: Command, isResultStored: boolean): boolean {
+    return namesRange(command) && mayScanLong(this.#newDraft(), command, isResultStored);
+  }
+
+  /** Runs a paced read on a snapshot, with a read-only draft that has loaded the transaction's keys. */
+  dryRun<T>(txn: Txn, { request }: Recipient, read: (draft: Draft) => Promise<T>): Promise<T> {
+    return pacedRead(
+      request,
+      (wrap) => this.#draftInSnapshot(txn, wrap, read),
+      () => 0,
+    );
+  }
+
+  #newDraft(): Draft {
+    const stored = {
+      reader: this.#writeBuffer.reader,
+      blocks: this.#storedBlocks.blocks,
+      tombstonedAt: this.#tombstones.inSnapshot(),
+      recentDeletes: this.#recentDeletes,
+      largestItem: this.#memory.absent.largestItem,
+      prewrite: (rows: readonly EngineOperation[]) => this.#writeBuffer.prewrite(rows),
+    };
+    return new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.#maxHeldEvents);
   }
 
   async #responseTo({ command }: Proposal, result: Plan | StoredResult, draft: Draft): Promise<UnreadResponse> {

@@ -268,7 +268,18 @@ export type Proposal = {
    * the cluster format is below `AUTHORS_FORMAT`.
    */
   readonly user?: string;
+  /** Requires `PRESCAN_FORMAT`. */
+  readonly prescan?: Prescan;
   readonly command: Command;
+};
+
+/** The outcome of the scans that the receiving member did for a write (execute/prescan.ts). */
+export type Prescan = {
+  readonly revision: number;
+  /** For each range comparison that was scanned, the first key that failed it at `revision`, or null if none did. */
+  readonly firstFailures: ReadonlyMap<number, Buffer | null>;
+  /** Unless this is `Unmeasured`, applying the entry neither measures nor stores the ranges of its result. */
+  readonly result: 'Unmeasured' | 'Fits' | 'TooLarge';
 };
 
 /** The author and time of a change. */

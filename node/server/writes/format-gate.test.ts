@@ -64,9 +64,19 @@ for (let format = OLDEST_FORMAT; format <= NEWEST_FORMAT; format += 1) {
     await Promise.all(refusals);
     const known = commands.filter((command) => firstFormatOf(command) <= format);
     assert.deepEqual(new Set(proposed.map(({ command }) => command)), new Set(known));
-    assert.equal(refusals.length === 0, format === NEWEST_FORMAT);
+    assert.equal(refusals.length === 0, format >= 6);
   });
 }
+
+test('an entry carries a prescan only if all members support that', () => {
+  const prescan = { revision: 1, firstFailures: new Map(), result: 'Fits' } as const;
+  for (const format of [6, 7]) {
+    const { path, proposed } = leaderIn(format);
+    void path.submit(commands[0]!, { ...OPTIONS, prescan });
+    path.handOver();
+    assert.deepEqual(proposed[0]!.prescan, format === 7 ? prescan : undefined);
+  }
+});
 
 test('an entry records its user only if all members support authors', () => {
   for (const [format, user] of [

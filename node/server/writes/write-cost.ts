@@ -21,7 +21,7 @@ export function submitInTurn(
   options: WriteOptions,
 ): Promise<Result> {
   const { request } = options;
-  const cost = payloadBytes(command) + operationsCost(command);
+  const cost = payloadBytes(command) + operationsCost(command) + (options.scanCost ?? 0);
   if (request === undefined || (cost <= UNQUEUED.cost && request.client.requestCount <= UNQUEUED.requests)) {
     return writes.submit(command, options);
   }

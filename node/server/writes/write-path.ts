@@ -6,7 +6,7 @@ import type { MemberId, RaftCore, Refusal } from '../../raft/types.ts';
 import { decodeProposal, encodeProposal, stampTime } from '../../store/codec/codec.ts';
 import { growsStore } from '../../store/commands.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
-import { AUTHORS_FORMAT } from '../../store/formats.ts';
+import { AUTHORS_FORMAT, PRESCAN_FORMAT } from '../../store/formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
 import type { Clock } from '../clock.ts';
@@ -264,10 +264,11 @@ export class WritePath {
     const idempotency = options.idempotency ?? null;
     const auth = options.authRevision === undefined ? null : { authRevision: options.authRevision };
     const user = options.user === undefined || format < AUTHORS_FORMAT ? null : { user: options.user };
+    const prescan = options.prescan === undefined || format < PRESCAN_FORMAT ? null : { prescan: options.prescan };
     const nowMs = this.#with.clock.nowMs();
     return {
       sequence,
-      data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, ...auth, ...user, command }),
+      data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, ...auth, ...user, ...prescan, command }),
       deadlineMs: nowMs + (options.maxWaitMs ?? options.timeoutMs),
       timeoutMs: options.timeoutMs,
       sinceMs: nowMs,

@@ -1,7 +1,7 @@
 /**
  * Encodes log entries. Byte 0 is the version. A member stops when it reads an unknown version (`UnknownEntry`).
  *
- *   0 version · 1 flags · 2 leader time (6 bytes) · 8 origin (6) · 14 sequence (6) · 20 [idempotency] [auth revision] [user] command
+ *   0 version · 1 flags · 2 leader time (6 bytes) · 8 origin (6) · 14 sequence (6) · 20 [idempotency] [auth revision] [user] [prescan] command
  */
 
 import { payloadBytes } from '../commands.ts';
@@ -10,6 +10,7 @@ import type { Command, Proposal } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter, Slab } from './byte-writer.ts';
 import { readCommand, writeCommand } from './command-codec.ts';
+import { readPrescan, writePrescan } from './prescan-codec.ts';
 
 const VERSION = 1;
 const TIME_OFFSET = 2;
@@ -20,20 +21,22 @@ const HAS_IDEMPOTENCY = 1;
 const HAS_AUTH_REVISION = 2;
 /** Requires `AUTHORS_FORMAT`. Members of earlier releases exit when they read an entry with this flag. */
 const HAS_USER = 4;
-const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER;
+const HAS_PRESCAN = 8;
+const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER | HAS_PRESCAN;
 const FINGERPRINT_BYTES = 32;
 
 /** Encoded proposals get their own slab, because they stay in memory for as long as the log holds them. */
 const proposals = new Slab();
 
 export function encodeProposal(proposal: Proposal): Buffer {
-  const { idempotency, authRevision, user, command } = proposal;
+  const { idempotency, authRevision, user, prescan, command } = proposal;
   const writer = new ByteWriter(160 + expectedBytes(command), proposals);
   writer.u8(VERSION);
   writer.u8(
     (idempotency === null ? 0 : HAS_IDEMPOTENCY) |
       (authRevision === undefined ? 0 : HAS_AUTH_REVISION) |
-      (user === undefined ? 0 : HAS_USER),
+      (user === undefined ? 0 : HAS_USER) |
+      (prescan === undefined ? 0 : HAS_PRESCAN),
   );
   writer.u48(proposal.timeMs);
   writer.u48(proposal.origin);
@@ -44,6 +47,7 @@ export function encodeProposal(proposal: Proposal): Buffer {
   }
   if (authRevision !== undefined) writer.varint(authRevision);
   if (user !== undefined) writer.text(user);
+  if (prescan !== undefined) writePrescan(writer, prescan);
   writeCommand(writer, command);
   return writer.finish();
 }
@@ -67,9 +71,10 @@ export function decodeProposal(data: Uint8Array): Proposal {
     (flags & HAS_IDEMPOTENCY) !== 0 ? { key: reader.text(), fingerprint: reader.raw(FINGERPRINT_BYTES) } : null;
   const authRevision = (flags & HAS_AUTH_REVISION) !== 0 ? { authRevision: reader.varint() } : null;
   const user = (flags & HAS_USER) !== 0 ? { user: reader.text() } : null;
+  const prescan = (flags & HAS_PRESCAN) !== 0 ? { prescan: readPrescan(reader) } : null;
   const command = readCommand(reader);
   reader.end();
-  return { origin, sequence, timeMs, idempotency, ...authRevision, ...user, command };
+  return { origin, sequence, timeMs, idempotency, ...authRevision, ...user, ...prescan, command };
 }
 
 /** Reads only the origin, so it also works for commands of newer releases. Null if the data holds no proposal. */

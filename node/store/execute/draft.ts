@@ -41,7 +41,7 @@ import {
   type Version,
 } from '../rows/row-values.ts';
 import type { NewestVersion } from '../rows/write-buffer.ts';
-import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit, Range } from '../types.ts';
+import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit, Prescan, Range } from '../types.ts';
 import type { ResultLimits } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
@@ -121,6 +121,8 @@ export class Draft {
   noted: RecordedTime | null;
   /** The author of the current command's changes, or null if unknown. */
   authorship: Authorship | null = null;
+  /** The prescan of the current command, if it has one. */
+  prescan: Prescan | null = null;
   limits: readonly PrefixLimit[];
   /** The ranges deleted in the last revision of the batch. `events` does not include their keys. */
   readonly tombstoned: TombstonedRange[] = [];

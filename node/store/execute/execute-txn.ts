@@ -5,23 +5,19 @@
  */
 
 import { invariant } from '../errors.ts';
-import { pagesOf } from '../reads/encoded-pages.ts';
 import { pointResult, type ReadMemory, readRange } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
-import { loadValues } from '../rows/row-source.ts';
-import type { Version } from '../rows/row-values.ts';
 import { yieldTurn } from '../rows/yield-turn.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
-import { holdsForAnyKey, satisfies } from './compare.ts';
+import { satisfies } from './compare.ts';
 import type { Draft } from './draft.ts';
 import { needsValue, refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedTxn } from './planned-result.ts';
+import { failureAmong, RangeComparisons } from './range-comparisons.ts';
 
 /** A transaction whose branches have been chosen. */
-type Path = { readonly succeeded: boolean; readonly steps: readonly Step[] };
+export type Path = { readonly succeeded: boolean; readonly steps: readonly Step[] };
 type Step = Exclude<TxnOperation, Txn> | { readonly kind: 'Path'; readonly path: Path };
-
-const PAGE_ROWS = 1000;
 
 export async function executeTxn(draft: Draft, txn: Txn): Promise<TxnResult | PlannedTxn | Failed> {
   const path = await decide(draft, txn);
@@ -77,10 +73,14 @@ async function readKey(draft: Draft, range: Range): Promise<RangeResult> {
   return pointResult(range, draft.version(range.key), draft.readRevision);
 }
 
-async function decide(draft: Draft, txn: Txn): Promise<Path> {
+export async function decide(
+  draft: Draft,
+  txn: Txn,
+  ranges: RangeComparisons = new RangeComparisons(draft, txn),
+): Promise<Path> {
   let succeeded = true;
   for (const compare of txn.compares) {
-    const holds = compare.rangeEnd === null ? keySatisfies(draft, compare) : allSatisfy(draft, compare);
+    const holds = compare.rangeEnd === null ? keySatisfies(draft, compare) : ranges.holds(compare);
     if (!(holds instanceof Promise ? await holds : holds)) {
       succeeded = false;
       break;
@@ -88,7 +88,7 @@ async function decide(draft: Draft, txn: Txn): Promise<Path> {
   }
   const steps: Step[] = [];
   for (const operation of succeeded ? txn.success : txn.failure) {
-    steps.push(operation.kind === 'Txn' ? { kind: 'Path', path: await decide(draft, operation) } : operation);
+    steps.push(operation.kind === 'Txn' ? { kind: 'Path', path: await decide(draft, operation, ranges) } : operation);
   }
   return { succeeded, steps };
 }
@@ -96,33 +96,10 @@ async function decide(draft: Draft, txn: Txn): Promise<Path> {
 function keySatisfies(draft: Draft, compare: Compare): boolean | Promise<boolean> {
   const version = draft.version(compare.key);
   const lacksValue = compare.target === 'Value' && version?.value === null;
-  return lacksValue ? pageSatisfies(draft, compare, [version]) : satisfies(compare, version);
+  return lacksValue ? failureAmong(draft, compare, [version]).then((key) => key === null) : satisfies(compare, version);
 }
 
-async function allSatisfy(draft: Draft, compare: Compare): Promise<boolean> {
-  const isFirstKeyEnough = holdsForAnyKey(compare, draft.revision);
-  const pageRows = isFirstKeyEnough ? 1 : PAGE_ROWS;
-  let isEmpty = true;
-  for await (const page of draft.source(0, compare).pages(compare, { descending: false, pageRows })) {
-    if (page.length === 0) continue;
-    isEmpty = false;
-    if (!(await pageSatisfies(draft, compare, page))) return false;
-    if (isFirstKeyEnough) break;
-  }
-  return isEmpty ? satisfies(compare, null) : true;
-}
-
-/** Keeps no value in memory, because nothing limits the total size of the compared values. */
-async function pageSatisfies(draft: Draft, compare: Compare, page: readonly Version[]): Promise<boolean> {
-  if (compare.target !== 'Value') return page.every((version) => satisfies(compare, version));
-  for (const slice of pagesOf(page, ({ valueBytes }) => valueBytes)) {
-    const values = await loadValues(draft.reader, slice);
-    if (!slice.every((version, n) => satisfies(compare, { ...version, value: values[n]! }))) return false;
-  }
-  return true;
-}
-
-async function refuse(draft: Draft, path: Path, answer: ResultBudget): Promise<Failed | null> {
+export async function refuse(draft: Draft, path: Path, answer: ResultBudget): Promise<Failed | null> {
   for (const step of path.steps) {
     if (draft.countOperation()) await yieldTurn(draft.reader);
     let refusal: Failed | null = null;

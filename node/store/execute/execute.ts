@@ -56,6 +56,7 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Executed | nu
   );
   draft.advanceTime(proposal.timeMs);
   draft.authorship = authorshipOf(proposal, draft);
+  draft.prescan = proposal.prescan ?? null;
   const { idempotency, command } = proposal;
   const refusal = refuseByAuth(draft.auth, proposal);
   if (refusal !== null) return refusal;
@@ -82,6 +83,10 @@ function store(
 ): Executed | Promise<Executed> {
   if (!isPlan(result)) {
     draft.answers.add(idempotency, result);
+    return result;
+  }
+  if (draft.prescan?.result === 'Fits') {
+    draft.answers.addEncoded(idempotency, { chunks: null, sizeBytes: 0 });
     return result;
   }
   return encodePlan(draft, result).then((encoded) => {

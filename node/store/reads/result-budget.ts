@@ -72,6 +72,9 @@ export class ResultBudget {
   }
 
   async #takeRange(range: Range): Promise<void> {
+    const prescanned = this.#draft.prescan?.result ?? 'Unmeasured';
+    if (prescanned === 'TooLarge') this.#left = -1;
+    if (prescanned !== 'Unmeasured') return;
     const mostBytes = this.#draft.mostBytes(range);
     if (mostBytes > this.#left) return this.#measure(range);
     this.#unmeasured.push({ range, mostBytes });

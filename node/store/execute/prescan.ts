@@ -1,0 +1,77 @@
+/**
+ * Some writes must scan a range before their effect is known. Doing that while the entry is applied would stall every
+ * other write on every member. The member that receives the write therefore scans a snapshot first, and the entry carries
+ * the outcome.
+ */
+import { rangeOf } from '../reads/range-of.ts';
+import { MAX_WRITE_RESULT_BYTES, ResultBudget } from '../reads/result-budget.ts';
+import type { Command, Prescan, Range, Txn } from '../types.ts';
+import { holdsForAnyKey } from './compare.ts';
+import type { Draft } from './draft.ts';
+import { decide, type Path, refuse } from './execute-txn.ts';
+import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
+
+/** Scanning a row takes about as long as loading this many bytes of values. */
+const ROW_BYTES = 1 << 10;
+const MAX_SHORT_SCAN_BYTES = 2 << 20;
+
+export function namesRange(command: Command): boolean {
+  if (command.kind !== 'Txn') return 'rangeEnd' in command && command.rangeEnd !== null;
+  const { compares, success, failure } = command;
+  return compares.some(({ rangeEnd }) => rangeEnd !== null) || success.some(namesRange) || failure.some(namesRange);
+}
+
+/**
+ * Whether applying the command may need a long scan. Reads nothing.
+ * @param isResultStored whether the write has an idempotency key, so that every member reads its result
+ */
+export function mayScanLong(draft: Draft, command: Command, isResultStored: boolean): boolean {
+  const scanBytes = (range: Range, loadsValues: boolean): number =>
+    range.revision === 0
+      ? draft.mostKeys(range) * ROW_BYTES + (loadsValues ? draft.mostBytes(range) : 0)
+      : Number.POSITIVE_INFINITY;
+  const compares = rangeComparesOf(command).filter((compare) => !holdsForAnyKey(compare, draft.revision));
+  let bytes = sum(compares.map((compare) => scanBytes(rangeOf(compare), compare.target === 'Value')));
+  const reads = rangeReadsOf(command);
+  if (isResultStored || sum(reads.map((range) => draft.mostBytes(range))) > MAX_WRITE_RESULT_BYTES / 2) {
+    bytes += sum(reads.map((range) => scanBytes(range, isResultStored)));
+  }
+  return bytes > MAX_SHORT_SCAN_BYTES;
+}
+
+/** Evaluates the comparisons that the transaction reaches. Continues from `draft.prescan`, if there is one. */
+export async function prescanComparisons(
+  draft: Draft,
+  txn: Txn,
+): Promise<Omit<Prescan, 'result'> & { readonly path: Path }> {
+  const comparisons = new RangeComparisons(draft, txn);
+  const path = await decide(draft, txn, comparisons);
+  return { revision: draft.revision, firstFailures: new Map(comparisons.firstFailures), path };
+}
+
+/** Does the reads that applying these operations needs for their result, and returns the size of that result. */
+export async function prescanResult(draft: Draft, path: Path, isResultStored: boolean): Promise<number> {
+  const budget = new ResultBudget(draft);
+  if ((await refuse(draft, path, budget)) === null && isResultStored) await countPastRanges(draft, path);
+  return MAX_WRITE_RESULT_BYTES - budget.left;
+}
+
+/** A stored result has the count of each range, and counting at a past revision is a scan. */
+async function countPastRanges(draft: Draft, { steps }: Path): Promise<void> {
+  for (const step of steps) {
+    if (step.kind === 'Path') await countPastRanges(draft, step.path);
+    else if (step.kind === 'Range' && step.revision !== 0) await draft.source(step.revision, step).count(step);
+  }
+}
+
+function rangeReadsOf(command: Command): Range[] {
+  if (command.kind === 'Txn') return [...command.success, ...command.failure].flatMap(rangeReadsOf);
+  if (command.kind === 'Range' && command.rangeEnd !== null) return [command];
+  return command.kind === 'DeleteRange' && command.returnPrevious && command.rangeEnd !== null
+    ? [rangeOf(command)]
+    : [];
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}
