@@ -7,11 +7,12 @@
 import { invariant } from '../errors.ts';
 import { pointResult, type ReadMemory, readRange } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
+import { ResultItems } from '../reads/result-items.ts';
 import { yieldTurn } from '../rows/yield-turn.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { satisfies } from './compare.ts';
 import type { Draft } from './draft.ts';
-import { needsValue, refusePut, refuseRange, runOperation } from './execute-key.ts';
+import { refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedTxn } from './planned-result.ts';
 import { failureAmong, RangeComparisons } from './range-comparisons.ts';
 
@@ -59,18 +60,21 @@ async function readStep(
 ): Promise<RangeResult | Failed> {
   const refusal = refuseRange(draft, range);
   if (refusal !== null) return refusal;
-  if (range.rangeEnd === null && range.revision === 0) return (await answer.refuse(range)) ?? readKey(draft, range);
+  if (range.rangeEnd === null && range.revision === 0)
+    return (await answer.refuse(range)) ?? readKey(draft, range, memory);
   const isNewest = range.revision === 0 || range.revision === draft.revision;
   const source = draft.source(isNewest ? 0 : range.revision, range);
   const result = await readRange(source, { ...range, maxBytes: answer.left + 1 }, draft.revision, memory);
   return answer.refuseResult(result) ?? result;
 }
 
-async function readKey(draft: Draft, range: Range): Promise<RangeResult> {
-  const bytesBefore = draft.heldBytes;
-  if (needsValue(range)) await draft.loadValues([range.key]);
-  draft.reader.retain?.(draft.heldBytes - bytesBefore);
-  return pointResult(range, draft.version(range.key), draft.readRevision);
+async function readKey(draft: Draft, range: Range, { encode }: ReadMemory): Promise<RangeResult> {
+  const version = draft.version(range.key);
+  const result = pointResult(range, version, draft.readRevision);
+  if (version === null || result.items.length === 0) return result;
+  const items = new ResultItems(draft.reader, range.keysOnly, encode);
+  await items.add([version]);
+  return { ...result, ...items.fields };
 }
 
 export async function decide(
