@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import { AbsentRows } from './absent-rows.ts';
 import { BloomFilter } from './bloom-filter.ts';
+import { currentKey } from './row-keys.ts';
 
 /** Counts the engine's point reads. */
 function countTrips(tested: StoreUnderTest): () => number {
@@ -91,4 +92,20 @@ test('a Bloom filter has no false negatives and at most 1% false positives', () 
   }
   assert.ok(wrong < texts / 100, `${wrong} of ${texts} wrong`);
   assert.ok(Math.abs(filter.count - texts) < texts / 100);
+});
+
+test('a scan during the removal of keys gives no size bound for the revision that still had them', async () => {
+  const tested = await StoreUnderTest.found();
+  await tested.applyAll([put('a', 'x'), put('b', 'x'.repeat(1000))]);
+  const { store, engine } = tested;
+  const none = { keys: 0, sizeBytes: 0 };
+  const counts = { revision: store.revision, keyCount: 2, answers: [none, none] } as const;
+  const absent = new AbsentRows(engine, { write: async () => void (await store.writeBack()) }, counts);
+  await absent.fillStep(counts, 1);
+  await tested.apply(del('b'));
+  // As `removeDeletedKeys` does, remove the row before its batch is written.
+  await engine.write([{ kind: 'Delete', key: currentKey(Buffer.from('b')) }]);
+  while (await absent.fillStep(counts, 1));
+  assert.equal(absent.largestItem.bytesAt(counts.revision, false), Number.POSITIVE_INFINITY);
+  assert.equal(absent.largestItem.bytesAt(store.revision, false), 2);
 });

@@ -97,8 +97,11 @@ export class AbsentRows {
   /** @param rows rows of current versions, which are scanned first */
   async #measure(rows: readonly Row[], isLast: boolean): Promise<void> {
     for (const { key, value } of rows) this.largestItem.add(decodeCurrent(keyOfCurrent(key), value));
+    if (!isLast) return;
+    // A large delete removes rows before the engine reaches its revision (prewritten-rows.ts).
+    await this.#writeBuffer.write();
     // The scan has missed the versions that were replaced while it ran, so earlier revisions are not covered.
-    if (isLast) this.largestItem.completeAt(decodeApplied((await this.#engine.get(appliedRowKey))!).revision);
+    this.largestItem.completeAt(decodeApplied((await this.#engine.get(appliedRowKey))!).revision);
   }
 }
 
