@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LimitError, overloaded } from '../../admission/limit-error.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
@@ -243,4 +244,15 @@ test('a write whose result cannot be read is not reported as safe to repeat, and
   proposals.respond(proposal, response);
   await Promise.resolve();
   assert.deepEqual([outcome.error?.code, response.discard.mock.callCount()], ['outcome_unknown', 1]);
+});
+
+test('a result that a limit keeps from being read fails with that limit, and not as a retryable write', async () => {
+  const { proposals, add } = setUp();
+  const { pending, outcome } = add();
+  const refused = Promise.reject(overloaded('too many large reads are queued'));
+  proposals.respond(proposalOf(ORIGIN, pending.sequence), { read: () => refused, discard() {} });
+  await assert.rejects(refused);
+  assert.ok(outcome.error instanceof LimitError);
+  assert.equal(outcome.error.code, 'outcome_unknown');
+  assert.match(outcome.error.message, /was applied.*too many large reads/);
 });

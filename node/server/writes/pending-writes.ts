@@ -9,6 +9,7 @@
  * while other writes make progress.
  */
 
+import { LimitError } from '../../admission/limit-error.ts';
 import type { UnreadResponse, WaitingClients } from '../../store/execute/responses.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
@@ -189,13 +190,11 @@ export class PendingWrites implements WaitingClients {
     this.#forget(pending);
     pending.recipient?.onResultDeferred?.();
     // Any other error would tell the client that it can safely repeat the write.
-    response
-      .read(pending.recipient ?? {})
-      .then(pending.resolve, ({ message }: Error) =>
-        pending.reject(
-          new RequestError('outcome_unknown', `the write was applied, but reading its result failed: ${message}`),
-        ),
-      );
+    response.read(pending.recipient ?? {}).then(pending.resolve, (error: Error) => {
+      const Failure = error instanceof LimitError ? LimitError : RequestError;
+      const message = `the write was applied, but reading its result failed: ${error.message}`;
+      pending.reject(new Failure('outcome_unknown', message));
+    });
   }
 
   answer(proposal: Proposal, result: Result): void {

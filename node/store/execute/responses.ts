@@ -3,6 +3,7 @@
  * client is waiting does this work.
  */
 
+import { LimitError } from '../../admission/limit-error.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { readHead, readKeyValue } from '../codec/result-codec.ts';
 import type { EngineReader, EngineSnapshot } from '../engine.ts';
@@ -38,7 +39,7 @@ export function plannedResponse(plan: Plan, changes: BatchChanges, snapshot: Eng
       try {
         // Values that are already loaded cannot wait for memory, because more of them would pile up.
         if (!tryHoldResult(request, loadedBytes(plan)))
-          throw new Error('the memory budget for clients is spent (--memory-limit)');
+          throw new LimitError('overloaded', 'the memory budget for clients is spent (--memory-limit)');
         return await pacedRead(
           request,
           (wrap) => complete(plan, changes, { reader: wrap(snapshot), encode }),
