@@ -81,8 +81,8 @@ function scalarToJson({ type, resolvedType, name }: protobuf.Field, reader: prot
       return `"${(reader.bytes() as Buffer).toString('base64')}"`;
     case 'int64':
     case 'uint64': {
-      const integer = reader[type]();
-      return `"${integer.high === 0 ? integer.low >>> 0 : integer}"`;
+      const { high, low } = reader[type]();
+      return `"${high === 0 ? low >>> 0 : (BigInt(type === 'int64' ? high | 0 : high >>> 0) << 32n) + BigInt(low >>> 0)}"`;
     }
     case 'bool':
     case 'string':
