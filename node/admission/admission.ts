@@ -7,6 +7,7 @@ import { ClientRequest } from './client-request.ts';
 import { Clients } from './clients.ts';
 import { FairQueue } from './fair-queue.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import { RunningRequests } from './running-requests.ts';
 import { WatchResources } from './watch-account.ts';
 
 /** Enough to keep the storage engine's threads busy. */
@@ -32,7 +33,7 @@ export class Admission {
   readonly quorumHashes: FairQueue;
   readonly logins: FairQueue;
   readonly writes: FairQueue;
-  readonly #requests = new Set<ClientRequest>();
+  readonly requests: RunningRequests = new RunningRequests();
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
   constructor(limits: AdmissionLimits, clock: Clock) {
@@ -48,16 +49,11 @@ export class Admission {
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }
 
-  /** The running requests, oldest first. */
-  get requests(): ReadonlySet<ClientRequest> {
-    return this.#requests;
-  }
-
   /** Registers a request. The caller must end it. */
   begin(client: Client, method: string): ClientRequest {
     const request = new ClientRequest(this, client, method, this.clock.nowMs());
     client.lastActiveMs = request.startedMs;
-    this.#requests.add(request);
+    this.requests.add(request);
     return request;
   }
 
@@ -67,7 +63,7 @@ export class Admission {
 
   /** Called by `ClientRequest.end`. */
   ended(request: ClientRequest): void {
-    this.#requests.delete(request);
+    this.requests.delete(request);
     for (const listener of this.#listeners) listener(request);
   }
 }

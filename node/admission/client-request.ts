@@ -30,6 +30,8 @@ export class ClientRequest implements Pacer {
   readonly startedMs: number;
   /** The total time that the request may wait in queues. */
   maxQueuedMs: number = Number.POSITIVE_INFINITY;
+  /** Set when the request ends. */
+  durationMs = 0;
   /** Whether the request is a stream, whose duration says nothing about its cost. */
   isStream = false;
   user: string | null = null;
@@ -41,6 +43,9 @@ export class ClientRequest implements Pacer {
   queuedMs = 0;
   /** The gRPC code name or the HTTP status. Null until the request ends. */
   outcome: string | number | null = null;
+  /** The links of `RunningRequests`. */
+  older: ClientRequest | null = null;
+  newer: ClientRequest | null = null;
   readonly #owner: RequestOwner;
   #memory: Reservation | null = null;
   #turn: FairQueue | null = null;
@@ -117,6 +122,7 @@ export class ClientRequest implements Pacer {
   end(outcome: string | number): void {
     if (this.outcome !== null) return;
     this.outcome = outcome;
+    this.durationMs = this.#owner.clock.nowMs() - this.startedMs;
     if (this.#waits !== null) for (const fail of this.#waits) fail(canceled());
     this.endTurn();
     this.#memory?.close();

@@ -19,11 +19,10 @@ export function logSlowRequests(admission: Admission, thresholdMs: number, log: 
   // One expensive request can delay thousands of cheap ones, which must not use up its allowance.
   const [cheap, expensive] = [open(), open()];
   admission.onRequestEnd((request) => {
-    const nowMs = clock.nowMs();
-    if (nowMs - request.startedMs < thresholdMs || isOpenEnded(request)) return;
+    if (request.durationMs < thresholdMs || isOpenEnded(request)) return;
     const lines = costOf(request) < EXPENSIVE_COST ? cheap : expensive;
     lines.log(`${request.client.host.address} ${request.method}`, () => ({
-      ...describeRequest(request, nowMs),
+      ...describeRequest(request, clock.nowMs()),
       outcome: String(request.outcome),
     }));
   });

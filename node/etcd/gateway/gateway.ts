@@ -151,7 +151,7 @@ export class Gateway {
     } finally {
       this.#open.delete(response);
       call.request.end(codeName(code));
-      observe(route.method, code, (performance.now() - call.startedMs) / 1000);
+      observe(route.method, code, call.request.durationMs / 1000);
     }
   }
 

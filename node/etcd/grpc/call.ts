@@ -25,9 +25,7 @@ export class Call {
   readonly path: string;
   /** The client's timeout, capped at the server's request timeout. */
   readonly timeoutMs: number;
-  /** When the call started. Like the deadline, this is on the `performance.now()` clock. */
-  readonly startedMs: number = performance.now();
-  /** The client's deadline, or null if it set none. */
+  /** The client's deadline on the `performance.now()` clock, or null if it set none. */
   readonly deadlineMs: number | null;
   /** Maximum response message size, for methods that combine results into one message. */
   maxReplyBytes: number = 64 << 20;
@@ -52,7 +50,7 @@ export class Call {
     this.path = request.method;
     if (callerTimeoutMs !== null) request.maxQueuedMs = callerTimeoutMs;
     this.timeoutMs = callerTimeoutMs === null ? limitMs : Math.min(callerTimeoutMs, limitMs);
-    this.deadlineMs = callerTimeoutMs === null ? null : this.startedMs + callerTimeoutMs;
+    this.deadlineMs = callerTimeoutMs === null ? null : performance.now() + callerTimeoutMs;
     this.#headers = headers;
     this.#stream = stream;
   }

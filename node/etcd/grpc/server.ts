@@ -232,7 +232,7 @@ export class GrpcServer implements Http2Service {
   /** Call before sending the response, which takes over the request's memory. */
   #end(call: Call, code: Code): void {
     call.request.end(codeName(code));
-    this.#options.observe?.(call.path, code, (performance.now() - call.startedMs) / 1000);
+    this.#options.observe?.(call.path, code, call.request.durationMs / 1000);
   }
 }
 

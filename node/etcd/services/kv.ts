@@ -96,7 +96,7 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
 }
 
 function encodingOptions(call: Call): WriteOptions {
-  return { ...whileCallLasts(call), encode: encodeItems };
+  return Object.assign(whileCallLasts(call), { encode: encodeItems });
 }
 
 function readOptions({ timeoutMs, request }: Call, consistency: ReadOptions['consistency']): ReadOptions {
