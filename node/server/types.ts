@@ -17,6 +17,7 @@ import type { StateHash } from '../store/store.ts';
 import type {
   Command,
   Failed,
+  Keys,
   LaggingWatch,
   Lease,
   LeaseId,
@@ -73,6 +74,8 @@ export type ReadOptions = RequestOptions & {
   readonly consistency: 'linearizable' | 'serializable';
   /** Lets the store return `encoded` pages instead of items. Required if a client controls the number of items. */
   readonly encode?: EncodeItems;
+  /** For `leaseKeys`: whether the caller can do without the keys, given a range that contains them all. */
+  readonly maySkip?: (span: Keys) => boolean;
 };
 
 /** A member's watch fails with `RequestError` instead of `StoreError`. */

@@ -66,6 +66,7 @@ import type {
   Command,
   CommittedEntry,
   Failed,
+  Keys,
   LaggingWatch,
   Lease,
   LeaseId,
@@ -549,11 +550,19 @@ export class Store {
   async leaseKeyPages<Page extends Sized>(
     id: LeaseId | null,
     encode: EncodeKeys<Page>,
-    { request }: Recipient = {},
+    { request, maySkip }: Recipient & { readonly maySkip?: (span: Keys) => boolean } = {},
   ): Promise<Page[]> {
     const few = id === null ? null : await this.#memory.leaseKeys.of(id);
     if (few !== null) return [encode(few)];
     const rows = id === null ? attachmentTable() : attachmentRange(id);
+    if (id !== null && maySkip !== undefined) {
+      const span = await pacedRead(
+        request,
+        (wrap) => this.#snapshotReads.spanOfAttachedKeys(rows, wrap),
+        () => 0,
+      );
+      if (span === null || maySkip(span)) return [];
+    }
     return pacedRead(request, (wrap) => this.#snapshotReads.attachedKeys(rows, encode, wrap), totalBytes);
   }
 

@@ -376,7 +376,12 @@ export class AuthorizedMember implements Member {
       this.#checkAttached(keys, 'Write', lease);
       return [];
     };
-    await this.#inner.leaseKeys(lease, check, { ...options, consistency: 'linearizable' });
+    // One permission usually covers all keys of a lease. Its keep-alives then need not wait for a large read.
+    const maySkip = (span: Keys): boolean => {
+      const state = this.#inner.auth();
+      return !state.isEnabled || permits(state, this.#nameIn(state, true), { ...span, right: 'Write' });
+    };
+    await this.#inner.leaseKeys(lease, check, { ...options, maySkip, consistency: 'linearizable' });
   }
 
   get #awaitsAuth(): boolean {

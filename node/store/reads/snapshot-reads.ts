@@ -5,6 +5,7 @@
 
 import type { Engine, KeyRange } from '../engine.ts';
 import type { Stored } from '../execute/draft.ts';
+import { keyAfter } from '../key-range.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
 import type { RangeTombstones } from '../rows/range-tombstones.ts';
@@ -14,6 +15,7 @@ import { keyOfAttachment } from '../rows/row-keys.ts';
 import { CurrentSource, type RowSource } from '../rows/row-source.ts';
 import type { StoredBlocks } from '../rows/stored-blocks.ts';
 import type { WriteBuffer } from '../rows/write-buffer.ts';
+import type { Keys } from '../types.ts';
 import type { EncodeKeys, Sized } from './encoded-pages.ts';
 import type { WrapReader } from './paced-read.ts';
 import { assertReadable } from './range-read.ts';
@@ -89,6 +91,21 @@ export class SnapshotReads {
           pages.push(page);
         }
         return pages;
+      },
+      wrap,
+    );
+  }
+
+  /** The range from the first to the last key of one lease, or null if it has none. */
+  spanOfAttachedKeys(rows: KeyRange, wrap: WrapReader): Promise<Keys | null> {
+    return this.read(
+      0,
+      async ({ reader }) => {
+        const [first] = await reader.scan(rows, { limit: 1, keysOnly: true });
+        const [last] = await reader.scan(rows, { limit: 1, keysOnly: true, reverse: true });
+        return first && last
+          ? { key: keyOfAttachment(first.key), rangeEnd: keyAfter(keyOfAttachment(last.key)) }
+          : null;
       },
       wrap,
     );
