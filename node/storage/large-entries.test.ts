@@ -12,6 +12,8 @@ test('entries that touch every key are applied with a heap that cannot hold the 
   t.after(() => rm(directory, { recursive: true }));
   const script = fileURLToPath(new URL('./testing/large-entries.ts', import.meta.url));
   const { stdout } = await promisify(execFile)(process.execPath, [
+    // With the default young generation, which is larger than this heap, every collection would be a full one.
+    '--max-semi-space-size=2',
     '--max-old-space-size=32',
     script,
     directory,
