@@ -230,7 +230,8 @@ export class LocalMember implements Member {
       const { store } = replica.state;
       const { request, scanCost, idempotency } = options;
       if (request !== undefined && scanCost === undefined && (whole.kind === 'Txn' || whole.kind === 'DeleteRange')) {
-        if (store?.mayScanLong(whole, idempotency !== undefined)) return this.#proposeAfterPrescan(whole, request, options);
+        if (store?.mayScanLong(whole, idempotency !== undefined))
+          return this.#proposeAfterPrescan(whole, request, options);
       }
       if (store !== null && whole.kind === 'LeaseGrant') {
         this.#leaseLimit.admitGrant(options.request?.client ?? this.admission.clients.internal, store.leaseCount);
@@ -256,7 +257,11 @@ export class LocalMember implements Member {
     return this.propose(command, options);
   }
 
-  async #proposeAfterPrescan(command: Txn | DeleteRange, request: ClientRequest, options: WriteOptions): Promise<Result> {
+  async #proposeAfterPrescan(
+    command: Txn | DeleteRange,
+    request: ClientRequest,
+    options: WriteOptions,
+  ): Promise<Result> {
     const replica = this.#serving();
     const txn: Txn = command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
     // A result that is too large must have been too large at some point during the request.
