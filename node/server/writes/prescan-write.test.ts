@@ -33,7 +33,7 @@ const allAreOk = (from: string, to: string): Compare => ({
 });
 
 test('a prescan never changes the outcome of a comparison, whatever is written in between', () => {
-  const key = fc.constantFrom(...'abcde');
+  const key = fc.constantFrom('a', 'b', 'c', 'd', 'e');
   const change = fc.oneof<fc.Arbitrary<Command>[]>(
     key.map((name) => put(name, 'ok')),
     fc.tuple(key, fc.constantFrom('ok', 'bad', 'large'.repeat(1000))).map(([name, value]) => put(name, value)),

@@ -100,7 +100,7 @@ test('a scan during the removal of keys gives no size bound for the revision tha
   const { store, engine } = tested;
   const none = { keys: 0, sizeBytes: 0 };
   const counts = { revision: store.revision, keyCount: 2, answers: [none, none] } as const;
-  const absent = new AbsentRows(engine, { write: async () => void (await store.writeBack()) }, counts);
+  const absent = new AbsentRows(engine, { write: async () => store.writeBack() }, counts);
   await absent.fillStep(counts, 1);
   await tested.apply(del('b'));
   // As `removeDeletedKeys` does, remove the row before its batch is written.
