@@ -14,6 +14,7 @@ export const releases: readonly Release[] = [
   { version: '0.1.0', commit: '84d928c4eb7b2a1e9770e8975c24ecc5b826ab3b', newestFormat: 3 },
   { version: '0.1.0', commit: '8e9b50e6a26b216eb79a591b647d82939bc41b0d', newestFormat: 4 },
   { version: '0.1.0', commit: '7def5b59d539e2be642fed11c2e703a1c138ffbe', newestFormat: 5 },
+  { version: '0.2.0', commit: 'fb6c97ef29c00255042c3f3b6048f9028e6a033c', newestFormat: 6 },
 ];
 
 export const lastRelease: Release = releases.at(-1)!;
