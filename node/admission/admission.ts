@@ -6,6 +6,7 @@ import type { Client } from './client.ts';
 import { ClientRequest } from './client-request.ts';
 import { Clients } from './clients.ts';
 import { FairQueue } from './fair-queue.ts';
+import { InputScheduler } from './input-scheduler.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { RunningRequests } from './running-requests.ts';
 import { WatchResources } from './watch-account.ts';
@@ -26,6 +27,7 @@ export class Admission {
   readonly clients: Clients;
   readonly memory: MemoryBudget;
   readonly watches: WatchResources;
+  readonly input: InputScheduler;
   readonly smallReads: FairQueue;
   readonly largeReads: FairQueue;
   readonly snapshots: FairQueue;
@@ -41,6 +43,7 @@ export class Admission {
     this.clients = new Clients(clock, limits.maxConnections);
     this.memory = new MemoryBudget(limits, clock);
     this.watches = new WatchResources(this.memory);
+    this.input = new InputScheduler(clock);
     this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, clock);
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, clock);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);

@@ -97,10 +97,19 @@ export function bearerToken(header: string | undefined): string | null {
   return /^Bearer +(\S+) *$/i.exec(header ?? '')?.[1] ?? null;
 }
 
+const readsInProgress = new Map<string, Promise<Buffer>>();
+
+/** Thousands of concurrent reads would use up the file descriptors and threads that the store needs. */
+function readShared(file: string): Promise<Buffer> {
+  const read = readsInProgress.get(file) ?? readFile(file).finally(() => readsInProgress.delete(file));
+  readsInProgress.set(file, read);
+  return read;
+}
+
 async function isToken(token: string, tokenFile: string, logger: ApiLogger): Promise<boolean> {
   let content: string;
   try {
-    content = documentText(await readFile(tokenFile), 'it');
+    content = documentText(await readShared(tokenFile), 'it');
   } catch (error) {
     // Fail closed.
     logger.error({ file: tokenFile, err: error }, 'api_admin_token_unreadable');

@@ -89,6 +89,7 @@ export async function readJson(
     if (ifEmpty === undefined) throw invalid('the request body is empty; it must be JSON');
     return { body, json: ifEmpty };
   }
+  await exchange.takeTurn();
   try {
     return { body, json: JSON.parse(documentText(body, 'the request body')) };
   } catch (error) {

@@ -111,6 +111,11 @@ export class Exchange {
     return this.request.method === 'GET' || this.request.method === 'HEAD';
   }
 
+  /** Call before parsing or other work on the request's input. */
+  takeTurn(): Promise<void> | undefined {
+    return this.api.member.admission.input.turn(this.clientRequest.client);
+  }
+
   /** Admits the request before its body is read. Throws `overloaded` or `permission_denied`. */
   admit(): void {
     if (!this.isRead) assertSameOrigin(this.request.headers);

@@ -312,7 +312,7 @@ test('a client that sends but does not read is paused, and its buffered output s
   client.socket.pause();
   for (let n = 0; n < 300; n += 1) client.request(1 + 2 * n);
   const { socket } = server.connections[0]!;
-  while (!socket.writableNeedDrain) await new Promise(setImmediate);
+  while (!socket.writableNeedDrain || sentBytes < 30_000_000) await new Promise(setImmediate);
   client.socket.write(Buffer.concat(Array.from({ length: 9000 }, () => frameOf(Ping, 0, 0, Buffer.alloc(8)))));
   while (!socket.isPaused()) await new Promise(setImmediate);
   assert.equal(sentBytes, 30_000_000);

@@ -4,6 +4,7 @@
  *
  *     const connection = new Connection(socket, { onStream: (stream) => receiver, onClose, … });
  */
+
 import type { Socket } from 'node:net';
 import type { Admission } from '../admission/admission.ts';
 import type { Client } from '../admission/client.ts';
@@ -40,8 +41,7 @@ const MAX_STREAMS = 20_000;
 const CONNECTION_WINDOW_BYTES = 4 << 20;
 /** Maximum size of a request's headers, both decoded and encoded. */
 const MAX_HEADER_LIST_BYTES = 64 * 1024;
-/** After this many frames, other connections get their turn. Node would otherwise read up to 2 MiB of requests at once. */
-const FRAMES_PER_TURN = 512;
+const FRAMES_PER_TURN = 64;
 /** Maximum output, such as ping acknowledgements, buffered for a client that does not read. */
 const MAX_BLOCKED_BYTES = 64 * 1024;
 const SETTINGS_TIMEOUT_MS = 10_000;
@@ -71,6 +71,8 @@ export class Connection implements StreamOwner {
   #hasSettings = false;
   #block: HeaderBlock | null = null;
   #isAwaitingPing = false;
+  /** Whether received frames wait for their turn. The socket must stay paused until they are processed. */
+  #isDeferred = false;
   /** Whether this side has ended the connection. Further input is discarded. */
   #isOver = false;
   #timer: NodeJS.Timeout;
@@ -153,23 +155,36 @@ export class Connection implements StreamOwner {
 
   #received(chunk: Buffer): void {
     if (this.#isOver) return;
-    let frames = 0;
     try {
       this.#reader.push(this.#preface.isWhole ? chunk : this.#preface.strip(chunk));
-      for (let frame = this.#reader.next(); frame !== null && !this.#isOver; frame = this.#reader.next()) {
+    } catch (error) {
+      return this.#fail(error);
+    }
+    if (this.#options.admission.input.hasTime()) this.#takeFrames();
+    else this.#defer();
+  }
+
+  readonly #takeFrames = (): void => {
+    this.#isDeferred = false;
+    try {
+      for (let count = 0; !this.#isOver; count += 1) {
+        if (count === FRAMES_PER_TURN) return this.#defer();
+        const frame = this.#reader.next();
+        if (frame === null) break;
         this.#take(frame);
-        frames += 1;
       }
     } catch (error) {
       this.#fail(error);
     }
     // Do not buffer responses without limit for a client that sends but does not read (CVE-2019-9512, -9515).
-    if (this.#sender.isBlocked && this.#sender.output.bytes > MAX_BLOCKED_BYTES) {
-      this.socket.pause();
-    } else if (frames > FRAMES_PER_TURN) {
-      this.socket.pause();
-      setImmediate(() => this.socket.resume());
-    }
+    if (this.#sender.isBlocked && this.#sender.output.bytes > MAX_BLOCKED_BYTES) this.socket.pause();
+    else if (this.socket.isPaused()) this.socket.resume();
+  };
+
+  #defer(): void {
+    this.#isDeferred = true;
+    this.socket.pause();
+    this.#options.admission.input.defer(this.client, this.#takeFrames);
   }
 
   #take(frame: Frame): void {
@@ -476,7 +491,7 @@ export class Connection implements StreamOwner {
    */
   #drained(): void {
     this.#sender.flush();
-    if (this.socket.isPaused()) this.socket.resume();
+    if (this.socket.isPaused() && !this.#isDeferred) this.socket.resume();
   }
 
   #settingsTimeout(): void {

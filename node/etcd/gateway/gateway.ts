@@ -50,6 +50,7 @@ const MAX_JOINED_BYTES = 4 << 20;
  */
 const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
 
+const MESSAGES_PER_TURN = 64;
 const JSON_HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
 
 export class Gateway {
@@ -134,9 +135,7 @@ export class Gateway {
       assertSameOrigin(request.headers);
       if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests');
       call.request.hold(requestOverheadBytes(request));
-      const messages = (await this.#read(request, response, call)).map((document) =>
-        encodeJson(route.request, document),
-      );
+      const messages = await this.#read(route, request, response, call);
       before(call, method.kind);
       await this.#run(method, route, messages, call, response);
     } catch (error) {
@@ -200,8 +199,8 @@ export class Gateway {
     response.end();
   }
 
-  /** Reads the JSON documents of a request body, up to the size limit. */
-  async #read(request: IncomingMessage, response: ServerResponse, call: Call): Promise<unknown[]> {
+  /** Reads the messages of a request body, up to the size limit. */
+  async #read(route: GatewayRoute, request: IncomingMessage, response: ServerResponse, call: Call): Promise<Buffer[]> {
     if (request.headers.expect !== undefined) response.writeContinue();
     const { limits, member } = this.#options.etcd;
     const transfer = new Transfer(member.admission.memory, call.request.client, 'request', () => request.destroy());
@@ -220,11 +219,22 @@ export class Gateway {
     }
     call.request.requestBytes = bytes;
     call.request.hold(bytes);
-    try {
-      return parseDocuments(documentText(Buffer.concat(chunks), 'the request body'));
-    } catch (error) {
-      throw new GrpcError(Code.InvalidArgument, (error as Error).message);
+    const { input } = member.admission;
+    await input.turn(call.request.client);
+    const messages: Buffer[] = [];
+    for (const document of documentsOf(chunks)) {
+      messages.push(encodeJson(route.request, document));
+      if (messages.length % MESSAGES_PER_TURN === 0) await input.turn(call.request.client);
     }
+    return messages;
+  }
+}
+
+function documentsOf(chunks: readonly Buffer[]): unknown[] {
+  try {
+    return parseDocuments(documentText(Buffer.concat(chunks), 'the request body'));
+  } catch (error) {
+    throw new GrpcError(Code.InvalidArgument, (error as Error).message);
   }
 }
 

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { testAdmission } from '../admission/testing/test-admission.ts';
+import { systemClock } from '../server/clock.ts';
+import { RawClient, serve } from './testing/raw-client.ts';
+
+test('a flood of slow requests on many connections yields to the event loop, and none is lost', async (t) => {
+  let served = 0;
+  let inIteration = 0;
+  let mostInIteration = 0;
+  const onStream = (): null => {
+    served += 1;
+    if (inIteration === 0) {
+      setImmediate(() => {
+        inIteration = 0;
+      });
+    }
+    mostInIteration = Math.max(mostInIteration, ++inIteration);
+    return null;
+  };
+  // Each request takes a millisecond.
+  const server = await serve(t, { onStream, admission: testAdmission({}, { ...systemClock, nowMs: () => served }) });
+  const clients = await Promise.all(Array.from({ length: 20 }, () => RawClient.connect(t, server)));
+  for (const client of clients) for (let n = 0; n < 100; n += 1) client.request(1 + 2 * n);
+  await Promise.all(clients.map((client) => client.settled()));
+  assert.equal(served, 2000);
+  assert.ok(mostInIteration <= 300, `${mostInIteration} requests in one iteration`);
+});
