@@ -24,7 +24,8 @@ type Setup = {
 };
 
 const EPISODES_PER_SAMPLE = 8;
-const SETUP_TIMEOUT_MS = 60_000;
+/** The first compaction reads the events of all keys, on all members at once. */
+const SETUP_TIMEOUT_MS = 300_000;
 
 export async function runSoak(options: SoakOptions, members: Members, report: Report): Promise<void> {
   await members.start(options.checkout);

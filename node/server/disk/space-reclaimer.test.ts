@@ -134,3 +134,11 @@ test('a small deletion is reclaimed only with more deletions, after an hour, or 
     assert.equal(pieces.length, PIECES, trigger);
   }
 });
+
+test('requests that arrive during a run share the next one', async () => {
+  const { pieces, reclaimer, pass } = start();
+  const requests = Array.from({ length: 100 }, () => reclaimer.reclaim());
+  await pass(20);
+  assert.equal(pieces.length, 2 * PIECES);
+  await Promise.all(requests);
+});

@@ -52,6 +52,8 @@ export class SpaceReclaimer {
   #deletedRows: 'Unknown' | 'Some' | 'None' = 'Unknown';
   /** The deletions since the last run started. */
   #erased: { readonly sinceMs: number; share: number } | null = null;
+  /** The latest run that `reclaim` started. */
+  #requestedRun: Promise<number> | null = null;
   #deletedKeys = 0;
   #isUrgent = false;
   #isHeld = false;
@@ -100,9 +102,12 @@ export class SpaceReclaimer {
    * @throws RequestError while the reclaimer is paused
    */
   async reclaim(): Promise<number> {
+    const earlierRun = this.#requestedRun;
     while (this.#running !== null) {
       this.#isUrgent = true;
       await this.#running;
+      // One run serves all requests that preceded it. Otherwise a retry loop could queue hours of work.
+      if (this.#requestedRun !== earlierRun) return this.#requestedRun!;
     }
     if (this.#isHeld) {
       throw new RequestError(
@@ -110,7 +115,8 @@ export class SpaceReclaimer {
         'cannot reclaim disk space while this member is stopping or installing a snapshot',
       );
     }
-    return this.#start(true);
+    this.#requestedRun = this.#start(true);
+    return this.#requestedRun;
   }
 
   /** Pauses the work until `resume`. Resolves when none is in progress, so that the engine can be closed. */
