@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { type AuthState, NO_AUTH, type User } from '../../../store/auth/state.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { decoyUserFor } from './decoy-user.ts';
@@ -41,21 +42,17 @@ test('a login with a name that has no password fails after the same work as for 
   const change = { kind: 'ChangePassword', name: 'root', passwordHash: OF_ETCD } as const;
   const { revision: authRevision } = etcd.member.auth();
   await etcd.member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 5000, authRevision });
-  // Each bcrypt comparison starts a worker thread.
-  let threads = 0;
-  const count = (): void => {
-    threads += 1;
-  };
-  process.on('worker', count);
-  t.after(() => process.off('worker', count));
+  // Each bcrypt comparison is one message to a worker thread.
+  const { mock } = t.mock.method(Worker.prototype, 'postMessage');
   for (const [name, password] of [
     ['root', 'wrong'],
     ['unknown', 'a'],
     ['by-certificate', 'a'],
   ] as const) {
-    threads = 0;
+    mock.resetCalls();
     await assert.rejects(etcd.tokenOf(name, password), /invalid user ID or password/);
-    assert.equal(threads, 1, name);
+    const tasks = mock.calls.map((call): unknown => call.arguments[0]);
+    assert.deepEqual(tasks, [{ password, stored: OF_ETCD }], name);
   }
   assert.ok(await etcd.tokenOf('root', 'a'));
 });
