@@ -44,7 +44,8 @@ function semiSpaceMiB(): number {
 export function bufferFlags(nodeVersion: string): readonly string[] {
   // Later versions of V8 make this the default and drop the flag, and Node exits on an unknown flag.
   const accounting = nodeVersion.startsWith('26.') ? ['--external-memory-accounted-in-global-limit'] : [];
-  return ['--heap-growing-percent=100', ...accounting];
+  // Below 1 GiB, a spent memory budget leaves no space for as much garbage again.
+  return [`--heap-growing-percent=${limitMiB() < 1024 ? 30 : 100}`, ...accounting];
 }
 
 function isMemoryScarce(): boolean {

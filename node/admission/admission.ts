@@ -21,6 +21,11 @@ const CONCURRENT_WRITE_COST = 4 << 20;
 const CONCURRENT_SNAPSHOTS = 4;
 /** Password hashing leaves two of libuv's four threads to the storage engine and to large writes of the log. */
 const CONCURRENT_LOGINS = 2;
+/**
+ * A batch of entries can need hundreds of round trips to the storage engine, each of which waits for an iteration of the
+ * event loop. All clients wait for the batch, so once it is this slow, queued work pauses for as long between its turns.
+ */
+const SLOW_BATCH_MS = 100;
 
 export class Admission {
   readonly clock: Clock;
@@ -38,14 +43,18 @@ export class Admission {
   readonly requests: RunningRequests = new RunningRequests();
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
-  constructor(limits: AdmissionLimits, clock: Clock) {
+  /** @param batchAgeMs how long the member has been applying its current batch of entries */
+  constructor(limits: AdmissionLimits, clock: Clock, batchAgeMs: () => number = () => 0) {
+    const afterApply: Pick<Clock, 'soon'> = {
+      soon: (resume) => (batchAgeMs() > SLOW_BATCH_MS ? void clock.after(SLOW_BATCH_MS, resume) : clock.soon(resume)),
+    };
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);
     this.memory = new MemoryBudget(limits, clock);
     this.watches = new WatchResources(this.memory);
-    this.input = new InputScheduler(clock);
-    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, clock);
-    this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, clock);
+    this.input = new InputScheduler(clock, afterApply);
+    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, afterApply);
+    this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, afterApply);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
     this.quorumHashes = new FairQueue('hashes', 1, clock);
     this.logins = new FairQueue('logins', CONCURRENT_LOGINS, clock);

@@ -3,6 +3,7 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import fc from '../../test/fast-check.ts';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { Admission } from './admission.ts';
 import type { ClientRequest } from './client-request.ts';
 import { FairQueue } from './fair-queue.ts';
 import { testAdmission, testClient } from './testing/test-admission.ts';
@@ -48,6 +49,16 @@ test('a small read does not wait behind large reads, even of its own client', ()
   const client = testClient(admission);
   for (let n = 0; n < 1000; n += 1) void read(admission.begin(client, 'Range'), 30);
   assert.equal(admission.begin(client, 'Range').pace(10, 20_000), undefined);
+});
+
+test('large reads pause between their slices while a batch of entries is slow', async () => {
+  const clock = new ManualClock();
+  const admission = new Admission({ budgetBytes: MIB, maxOversizedBytes: MIB, maxConnections: 1 }, clock, () => 101);
+  const request = admission.begin(testClient(admission), 'Range');
+  const turn = request.pace(1000, 0);
+  clock.advance(1000);
+  await turn;
+  assert.equal(request.queuedMs, 100);
 });
 
 test('turns alternate between hosts, and then between their connections', async () => {

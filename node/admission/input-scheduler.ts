@@ -13,11 +13,14 @@ const MAX_TURNS_PER_ITERATION = 128;
 
 export class InputScheduler {
   readonly #clock: Clock;
+  readonly #rounds: Pick<Clock, 'soon'>;
   readonly #deferred = new RoundRobin<{ readonly client: Client; readonly resume: () => void }>();
   #sliceEndMs: number | null = null;
   #isScheduled = false;
 
-  constructor(clock: Clock) {
+  /** @param rounds schedules each round of deferred input */
+  constructor(clock: Clock, rounds: Pick<Clock, 'soon'>) {
+    this.#rounds = rounds;
     this.#clock = clock;
   }
 
@@ -46,6 +49,10 @@ export class InputScheduler {
   #schedule(): void {
     if (this.#isScheduled || this.#deferred.size === 0) return;
     this.#isScheduled = true;
+    this.#rounds.soon(() => this.#startRound());
+  }
+
+  #startRound(): void {
     this.#clock.soon(() => {
       this.#sliceEndMs = this.#clock.nowMs() + SLICE_MS;
     });

@@ -4,6 +4,7 @@
  */
 
 import type { z } from 'zod';
+import { parsedJsonBytes } from '../admission/request-memory.ts';
 import { Transfer } from '../admission/transfer.ts';
 import { RequestError } from '../server/request-error.ts';
 import { documentText, NotUtf8 } from '../utf8.ts';
@@ -90,6 +91,7 @@ export async function readJson(
     return { body, json: ifEmpty };
   }
   await exchange.takeTurn();
+  exchange.clientRequest.hold(parsedJsonBytes(body.length));
   try {
     return { body, json: JSON.parse(documentText(body, 'the request body')) };
   } catch (error) {

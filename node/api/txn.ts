@@ -1,5 +1,6 @@
 /** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
 
+import { decodedTxnBytes } from '../admission/request-memory.ts';
 import { encodeWriteResult } from '../server/reads/paced-encoding.ts';
 import { RequestError } from '../server/request-error.ts';
 import { refusalOf } from '../server/store-errors.ts';
@@ -28,6 +29,7 @@ export async function txn(exchange: Exchange): Promise<void> {
   const query = exchange.query(txnParameters);
   const { body, json } = await readJson(exchange);
   const command = decodeTxn(objectOf(json, 'body'), exchange.api.limits);
+  exchange.clientRequest.hold(decodedTxnBytes(command));
   const result = await proposeOrRead(exchange, command, query, body);
   if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
   exchange.pagedJson(txnToJson(result, command));

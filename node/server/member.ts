@@ -107,7 +107,11 @@ export class LocalMember implements Member {
     this.#with = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
     this.#leaseLimit = new LeaseLimit(dependencies.options.admission.budgetBytes);
-    this.admission = new Admission(dependencies.options.admission, dependencies.clock);
+    this.admission = new Admission(
+      dependencies.options.admission,
+      dependencies.clock,
+      () => this.replica?.state.batchAgeMs ?? 0,
+    );
     const { backendQuotaBytes } = dependencies.options.limits;
     this.#backendQuota =
       backendQuotaBytes === null

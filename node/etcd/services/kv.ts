@@ -1,5 +1,6 @@
 /** `etcdserverpb.KV`. */
 
+import { decodedTxnBytes } from '../../admission/request-memory.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
@@ -80,6 +81,7 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
  */
 async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<TxnResult> {
   const command = checked(etcd, toTxn(request, etcd.limits.maxTxnOperations));
+  call.request.hold(decodedTxnBytes(command));
   const isRead = isReadOnly(command);
   const consistency = isRead && isSerializable(request) ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();

@@ -124,6 +124,10 @@ export class AppliedState {
     return this.#applier?.store.appliedIndex ?? 0;
   }
 
+  get batchAgeMs(): number {
+    return this.#applier?.batchAgeMs ?? 0;
+  }
+
   apply(entries: readonly Entry[]): void {
     if (this.#applier === null) throw new Error('entries were committed before there was any state to apply them to');
     this.#applier.apply(entries);

@@ -37,6 +37,7 @@ export class Applier {
   #store: Store;
   #queue: Entry[] = [];
   #between: Between[] = [];
+  #batchStartedMs: number | null = null;
   #isRunning = false;
   #isStopped = false;
   #failure: { readonly error: unknown } | null = null;
@@ -56,6 +57,11 @@ export class Applier {
   /** Whether entries are being applied or are waiting to be. */
   get isApplying(): boolean {
     return this.#isRunning;
+  }
+
+  /** How long the current batch has been running, or 0 if there is none. */
+  get batchAgeMs(): number {
+    return this.#batchStartedMs === null ? 0 : this.#clock.nowMs() - this.#batchStartedMs;
   }
 
   apply(entries: readonly Entry[]): void {
@@ -116,8 +122,10 @@ export class Applier {
 
   async #applyBatch(batch: readonly Entry[]): Promise<void> {
     const startedMs = this.#clock.nowMs();
+    this.#batchStartedMs = startedMs;
     const offered = batch.map(decodeEntry);
     const results = await this.#store.apply(offered, this.#events.waitingClients());
+    this.#batchStartedMs = null;
     const entries = offered.slice(0, results.length);
     if (results.length < batch.length) this.#queue.unshift(...batch.slice(results.length));
     assertFormatEnabled(this.#store.format);
