@@ -97,8 +97,8 @@ export const bugs: readonly Bug[] = [
     file: 'node/storage/log/scan-segment.ts',
     find: 'if (tornEnd > end) {',
     replace: 'if (tornEnd < end) {',
-    seeds: 200,
-    lastFoundBy: 93,
+    seeds: 400,
+    lastFoundBy: 225,
   },
   {
     name: 'reads the truncation index after the flush',
