@@ -27,7 +27,7 @@ import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
 const oneWriteBytes = 8 * 1024;
 
 /** A small request needs no second turn for its body. */
-const SMALL_CHUNK_BYTES = 8 << 10;
+const SMALL_BODY_BYTES = 8 << 10;
 
 const ADMIN_TOKEN_IS_NO_USER =
   'the admin token does not authorize this call: authentication is enabled, so log in as a user with permission on the keys';
@@ -122,8 +122,10 @@ export class Exchange {
   /** Lets the body flow, in the client's turns. Otherwise hundreds of uploads would fill one event loop iteration. */
   receiveBodyInTurns(): void {
     const { request } = this;
+    let receivedBytes = 0;
     request.on('data', (chunk: Buffer) => {
-      const turn = chunk.length <= SMALL_CHUNK_BYTES ? undefined : this.takeTurn();
+      receivedBytes += chunk.length;
+      const turn = receivedBytes <= SMALL_BODY_BYTES ? undefined : this.takeTurn();
       if (turn === undefined) return;
       request.pause();
       void turn.then(() => request.resume());
