@@ -15,7 +15,7 @@ import { untilRemoved } from './bootstrap/member-exit.ts';
 import { publishMember } from './bootstrap/publish-member.ts';
 import { registeredPeerAddress } from './bootstrap/registered-address.ts';
 import type { Config } from './config/config.ts';
-import { etcdDataProblem, FINGERPRINT_NAME, hasEtcdData, memberDirectoryIn } from './config/etcd/data-layout.ts';
+import { memberDirectoryIn } from './config/etcd/data-layout.ts';
 import { ignoredEtcdVariables } from './config/etcd/node-advice.ts';
 import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
 import { readRootPassword } from './config/root-password.ts';
@@ -40,13 +40,12 @@ import { type Addresses, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
 import { startClientPort } from './startup/client-port.ts';
 import { ImportProbes } from './startup/import-probes.ts';
+import { lockOwnDirectory } from './startup/lock-own-directory.ts';
 import { memberOptions, RECONNECT } from './startup/member-options.ts';
 import { openDirectory } from './startup/open-data-directory.ts';
 import { peerEndpoints } from './startup/peer-endpoints.ts';
-import { type DirectoryLock, lockDataDirectory } from './storage/directory-lock.ts';
 import { localRecord } from './storage/local-record.ts';
 import { systemDisk } from './storage/system-disk.ts';
-import { ownerHint } from './text/file-owner-hint.ts';
 import { documentText } from './text/utf8.ts';
 import { createTcpNetwork } from './transport/network.ts';
 import type { TcpNetworkOptions } from './transport/options.ts';
@@ -283,34 +282,6 @@ function isInUse(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true || existsSync(join(path, 'identity'));
 }
 
-/** @throws DataDirectoryInUse, ConfigError */
-async function lockOwnDirectory(directory: string, { etcdImport }: Config): Promise<DirectoryLock> {
-  if (existsSync(join(directory, 'cluster.json'))) {
-    throw new ConfigError([
-      `${directory} was created by quorate up and has one subdirectory per member: run quorate up --data-dir ` +
-        `${directory}, or specify a member's directory`,
-    ]);
-  }
-  const hasIdentity = existsSync(join(directory, 'identity'));
-  // A repeated import removes the fingerprint first, but keeps the identity.
-  const hasBegunImport =
-    existsSync(join(directory, FINGERPRINT_NAME)) || (hasIdentity && etcdDataProblem(directory) !== null);
-  if (etcdImport === null && hasBegunImport) {
-    await (await import('./bootstrap/import-etcd.ts')).assertImportFinished(directory);
-  }
-  const hasDataToImport = etcdImport !== null && hasEtcdData(etcdImport.dataDirectory);
-  // Skip the check if the directory already has a member's data, so that an existing member keeps working.
-  const etcdProblem = hasDataToImport || hasIdentity ? null : etcdDataProblem(directory);
-  if (etcdProblem !== null) throw new ConfigError([etcdProblem]);
-  return lockDataDirectory(directory).catch((error: unknown) => {
-    if (!(error instanceof Error && 'syscall' in error)) throw error;
-    const owner = ownerHint(error);
-    // Another user's directory probably holds the data, so a different --data-dir would start an empty store.
-    const remedy = owner === '' ? 'choose another with --data-dir' : 'run as the owner, or change the owner';
-    throw new ConfigError([`cannot use the data directory ${directory} (${error.message}${owner}): ${remedy}`]);
-  });
-}
-
 /** @throws ConfigError if the data directory holds etcd data that the member cannot use */
 async function importEtcd(
   { config, addresses, directory, logger: { log } }: Pick<MemberParts, 'config' | 'addresses' | 'directory' | 'logger'>,
@@ -352,9 +323,10 @@ type MemberParts = {
 async function startMember(parts: MemberParts): Promise<LocalMember> {
   const { config, addresses, directory, logger, metrics, network, onFatal } = parts;
   const { log } = logger;
+  const options = memberOptions(config, addresses, VERSION.quorate);
   const member = await LocalMember.start({
     options: {
-      ...memberOptions(config, addresses, VERSION.quorate),
+      ...options,
       seenClientUrls: await SeenClientUrls.open(localRecord(systemDisk, directory, 'client-urls')),
     },
     initialSnapshot: async (source, signal) => {
@@ -362,7 +334,10 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
       return initialSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
     },
     openDirectory: () =>
-      openDirectory(directory, config.logArchiveBytes, { sendsRowsOnly: config.snapshotTransfer === 'rows' }),
+      openDirectory(directory, config.logArchiveBytes, {
+        sendsRowsOnly: config.snapshotTransfer === 'rows',
+        maxIndexBytes: options.admission.budgetBytes,
+      }),
     createNetwork: () => createTcpNetwork(network),
     clock: systemClock,
     random: Math.random,

@@ -64,9 +64,10 @@ import type {
 import { BackendQuota } from './writes/backend-quota.ts';
 import { withDefaults } from './writes/command-defaults.ts';
 import { LeaseLimit } from './writes/lease-limit.ts';
+import { admitLongKey, putsLongKey } from './writes/long-keys.ts';
 import { prescanWrite } from './writes/prescan-write.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
-import { submitInTurn } from './writes/write-cost.ts';
+import { type Submitter, submitInTurn } from './writes/write-cost.ts';
 
 /** How long calls without their own timeout wait for a newly started member to catch up. */
 const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
@@ -253,9 +254,7 @@ export class LocalMember implements Member {
         return this.#backendQuota.refuse(store.retainedBytes, options);
       }
       const isLimited = store !== null && store.usage.prefixes.length > 0;
-      return isLimited
-        ? this.#proposeWithin(store, replica, whole, options)
-        : submitInTurn(this.admission.writes, replica.writes, whole, options);
+      return isLimited ? this.#proposeWithin(store, replica, whole, options) : this.#submit(replica, whole, options);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -297,8 +296,25 @@ export class LocalMember implements Member {
     // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
     const timeMs = store.timeMs + this.#deps.clock.nowMs() - replica.writes.lastAppliedMs;
     return this.#guard.submit(command, { usage: store.usage, newestVersions }, timeMs, () =>
-      submitInTurn(this.admission.writes, replica.writes, command, options),
+      this.#submit(replica, command, options),
     );
+  }
+
+  #submit(replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
+    const writes = putsLongKey(command) ? this.#withIndexLimit(replica.writes) : replica.writes;
+    return submitInTurn(this.admission.writes, writes, command, options);
+  }
+
+  /** Checks the limit in the write's turn, because the writes ahead of it may have reached it. */
+  #withIndexLimit(writes: Submitter): Submitter {
+    return {
+      submit: async (command, options) => {
+        // A snapshot can replace the engine during the call.
+        const indexBytes = await this.#lifecycle.directory?.engine?.indexBytes?.().catch(() => 0);
+        admitLongKey(indexBytes ?? 0, this.#deps.options.admission.budgetBytes);
+        return writes.submit(command, options);
+      },
+    };
   }
 
   limits(): readonly PrefixStatus[] {

@@ -9,6 +9,8 @@ import type { DataDirectory } from '../storage/types.ts';
 
 type OpenOptions = {
   readonly sendsRowsOnly?: boolean;
+  /** See `openRocksDbEngine`. */
+  readonly maxIndexBytes?: number;
 };
 
 /**
@@ -19,12 +21,12 @@ type OpenOptions = {
 export function openDirectory(
   directory: string,
   maxLogArchiveBytes: number,
-  { sendsRowsOnly = false }: OpenOptions = {},
+  { sendsRowsOnly = false, maxIndexBytes }: OpenOptions = {},
 ): Promise<DataDirectory> {
   return openDataDirectory({
     disk: systemDisk,
     directory,
-    openEngine: openRocksDbEngine,
+    openEngine: (path) => openRocksDbEngine(path, maxIndexBytes),
     engineFiles: rocksDbFiles,
     sendsRowsOnly,
     initializeState,

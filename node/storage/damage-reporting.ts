@@ -18,6 +18,7 @@ export function reportingDamage(engine: Engine, report: (damage: DataDamaged) =>
       return { ...reportingReader(snapshot, failed), close: () => snapshot.close() };
     },
     sizeBytes: () => engine.sizeBytes(),
+    ...(engine.indexBytes && { indexBytes: engine.indexBytes.bind(engine) }),
     ...(engine.backlog && { backlog: engine.backlog.bind(engine) }),
     close: () => engine.close(),
   };

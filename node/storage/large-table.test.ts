@@ -9,9 +9,10 @@ const BATCH_ROWS = 5000;
 const keyOf = (at: number): Buffer => Buffer.from(`k${1_000_000 + at}`);
 const bytesRead = (): number => Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'latin1'))![1]);
 
-test('a lookup in an SST file with many rows reads about one block', {
-  skip: process.platform !== 'linux' && 'platform: only Linux counts the bytes that a process reads',
-}, async () => {
+const skip = process.platform !== 'linux' && 'platform: only Linux counts the bytes that a process reads';
+const everything = { spareBytes: async () => Number.POSITIVE_INFINITY, shouldContinue: async () => true };
+
+test('a lookup in an SST file with many rows reads about one block', { skip }, async () => {
   await using directory = await temporaryDirectory();
   const engine = await openRocksDbEngine(directory.path);
   try {
@@ -21,11 +22,48 @@ test('a lookup in an SST file with many rows reads about one block', {
       const rows = [0, ...Array.from({ length: BATCH_ROWS }, (_, at) => first + at)];
       await engine.write(rows.map((at) => ({ kind: 'Put', key: keyOf(at), value })));
     }
-    await engine.reclaim({ spareBytes: async () => Number.POSITIVE_INFINITY, shouldContinue: async () => true });
+    await engine.reclaim(everything);
     await engine.get(keyOf(0));
     const before = bytesRead();
     assert.deepEqual(await engine.get(keyOf(ROWS / 2)), value);
     assert.ok(bytesRead() - before < 32 << 10, `${bytesRead() - before} bytes`);
+  } finally {
+    await engine.close();
+  }
+});
+
+/** Writes an SST file whose index has about 4 MiB. */
+async function writeLongKeys(directory: string): Promise<void> {
+  const engine = await openRocksDbEngine(directory);
+  const short = Array.from({ length: 2000 }, (_, at) => keyOf(at));
+  const long = short.slice(0, 40).map((suffix) => Buffer.concat([Buffer.alloc(100_000, 'x'), suffix]));
+  await engine.write([...short, ...long].map((key) => ({ kind: 'Put', key, value: Buffer.alloc(20) })));
+  await engine.reclaim(everything);
+  await engine.close();
+}
+
+test('long keys do not slow down lookups of other keys in their SST file', { skip }, async () => {
+  await using directory = await temporaryDirectory();
+  await writeLongKeys(directory.path);
+  const engine = await openRocksDbEngine(directory.path, 8 << 20);
+  try {
+    await engine.get(keyOf(0));
+    const before = bytesRead();
+    assert.notEqual(await engine.get(keyOf(1000)), null);
+    assert.ok(bytesRead() - before < 32 << 10, `${bytesRead() - before} bytes`);
+    assert.ok((await engine.indexBytes!()) > 3 << 20);
+  } finally {
+    await engine.close();
+  }
+});
+
+test('a store whose indexes exceed the limit opens without holding them', async () => {
+  await using directory = await temporaryDirectory();
+  await writeLongKeys(directory.path);
+  const engine = await openRocksDbEngine(directory.path, 1 << 20);
+  try {
+    assert.notEqual(await engine.get(keyOf(1000)), null);
+    assert.ok((await engine.indexBytes!()) < 1 << 20);
   } finally {
     await engine.close();
   }

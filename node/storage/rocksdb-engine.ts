@@ -27,10 +27,7 @@ import { RowIterator } from './row-iterator.ts';
 import { scannedPages } from './scanned-pages.ts';
 import { systemDisk } from './system-disk.ts';
 
-/**
- * Options for a small memory footprint: two write buffers, and the binding's 32 MiB block cache, which also holds the
- * index and filter blocks.
- */
+/** Options for a small memory footprint: two write buffers, and the binding's 32 MiB block cache. */
 const OPTIONS: RocksDB.Options = {
   writeBufferSize: 16 * 1024 * 1024,
   maxWriteBufferNumber: 2,
@@ -38,8 +35,7 @@ const OPTIONS: RocksDB.Options = {
   maxOpenFiles: 256,
   tableBlockSize: 8 * 1024,
   optimizeFiltersForMemory: true,
-  // No filters in the bottom level. The filter of 420,000 rows exceeds a 512 KiB shard of the cache, so every lookup would
-  // read it again.
+  // No filters in the bottom level, where they would need more memory than the indexes.
   optimizeFiltersForHits: true,
   partitionPinningTier: RocksDB.constants.pinningTier.NONE,
   unpartitionedPinningTier: RocksDB.constants.pinningTier.FLUSHED_AND_SIMILAR,
@@ -57,21 +53,34 @@ const TRIM_LOGS_INTERVAL_MS = 60_000;
 /**
  * Opens the database in this directory as of its last flush, creating it if needed.
  *
+ * @param maxIndexBytes the indexes of the SST files stay in memory, unless they are already larger than this. Otherwise
+ * they share the block cache, where one that exceeds a 512 KiB shard is read again for every lookup. The binding can
+ * neither partition indexes nor configure the cache.
  * @throws DataDamaged if RocksDB detects corruption
  */
-export async function openRocksDbEngine(directory: string): Promise<Engine> {
+export async function openRocksDbEngine(directory: string, maxIndexBytes = 0): Promise<Engine> {
   const names = await systemDisk.list(directory).catch((error: NodeJS.ErrnoException): string[] => {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
+  const hasTables = names.some((name) => name.endsWith('.sst'));
   // RocksDB would create an empty database, and delete the SST files as unreferenced.
-  if (!names.includes('CURRENT') && names.some((name) => name.endsWith('.sst'))) {
+  if (!names.includes('CURRENT') && hasTables) {
     throw new DataDamaged(join(directory, 'CURRENT'), 0, 'it is missing, although the directory contains SST files');
   }
   await removeWriteAheadLog(directory, names);
-  const db = new RocksDB(directory, OPTIONS);
+  const holdsIndexes = maxIndexBytes > 0 && (!hasTables || (await storedIndexBytes(directory)) <= maxIndexBytes);
+  const db = new RocksDB(directory, { ...OPTIONS, tableCacheIndexAndFilterBlocks: !holdsIndexes });
   await withDatabaseErrors(directory, db.ready());
   return new RocksDbEngine(directory, db);
+}
+
+/** Infinite if the properties of a file are unreadable. The first read of that file then reports the cause. */
+async function storedIndexBytes(directory: string): Promise<number> {
+  const db = new RocksDB(directory, { ...OPTIONS, readOnly: true });
+  await withDatabaseErrors(directory, db.ready());
+  const properties = await db.getProperty('rocksdb.aggregated-table-properties').finally(() => db.close());
+  return Number(/index block size[^=]*=(\d+)/.exec(properties)?.[1] ?? Number.POSITIVE_INFINITY);
 }
 
 /**
@@ -205,6 +214,10 @@ class RocksDbEngine extends RocksDbReader implements Engine {
       isStallingWrites: (await read('is-write-stopped')) > 0 || (await read('actual-delayed-write-rate')) > 0,
       backgroundErrors: await read('background-errors'),
     };
+  }
+
+  async indexBytes(): Promise<number> {
+    return Number(await this.db.getProperty('rocksdb.estimate-table-readers-mem'));
   }
 
   async sizeBytes(): Promise<number> {

@@ -57,6 +57,7 @@ declare module 'rocksdb-native' {
       writeBufferSize?: number;
       maxWriteBufferNumber?: number;
       tableBlockSize?: number;
+      tableCacheIndexAndFilterBlocks?: boolean;
       optimizeFiltersForHits?: boolean;
       optimizeFiltersForMemory?: boolean;
       topLevelIndexPinningTier?: number;

@@ -117,6 +117,8 @@ export interface Engine extends EngineReader {
   reclaim(options: ReclaimOptions): Promise<number>;
   /** The approximate size of the rows on disk and in memory. */
   sizeBytes(): Promise<number>;
+  /** The memory that the indexes of the engine's files hold. Absent if it has no files. */
+  indexBytes?(): Promise<number>;
   /** Absent if the engine does no background work. */
   backlog?(): Promise<EngineBacklog>;
   close(): Promise<void>;

@@ -16,9 +16,11 @@ const RANGE_READ_COST = 64 * OPERATION_COST;
 /** A small write skips the queue, unless its client has many requests open. */
 const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32 };
 
+export type Submitter = { submit(command: Command, options: WriteOptions): Promise<Result> };
+
 export function submitInTurn(
   queue: FairQueue,
-  writes: { submit(command: Command, options: WriteOptions): Promise<Result> },
+  writes: Submitter,
   command: Command,
   options: WriteOptions,
 ): Promise<Result> {
