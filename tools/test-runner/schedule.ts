@@ -7,16 +7,17 @@ export type Schedule = {
   readonly sharedCluster: string[];
   /** End-to-end files that cordon or stop nodes, or replace the operator, and therefore run one at a time. */
   readonly exclusiveCluster: string[];
-  /** Files with time limits that we cannot change. They run first, one at a time, while the machine is idle. */
+  /** Files that have fixed time limits or modify the source tree. They run first, one at a time. */
   readonly alone: string[];
 };
 
 const END_TO_END = 'test/e2e/';
 /**
  * etcd's suite allows ten seconds for most steps, and the releases' own tests allow one second for some commands. The
- * soak test fails on a single request timeout.
+ * soak test fails on a single request timeout. The package test runs `npm pack`, which rewrites the package.json that
+ * other tests load and copy.
  */
-const ALONE = /^test\/(?:etcd\/suite\/|soak\/soak\.test\.ts$|upgrade\/programs\.test\.ts$)/;
+const ALONE = /^test\/(?:etcd\/suite\/|package\/package\.test\.ts$|soak\/soak\.test\.ts$|upgrade\/programs\.test\.ts$)/;
 /** The image builds start last, so that they compete for CPU time with as few RaftClusters as possible. */
 const LAST_SHARED = 'test/e2e/released-image.test.ts';
 const EXCLUSIVE =
@@ -26,7 +27,6 @@ const EXCLUSIVE =
 const SLOWEST_FIRST: readonly string[] = [
   'test/toolchain/bare-debian.test.ts',
   'test/image/image.test.ts',
-  'test/package/package.test.ts',
   'test/etcd/robustness/robustness.test.ts',
   'test/simulation/bugs/bugs.test.ts',
   'test/simulation/event-coverage.test.ts',
