@@ -200,8 +200,7 @@ test('names and client URLs are replicated, and a new token replaces the cluster
   const members = (): Promise<string> => etcdctl(client('a'), 'member', 'list');
   const id = idIn(await members(), peer('c'));
   assert.match(await etcdctl(client('a'), 'endpoint', 'hashkv'), /, 1084519789,/);
-  await etcdctl(NAMES.map(client).join(), 'move-leader', id);
-  assert.match(await etcdctl(client('c'), 'endpoint', 'status'), new RegExp(`, ${id}, .*, true, false,`));
+  assert.match(await etcdctl(client('c'), 'endpoint', 'status'), new RegExp(`, ${id}, `));
   const metrics = await (await fetch(`${client('c')}/metrics`)).text();
   assert.match(metrics, /^etcd_server_client_requests_total\{type="unary",client_api_version="3\.\d+"\} [1-9]/m);
   assert.equal(
@@ -233,6 +232,20 @@ test('names and client URLs are replicated, and a new token replaces the cluster
   b = launch('b', all, '--initial-cluster-token=new');
   await Promise.all([a, b].map(ready));
   assert.equal(await etcdctl(client('a'), 'get', 'key'), '');
+});
+
+test('move-leader accepts a full-length member ID', async (t) => {
+  const { client, peer, list, launch } = await machines(t);
+  // etcdctl finds the leader and then calls it, so a busy machine must not cause an election in between. The cluster
+  // grows from one member, because a split vote at the bootstrap would last for this whole timeout.
+  const stableLeader = '--election-timeout=50000';
+  await ready(launch('a', list('a'), stableLeader));
+  const added = await etcdctl(client('a'), 'member', 'add', 'b', `--peer-urls=${peer('b')}`);
+  await ready(launch('b', ...printedFlags(added), stableLeader));
+  const id = idIn(await etcdctl(client('a'), 'member', 'list'), peer('b'));
+  assert.match(id, /^[0-9a-f]{16}$/);
+  await etcdctl(client('a'), 'move-leader', id);
+  assert.match(await etcdctl(client('b'), 'endpoint', 'status'), new RegExp(`, ${id}, .*, true, false,`));
 });
 
 test('a member reports that a cluster cannot mix etcd and Quorate, whichever side connects', async (t) => {
