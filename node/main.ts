@@ -301,6 +301,7 @@ async function importEtcd(
     walDirectory: walDirectory === null ? null : resolve(walDirectory),
     directory,
     forceNewCluster: config.membership.forceNewCluster,
+    bootstrap: addresses.formation.kind === 'Peers' ? addresses.formation : null,
     self: { name: addresses.name, peerAddress: addresses.advertisePeer },
     electionTimeoutMs: config.electionTimeoutMs,
     reserveBytes: config.minFreeBytes,

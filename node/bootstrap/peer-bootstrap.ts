@@ -6,6 +6,7 @@ import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { RequestError } from '../server/request-error.ts';
 import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
+import { NEWEST_FORMAT } from '../store/formats.ts';
 import { inquire } from '../transport/inquiry.ts';
 import { Listener } from '../transport/listener.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
@@ -36,6 +37,8 @@ const STRAGGLER_WAIT_MS = 3000;
  * The timeout for reading the membership, and for changing it. Both together stay below the joining member's timeout.
  */
 const JOIN_STEP = { timeoutMs: 2000 };
+/** The newest data format of release 0.2.0, whose join requests do not report one. */
+const UNREPORTED_FORMAT = 6;
 
 export class PeerBootstrapper implements InquiryHandler {
   readonly #settings: PeerBootstrap;
@@ -150,7 +153,14 @@ async function askToJoin(
   const own = settings.members.filter((peer) => peer.name === name);
   const peerAddresses = own.flatMap(peerAddressesOf);
   const peerUrls = own.flatMap((peer) => peer.peerUrls);
-  const question: JoinQuestion = { kind: 'Join', name, incarnation, peerAddresses, claim: claim === true };
+  const question: JoinQuestion = {
+    kind: 'Join',
+    name,
+    incarnation,
+    peerAddresses,
+    claim: claim === true,
+    format: NEWEST_FORMAT,
+  };
   let reason = '';
   for (const peer of peers) {
     const respond = await ask(network, peer, question);
@@ -180,10 +190,17 @@ async function ask(network: TcpNetworkOptions, peer: InitialPeer, question: Ques
  */
 export async function admit(
   member: LocalMember,
-  { name, incarnation, peerAddresses, claim }: JoinQuestion,
+  { name, incarnation, peerAddresses, claim, format = UNREPORTED_FORMAT }: JoinQuestion,
 ): Promise<Reply> {
   try {
     const { clusterId, membership } = await member.cluster(JOIN_STEP);
+    const clusterFormat = member.replica?.state.store?.format ?? 0;
+    if (format < clusterFormat) {
+      const reason =
+        `it uses data format ${clusterFormat}, but this release supports formats up to ${format}. Upgrade this ` +
+        'member, and start it again with the same data directory';
+      return { kind: 'Rejected', reason };
+    }
     const { members, configIndex } = membership;
     const place = members.find((listed) => isUnclaimed(listed) && peerAddresses.includes(listed.peerAddress));
     if (!claim || place === undefined || members.some((listed) => listed.incarnation === incarnation)) {

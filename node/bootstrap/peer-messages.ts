@@ -12,6 +12,8 @@ export type JoinQuestion = {
   readonly peerAddresses: readonly string[];
   /** Whether the caller asks for the ID of a member that is listed with its peer address but has never started. */
   readonly claim: boolean;
+  /** The newest data format that the caller supports. Absent before release 0.3.0. */
+  readonly format?: number;
 };
 
 /** The status of a member that waits to bootstrap. */
@@ -75,6 +77,7 @@ export const questionSchema: z.ZodType<Question> = z.discriminatedUnion('kind', 
     incarnation,
     peerAddresses: z.array(z.string()),
     claim: z.boolean(),
+    format: z.exactOptional(z.int()),
   }),
 ]);
 

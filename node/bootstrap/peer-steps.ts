@@ -210,7 +210,7 @@ export function joinStep(
  * Derives the cluster ID. Hashing the incarnations makes it unique, even if the same settings are reused. Hashing the
  * settings lets a member that starts late check its own settings against the ID.
  */
-function clusterIdOf(settings: PeerBootstrap, founders: readonly InitialMember[]): string {
+export function clusterIdOf(settings: PeerBootstrap, founders: readonly InitialMember[]): string {
   const { initialCluster } = emptyStatus({ name: '', incarnation: '', settings }, null);
   const incarnations = founders.map(({ incarnation }) => incarnation);
   return hash(JSON.stringify([settings.token, initialCluster, incarnations])).slice(0, 16);

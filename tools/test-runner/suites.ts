@@ -128,6 +128,7 @@ const compat: Suite = {
   'test/gitops/': ['go'],
   'test/upgrade/': ['git-history'],
   'test/upgrade/interfaces/': ['git-history', 'helm'],
+  'test/upgrade/mixed-bootstrap.test.ts': ['git-history', 'etcd', 'go'],
   'test/works-with/': ['micromamba', 'go', 'etcd'],
 };
 

@@ -13,6 +13,7 @@ import type { StagedState } from '../../storage/state-directories.ts';
 import type { BootstrapRecord, DataDirectory } from '../../storage/types.ts';
 import { Listener } from '../../transport/listener.ts';
 import { convertInto } from './convert.ts';
+import { earlierReleaseStatus } from './earlier-release.ts';
 import { type Effect, nextStep } from './election.ts';
 import { initialMembers, registeredAddressOf } from './initial-members.ts';
 import { requestJoinRecord } from './join.ts';
@@ -88,8 +89,10 @@ export class Importer {
   }
 
   async #participate(addresses: Set<string>): Promise<void> {
-    const { network, signal, log } = this.#options;
-    const poller = new PeerPoller(network);
+    const { network, bootstrap, signal, log } = this.#options;
+    const poller = new PeerPoller(network, (reply) =>
+      earlierReleaseStatus(reply, this.#self, this.#data.plan, bootstrap),
+    );
     let reports: PeerReport[] = [];
     while (this.#directory.identity.grant.kind === 'None') {
       reports = await poller.poll(addresses);

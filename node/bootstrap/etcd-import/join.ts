@@ -1,6 +1,7 @@
 /** Obtains a member's place in the cluster that another member has imported. */
 import { ImportRefused } from '../../etcd/data-directory/import-refused.ts';
 import type { JoinRecord } from '../../storage/types.ts';
+import { NEWEST_FORMAT } from '../../store/formats.ts';
 import { inquire } from '../../transport/inquiry.ts';
 import { type JoinQuestion, replySchema } from '../peer-messages.ts';
 import { joinRecordOf } from '../peer-steps.ts';
@@ -38,7 +39,7 @@ export async function requestJoinRecord(
   const initial = joinRecordOf(result, incarnation);
   if (initial !== null) return { kind: 'Join', record: initial };
   const peerAddresses = peers === null ? [listed.peerAddress, advertisedAddress] : [advertisedAddress];
-  const question: JoinQuestion = { kind: 'Join', name, incarnation, peerAddresses, claim: true };
+  const question: JoinQuestion = { kind: 'Join', name, incarnation, peerAddresses, claim: true, format: NEWEST_FORMAT };
   for (const address of addresses) {
     const outcome = await inquire(network, address, question);
     const response = outcome.kind === 'Answered' ? replySchema.safeParse(outcome.response).data : undefined;

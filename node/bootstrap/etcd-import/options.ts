@@ -1,5 +1,6 @@
 /** The settings and dependencies of an import. */
 import type { EtcdImport } from '../../config/etcd/data-layout.ts';
+import type { PeerBootstrap } from '../../config/membership.ts';
 import type { Observer } from '../../server/observer.ts';
 import type { NewMember } from '../../server/snapshots/restore-data-directories.ts';
 import type { TcpNetworkOptions } from '../../transport/options.ts';
@@ -9,6 +10,8 @@ export type ImportOptions = EtcdImport & {
   /** The member's own directory. The caller holds its lock. */
   readonly directory: string;
   readonly forceNewCluster: boolean;
+  /** The `--initial-cluster*` flags of `quorate etcd`. Null for `quorate node`. */
+  readonly bootstrap: PeerBootstrap | null;
   readonly self: NewMember;
   readonly electionTimeoutMs: number;
   readonly network: TcpNetworkOptions;

@@ -2,6 +2,7 @@
 import type { EtcdMember } from '../../etcd/data-directory/members.ts';
 import { inquire } from '../../transport/inquiry.ts';
 import type { TcpNetworkOptions } from '../../transport/options.ts';
+import { type Question, type Reply, replySchema } from '../peer-messages.ts';
 import { IMPORT_QUESTION, type ImportStatus, importStatusSchema } from './messages.ts';
 
 export type PeerReport = { readonly address: string; readonly status: ImportStatus };
@@ -22,11 +23,14 @@ export function withRegisteredTls(network: TcpNetworkOptions, peers: readonly Et
 
 export class PeerPoller {
   readonly #network: TcpNetworkOptions;
+  readonly #interpret: (reply: Reply) => ImportStatus | null;
   readonly #latest = new Map<string, ImportStatus>();
   readonly #inFlight = new Set<string>();
 
-  constructor(network: TcpNetworkOptions) {
+  /** @param interpret receives the bootstrap status of a peer that reports no import */
+  constructor(network: TcpNetworkOptions, interpret: (reply: Reply) => ImportStatus | null) {
     this.#network = network;
+    this.#interpret = interpret;
   }
 
   /** Every status other than `Unavailable` was requested during this call. */
@@ -46,11 +50,19 @@ export class PeerPoller {
     const outcome = await inquire(this.#network, address, IMPORT_QUESTION);
     const status =
       outcome.kind === 'Answered'
-        ? (importStatusSchema.safeParse(outcome.response).data ?? unavailable('its response is invalid'))
+        ? await this.#statusFrom(outcome.response, address)
         : unavailable(outcome.kind === 'Etcd' ? RUNS_ETCD : outcome.reason);
     this.#inFlight.delete(address);
     this.#latest.set(address, status);
     return status;
+  }
+
+  async #statusFrom(response: unknown, address: string): Promise<ImportStatus> {
+    const status = importStatusSchema.safeParse(response).data ?? unavailable('its response is invalid');
+    if (status.kind !== 'Unavailable') return status;
+    const outcome = await inquire(this.#network, address, { kind: 'Status' } satisfies Question);
+    const reply = outcome.kind === 'Answered' ? replySchema.safeParse(outcome.response).data : undefined;
+    return (reply && this.#interpret(reply)) ?? status;
   }
 }
 

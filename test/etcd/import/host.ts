@@ -21,6 +21,8 @@ export class Host {
   readonly fetch: typeof fetch;
   /** Some deployments pass the `--initial-*` flags only at the first start. */
   hasInitialFlags = true;
+  /** The entry point of `quorate etcd`, which may be that of an earlier release. */
+  cli: string = CLI;
   readonly #cluster: ProcessCluster;
   readonly #all: readonly MemberSpec[];
   #running: Member | null = null;
@@ -70,7 +72,7 @@ export class Host {
     const etcd: CommandLine = ['etcd', ...args];
     const commandLines: Record<Program, CommandLine> = {
       etcd,
-      quorate: [process.execPath, CLI, ...etcd],
+      quorate: [process.execPath, this.cli, ...etcd],
       'quorate node': quorateCommand(this.spec, { flags }),
     };
     this.#running = this.#cluster.start(this.spec, commandLines[program]);

@@ -14,6 +14,7 @@ export function importOptions({ spec }: Host, directory: string): ImportOptions 
     peers: null,
     directory,
     forceNewCluster: false,
+    bootstrap: null,
     self: { name: spec.name, peerAddress: `127.0.0.1:${spec.peerPort}` },
     electionTimeoutMs: 1000,
     network: {
