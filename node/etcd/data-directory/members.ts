@@ -49,7 +49,7 @@ export function appliedMembership(
     ...stored,
     members: [...voters, ...learners].map((id) => described(id, learners.includes(id))),
   };
-  for (const entry of confChanges.filter(({ index }) => index > snapshot.index && index <= consistentIndex)) {
+  for (const entry of appliedChanges(stored, consistentIndex, { snapshot, confChanges })) {
     const change = new ProtoFields(entry.data);
     const [type, id] = [change.number(2), change.id(3)];
     const isNew = !membership.members.some((member) => member.id === id) && !membership.removedIds.includes(id);
@@ -60,6 +60,27 @@ export function appliedMembership(
     } else if (!isStored || type !== ChangeType.Update) membership = applyConfChange(membership, entry);
   }
   return membership;
+}
+
+/**
+ * The changes from the snapshot to the consistent index. etcd enforces `--max-learners` only when it applies an entry,
+ * so the WAL also has rejected learners. This omits them: the database does not know them, and they were never promoted.
+ */
+export function appliedChanges(
+  stored: EtcdMembership,
+  consistentIndex: number,
+  { snapshot, confChanges }: Pick<Wal, 'snapshot' | 'confChanges'>,
+): WalEntry[] {
+  const changes = confChanges.map((entry) => {
+    const change = new ProtoFields(entry.data);
+    return { entry, type: change.number(2), id: change.id(3) };
+  });
+  const voters = changes.filter(({ type }) => type === ChangeType.Add);
+  const knownIds = new Set([...stored.members, ...voters].map(({ id }) => id).concat(stored.removedIds));
+  return changes
+    .filter(({ type, id }) => type !== ChangeType.AddLearner || knownIds.has(id))
+    .map(({ entry }) => entry)
+    .filter(({ index }) => index > (snapshot?.index ?? 0) && index <= consistentIndex);
 }
 
 /** Applies a membership change. An invalid change has no effect, as in etcd. Learners count as members. */

@@ -67,6 +67,15 @@ test("Raft's configuration overrides the database's member list", () => {
   assert.deepEqual(voters('ab', { snapshot: snapshot(2, '') }), ['ab'], 'etcd 3.4 records no configuration');
 });
 
+test('a learner that etcd rejected is not imported', () => {
+  const ids = (...confChanges: WalEntry[]): string[] =>
+    plan('ab', { snapshot: snapshot(1, 'a'), confChanges })
+      .members.map(({ id }) => id)
+      .sort();
+  assert.deepEqual(ids(change(2, ADD_LEARNER, 'b'), change(3, ADD_LEARNER, 'c')), ['a', 'b']);
+  assert.deepEqual(ids(change(2, ADD_LEARNER, 'c'), change(3, ADD, 'c', null)), ['a', 'c']);
+});
+
 test('a restored member is recognized only until its cluster holds an election', () => {
   const restored = { term: 1, commitIndex: 3, lastIndex: 3, lastTerm: 1, snapshot: snapshot(3, 'abc') };
   assert.ok(plan('abc', restored).isRestored);

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { type Backend, readBackend } from './backend.ts';
 import { ImportRefused } from './import-refused.ts';
 import { isLockedByEtcd } from './running-etcd.ts';
+import { readV2Membership } from './v2-membership.ts';
 import { scanWal, type Wal } from './wal.ts';
 import { listSegments, type Segment } from './wal-records.ts';
 
@@ -73,21 +74,24 @@ export function completeDatabase(files: EtcdFiles): string {
  * @throws ImportRefused, SnapshotDamaged, MalformedMessage
  */
 export async function openEtcdData(files: EtcdFiles): Promise<{ readonly backend: Backend; readonly wal: Wal }> {
-  const { snapDirectory } = files;
-  const database = completeDatabase(files);
-  const backend = await readBackend(database);
-  const wal = await scanSinceSnapshot(files, backend.consistentIndex);
-  const snapshotIndex = wal.snapshot?.index ?? 0;
-  if (snapshotIndex <= backend.consistentIndex) return { backend, wal };
+  const stored = await readBackend(completeDatabase(files));
+  const wal = await scanSinceSnapshot(files, stored.consistentIndex);
+  const backend = await newestBackend(files.snapDirectory, stored, wal.snapshot?.index ?? 0);
+  const membership = (await readV2Membership(files.snapDirectory, backend, wal)) ?? backend.membership;
+  return { backend: { ...backend, membership }, wal };
+}
+
+async function newestBackend(snapDirectory: string, backend: Backend, snapshotIndex: number): Promise<Backend> {
+  if (snapshotIndex <= backend.consistentIndex) return backend;
   // etcd received a snapshot from its leader, and stopped before the snapshot replaced the database.
   const received = join(snapDirectory, `${snapshotIndex.toString(16).padStart(16, '0')}.snap.db`);
   if (existingFile(received) === null) {
     throw new ImportRefused(
-      `${database} ends at index ${backend.consistentIndex}, before the snapshot at index ${snapshotIndex}, ` +
+      `${backend.path} ends at index ${backend.consistentIndex}, before the snapshot at index ${snapshotIndex}, ` +
         `and ${received} does not exist. Check --wal-dir, or restore a backup with "etcdutl snapshot restore"`,
     );
   }
-  return { backend: await readBackend(received), wal };
+  return readBackend(received);
 }
 
 /** Raft's configuration follows from the last snapshot, which can be several segments before the entries to replay. */
@@ -106,8 +110,8 @@ export async function scanSinceSnapshot(
     if (first === segments[0] || (wal.snapshot !== null && first!.firstIndex <= wal.snapshot.index + 1)) break;
     wal = await scanWal(segments, wal.snapshot?.index ?? guess);
   }
-  const { snapshot, confChanges, lastIndex, lastTerm } = wal;
-  return { ...tail, snapshot, confChanges, lastIndex, lastTerm };
+  const { snapshot, confChanges, publications, lastIndex, lastTerm } = wal;
+  return { ...tail, snapshot, confChanges, publications, lastIndex, lastTerm };
 }
 
 /** Unlike `existsSync`, this throws if a directory is unreadable, which must not be mistaken for an empty one. */

@@ -28,6 +28,8 @@ export type Wal = {
   readonly snapshot: WalSnapshot | null;
   /** The surviving entries that are not of type `Normal`. */
   readonly confChanges: readonly WalEntry[];
+  /** By member ID, the JSON with the name and client URLs that the member last published through the v2 API. */
+  readonly publications: ReadonlyMap<string, Pick<WalEntry, 'index' | 'data'>>;
   /** The indexes of the entries that replaced earlier ones, in WAL order. */
   readonly replacements: readonly number[];
   /** The size of the entries after the index given to `scanWal`. */
@@ -50,6 +52,7 @@ export async function scanWal(all: readonly Segment[], afterIndex: number): Prom
   let lastTerm = 0;
   let tailBytes = 0;
   let confChanges: WalEntry[] = [];
+  const publications = new Map<string, Pick<WalEntry, 'index' | 'data'>>();
   const replacements: number[] = [];
   const snapshots: WalSnapshot[] = [];
   for await (const { type, data, start, end } of readRecords(segments)) {
@@ -62,6 +65,8 @@ export async function scanWal(all: readonly Segment[], afterIndex: number): Prom
         confChanges = confChanges.filter(({ index }) => index < entry.index);
       }
       if (entry.type !== EntryType.Normal) confChanges.push({ ...entry, data: Buffer.from(entry.data) });
+      const publication = decodePublication(entry);
+      if (publication !== null) publications.set(publication.id, { index: entry.index, data: publication.json });
       if (entry.index > afterIndex) tailBytes += data.length;
       lastIndex = entry.index;
       lastTerm = fields.number(2);
@@ -82,6 +87,7 @@ export async function scanWal(all: readonly Segment[], afterIndex: number): Prom
     lastTerm,
     snapshot: snapshots.sort((a, b) => a.index - b.index).findLast(({ index }) => index <= commitIndex) ?? null,
     confChanges,
+    publications,
     replacements,
     tailBytes,
     lastRecord,
@@ -132,6 +138,14 @@ function decodeSnapshot(fields: ProtoFields): WalSnapshot {
 
 function decodeEntry(fields: ProtoFields): WalEntry {
   return { type: fields.number(1), index: fields.number(3), data: fields.bytes(4) };
+}
+
+function decodePublication({ type, data }: WalEntry): { readonly id: string; readonly json: Buffer } | null {
+  // Only a v2 request begins with field 1, so other entries need no decoding.
+  if (type !== EntryType.Normal || data[0] !== 1 << 3) return null;
+  const request = new ProtoFields(data);
+  const id = /^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(request.text(3))?.[1];
+  return id === undefined || request.text(2) !== 'PUT' ? null : { id, json: Buffer.from(request.bytes(4)) };
 }
 
 function unusable(segments: readonly Segment[], what: string): ImportRefused {

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { crc32c } from './crc32c.ts';
+import type { EtcdMembership } from './members.ts';
+import { scanSinceSnapshot } from './source.ts';
+import { message, WalWriter } from './testing/wal-writer.ts';
+import { readV2Membership } from './v2-membership.ts';
+import { EntryType } from './wal.ts';
+import { listSegments } from './wal-records.ts';
+
+const [ADD, UPDATE] = [0, 2];
+const STALE = { id: 'a', name: '', peerUrls: ['http://old:2380'], clientUrls: [], isLearner: false };
+const CURRENT = { ...STALE, name: 'm1', peerUrls: ['https://new:2380'], clientUrls: ['https://new:2379'] };
+const ATTRIBUTES = JSON.stringify({ name: CURRENT.name, clientURLs: CURRENT.clientUrls });
+
+function change(type: number, peerURLs: readonly string[]): Buffer {
+  return message({ 2: type, 3: 0xa, 4: JSON.stringify({ peerURLs }) });
+}
+
+function publication(attributes: string): Buffer {
+  return message({ 1: 7, 2: 'PUT', 3: '/0/members/a/attributes', 4: attributes });
+}
+
+function snapFile(): Buffer {
+  const raftAttributes = { Value: JSON.stringify({ peerURLs: CURRENT.peerUrls }) };
+  const members = { Children: { a: { Children: { raftAttributes, attributes: { Value: ATTRIBUTES } } } } };
+  const cluster = { Children: { members, removed_members: { Children: { b: {} } } } };
+  const snapshot = message({ 1: JSON.stringify({ Root: { Children: { 0: cluster } } }) });
+  return message({ 1: crc32c(snapshot, 0), 2: snapshot });
+}
+
+async function read(
+  t: TestContext,
+  writer: WalWriter,
+  snap: Buffer | null,
+  clusterVersion = '3.5.0',
+): Promise<EtcdMembership | null> {
+  const snapDirectory = await mkdtemp(join(tmpdir(), 'quorate-v2-'));
+  t.after(() => rm(snapDirectory, { recursive: true }));
+  await writeFile(join(snapDirectory, '0000000000000000-0000000000000000.wal'), writer.commit(3).cut());
+  if (snap !== null) await writeFile(join(snapDirectory, '0000000000000000-0000000000000003.snap'), snap);
+  const wal = await scanSinceSnapshot({ snapDirectory, segments: await listSegments(snapDirectory) }, 3);
+  const membership = { members: [STALE], removedIds: [] };
+  return readV2Membership(snapDirectory, { clusterVersion, consistentIndex: 3, membership }, wal);
+}
+
+test("names and URLs that etcd 3.5's database lacks are read from the WAL", async (t) => {
+  const writer = new WalWriter()
+    .snapshot(0)
+    .entry(1, change(ADD, STALE.peerUrls), EntryType.ConfChange)
+    .entry(2, publication(ATTRIBUTES))
+    .entry(3, change(UPDATE, CURRENT.peerUrls), EntryType.ConfChange);
+  assert.deepEqual(await read(t, writer, null), { members: [CURRENT], removedIds: [] });
+});
+
+test('the snapshot file replaces the entries before it', async (t) => {
+  const writer = new WalWriter().entry(1, publication('{"name":"earlier"}')).snapshot(3);
+  assert.deepEqual(await read(t, writer, snapFile()), { members: [CURRENT], removedIds: ['b'] });
+});
+
+test('the database is the only source since etcd 3.6, and without an intact snapshot file', async (t) => {
+  assert.equal(await read(t, new WalWriter().snapshot(3), snapFile(), '3.6.0'), null);
+  const altered = snapFile();
+  altered.write('old', altered.indexOf('new'));
+  for (const snap of [null, Buffer.alloc(0), snapFile().subarray(0, 40), altered])
+    assert.equal(await read(t, new WalWriter().snapshot(3), snap), null);
+});
