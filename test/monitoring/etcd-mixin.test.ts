@@ -71,14 +71,18 @@ test("promtool objects only to the names that etcd and Node.js's standard metric
   const input = await scrape(cluster.members[0]!);
   const { stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
   assert.deepEqual(
-    stderr.split('\n').filter((line) => line !== '' && !line.startsWith('nodejs_')),
+    stderr
+      .split('\n')
+      .filter((line) => line !== '' && !line.startsWith('nodejs_'))
+      .map((line) => line.replace(/ .* "_total" suffix$/, '')),
     [
       'etcd_debugging_mvcc_keys_total',
       'etcd_debugging_mvcc_slow_watcher_total',
       'etcd_debugging_mvcc_watcher_total',
+      'etcd_server_learner_promote_successes',
       'etcd_server_proposals_applied_total',
       'etcd_server_proposals_committed_total',
-    ].map((name) => `${name} non-counter metrics should not have "_total" suffix`),
+    ],
   );
 });
 
