@@ -39,7 +39,7 @@ const stores: Readonly<Record<string, (fault: Fault, retryForMs: number) => Prom
 };
 
 for (const [name, open] of Object.entries(stores)) {
-  describe(name, { timeout: 120_000 }, () => {
+  describe(name, () => {
     test('every operation times out when the store does not respond', async () => {
       await using store = await open(() => 'silent', 0);
       const { destination } = store;

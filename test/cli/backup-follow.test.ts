@@ -10,7 +10,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-test('restores any revision that was written while the log was archived', { timeout: 240_000 }, async () => {
+test('restores any revision that was written while the log was archived', async () => {
   await using cluster = await UpCluster.start();
   await using directory = await temporaryDirectory();
   const backups = join(directory.path, 'backups');

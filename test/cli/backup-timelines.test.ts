@@ -11,9 +11,7 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';
 
-test('a rollback starts a timeline, and each timeline restores only its own writes', {
-  timeout: 400_000,
-}, async (t) => {
+test('a rollback starts a timeline, and each timeline restores only its own writes', async (t) => {
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());
   const member = await cluster.leader();

@@ -15,7 +15,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-describe('quorate backup', { timeout: 240_000 }, () => {
+describe('quorate backup', () => {
   let cluster: UpCluster;
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   let backups: string;

@@ -11,7 +11,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 const ROOT = '--user=root:secret';
 const ANN = '--user=ann:hers';
 
-test('reports authors from the cluster and from the archived log', { timeout: 240_000 }, async () => {
+test('reports authors from the cluster and from the archived log', async () => {
   await using cluster = await UpCluster.start();
   await using directory = await temporaryDirectory();
   const ok = async (...args: readonly string[]): Promise<string> => {

@@ -9,8 +9,6 @@ import { until } from '../harness/until.ts';
 import { type Program, run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-const limits = { timeout: 180_000 };
-
 class Machine {
   readonly name: string;
   readonly endpoint: string;
@@ -52,54 +50,47 @@ async function machines(count: number, directory: string): Promise<Machine[]> {
 const isMember = (status: ApiStatus): boolean => status.state === 'Member';
 const hasNoData = (status: ApiStatus): boolean => status.reason === 'NoData';
 
-test(
-  '--initial-cluster bootstraps only with all members, and a wiped member stays out until it is replaced',
-  limits,
-  async () => {
-    await using directory = await temporaryDirectory();
-    const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
-    const list = `--initial-cluster=${[one, two, three].map(({ name, endpoint }) => `${name}=${endpoint}`).join(',')}`;
-    const env = { QUORATE_ENDPOINTS: [one, two, three].map(({ endpoint }) => endpoint).join(',') };
-    await using _first = one.start(list);
-    await using _second = two.start(list);
-    for (const machine of [one, two]) {
-      const { cluster_id, initial_cluster } = await machine.status(hasNoData);
-      assert.equal(cluster_id, undefined);
-      assert.equal(initial_cluster?.length, 3);
-    }
-    {
-      await using _third = three.start(list);
-      const statuses = await Promise.all([one, two, three].map((machine) => machine.status(isMember)));
-      assert.equal(new Set(statuses.map(({ cluster_id }) => cluster_id)).size, 1);
-      await one.client.put('a', '1');
-      assert.equal((await three.client.get('a'))?.value, '1');
-    }
-
-    await rm(three.directory, { recursive: true });
-    await using _wiped = three.start(list);
-    await three.status(hasNoData);
-    const refused = await run(['member', 'add', three.endpoint], { env });
-    assert.equal(refused.code, 1);
-    assert.match(
-      refused.stderr,
-      /the name 'm3' is in use by member 3, .*: remove member 3 first, or use --replace 3\n$/,
-    );
-    assert.equal((await one.client.cluster()).members.length, 3);
-    const replaced = await run(['member', 'add', three.endpoint, '--replace', '3'], { env });
-    assert.match(replaced.stderr, /^m3 has joined as member 4\n$/);
-    assert.deepEqual(
-      (await one.client.cluster()).members.map(({ id, role }) => [id, role]),
-      [
-        [1, 'Voter'],
-        [2, 'Voter'],
-        [4, 'Voter'],
-      ],
-    );
+test('--initial-cluster bootstraps only with all members, and a wiped member stays out until it is replaced', async () => {
+  await using directory = await temporaryDirectory();
+  const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
+  const list = `--initial-cluster=${[one, two, three].map(({ name, endpoint }) => `${name}=${endpoint}`).join(',')}`;
+  const env = { QUORATE_ENDPOINTS: [one, two, three].map(({ endpoint }) => endpoint).join(',') };
+  await using _first = one.start(list);
+  await using _second = two.start(list);
+  for (const machine of [one, two]) {
+    const { cluster_id, initial_cluster } = await machine.status(hasNoData);
+    assert.equal(cluster_id, undefined);
+    assert.equal(initial_cluster?.length, 3);
+  }
+  {
+    await using _third = three.start(list);
+    const statuses = await Promise.all([one, two, three].map((machine) => machine.status(isMember)));
+    assert.equal(new Set(statuses.map(({ cluster_id }) => cluster_id)).size, 1);
+    await one.client.put('a', '1');
     assert.equal((await three.client.get('a'))?.value, '1');
-  },
-);
+  }
 
-test('a bootstrap that was interrupted after one member resumes with the same record', limits, async () => {
+  await rm(three.directory, { recursive: true });
+  await using _wiped = three.start(list);
+  await three.status(hasNoData);
+  const refused = await run(['member', 'add', three.endpoint], { env });
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /the name 'm3' is in use by member 3, .*: remove member 3 first, or use --replace 3\n$/);
+  assert.equal((await one.client.cluster()).members.length, 3);
+  const replaced = await run(['member', 'add', three.endpoint, '--replace', '3'], { env });
+  assert.match(replaced.stderr, /^m3 has joined as member 4\n$/);
+  assert.deepEqual(
+    (await one.client.cluster()).members.map(({ id, role }) => [id, role]),
+    [
+      [1, 'Voter'],
+      [2, 'Voter'],
+      [4, 'Voter'],
+    ],
+  );
+  assert.equal((await three.client.get('a'))?.value, '1');
+});
+
+test('a bootstrap that was interrupted after one member resumes with the same record', async () => {
   await using directory = await temporaryDirectory();
   const [one, two] = (await machines(2, directory.path)) as [Machine, Machine];
   await using _first = one.start();
@@ -113,7 +104,7 @@ test('a bootstrap that was interrupted after one member resumes with the same re
   assert.equal(await formCluster(one.client, [one, two]), '00000000000000ab');
 });
 
-test('a member with too few --join addresses exits and says what to list', limits, async () => {
+test('a member with too few --join addresses exits and says what to list', async () => {
   await using directory = await temporaryDirectory();
   const [one] = (await machines(1, directory.path)) as [Machine];
   await using program = one.start('--bootstrap-expect=3', `--join=${one.endpoint}`);
@@ -122,7 +113,7 @@ test('a member with too few --join addresses exits and says what to list', limit
   assert.match(stderr, /quorate: --bootstrap-expect is 3, but --join has 1 URLs: list the client URLs of all 3/);
 });
 
-test('members join a one-member cluster with --join, and leave with member remove', limits, async () => {
+test('members join a one-member cluster with --join, and leave with member remove', async () => {
   await using directory = await temporaryDirectory();
   const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
   await using _first = one.start('--bootstrap-expect=1');
@@ -145,9 +136,7 @@ test('members join a one-member cluster with --join, and leave with member remov
   assert.equal((await two.status(({ state }) => state === 'Parked')).reason, 'Removed');
 });
 
-test('members with only IPv6 addresses bootstrap a cluster, and serve IPv4 too when they listen on [::]', {
-  ...limits,
-}, async () => {
+test('members with only IPv6 addresses bootstrap a cluster, and serve IPv4 too when they listen on [::]', {}, async () => {
   await using directory = await temporaryDirectory();
   const first = await freePorts(6);
   const ports = [first, first + 2, first + 4] as const;

@@ -5,43 +5,37 @@ import { acquireLock, campaign, createClient, lockHolder, QuorateError } from '.
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 
-const limits = { timeout: 180_000 };
-
-test(
-  'while leaders are killed, every write is applied once, and a watch sees each once and in order',
-  limits,
-  async () => {
-    await using cluster = await UpCluster.start();
-    const { client } = cluster;
-    const WRITES = 300;
-    const stop = new AbortController();
-    const watch = client.watch({ key: 'count', signal: stop.signal });
-    await watch.start();
-    const seen: number[] = [];
-    const watching = (async () => {
-      for await (const { events } of watch) {
-        seen.push(...events.map(({ item }) => Number(item.value)));
-        if (seen.at(-1) === WRITES) break;
-      }
-    })();
-    let killed = 0;
-    for (let count = 1, revision = 0; count <= WRITES; count++) {
-      if (count % 100 === 50) killed += await until('a leader to kill', () => killLeader(cluster));
-      // If a retry was applied twice, the second would find the first one's revision here, and fail.
-      const condition = revision === 0 ? { ifAbsent: true } : { ifRevision: revision };
-      revision = (await client.put('count', String(count), condition)).revision;
+test('while leaders are killed, every write is applied once, and a watch sees each once and in order', async () => {
+  await using cluster = await UpCluster.start();
+  const { client } = cluster;
+  const WRITES = 300;
+  const stop = new AbortController();
+  const watch = client.watch({ key: 'count', signal: stop.signal });
+  await watch.start();
+  const seen: number[] = [];
+  const watching = (async () => {
+    for await (const { events } of watch) {
+      seen.push(...events.map(({ item }) => Number(item.value)));
+      if (seen.at(-1) === WRITES) break;
     }
-    await watching;
-    assert.equal(killed, 3);
-    assert.deepEqual(
-      seen,
-      Array.from({ length: WRITES }, (_, index) => index + 1),
-    );
-    assert.equal((await client.get('count'))?.version, WRITES);
-  },
-);
+  })();
+  let killed = 0;
+  for (let count = 1, revision = 0; count <= WRITES; count++) {
+    if (count % 100 === 50) killed += await until('a leader to kill', () => killLeader(cluster));
+    // If a retry was applied twice, the second would find the first one's revision here, and fail.
+    const condition = revision === 0 ? { ifAbsent: true } : { ifRevision: revision };
+    revision = (await client.put('count', String(count), condition)).revision;
+  }
+  await watching;
+  assert.equal(killed, 3);
+  assert.deepEqual(
+    seen,
+    Array.from({ length: WRITES }, (_, index) => index + 1),
+  );
+  assert.equal((await client.get('count'))?.version, WRITES);
+});
 
-test('a lock passes to the next waiter and ends with its lease, and a campaign elects its holder', limits, async () => {
+test('a lock passes to the next waiter and ends with its lease, and a campaign elects its holder', async () => {
   await using cluster = await UpCluster.start(1);
   const { client } = cluster;
   const first = await acquireLock(client, 'lock', { value: 'first' });

@@ -10,7 +10,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-describe('quorate with a cluster', { timeout: 240_000 }, () => {
+describe('quorate with a cluster', () => {
   let cluster: UpCluster;
   before(async () => {
     cluster = await UpCluster.start();

@@ -18,7 +18,7 @@ function memberArguments(directory: string, port: number): string[] {
   return ['node', '--name=m1', '--bootstrap-expect=1', `--data-dir=${directory}`, ...addresses];
 }
 
-test("etcd's data directory is rejected and left untouched", { timeout: 120_000 }, async () => {
+test("etcd's data directory is rejected and left untouched", async () => {
   await using directory = await temporaryDirectory();
   await addEtcdData(directory.path);
   const port = await freePorts(2);

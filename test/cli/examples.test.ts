@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { UpCluster } from './testing/cluster.ts';
 import { type Finished, Program } from './testing/program.ts';
 
-describe('the examples', { timeout: 120_000 }, () => {
+describe('the examples', () => {
   let cluster: UpCluster;
   before(async () => {
     cluster = await UpCluster.start();

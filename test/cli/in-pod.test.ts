@@ -14,7 +14,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
 
-test("the runbooks' commands work when client certificates are required", { timeout: 120_000 }, async (t) => {
+test("the runbooks' commands work when client certificates are required", async (t) => {
   const files = makeTlsPaths(t);
   await issue(await makeCa('quorate test'), files, ['localhost', '127.0.0.1']);
   await using directory = await temporaryDirectory();

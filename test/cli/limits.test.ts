@@ -11,7 +11,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-describe('quorate limit', { timeout: 240_000 }, () => {
+describe('quorate limit', () => {
   let cluster: UpCluster;
   before(async () => {
     cluster = await UpCluster.start();

@@ -7,7 +7,7 @@ import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-describe('quorate rewind', { timeout: 120_000 }, () => {
+describe('quorate rewind', () => {
   let cluster: UpCluster;
   before(async () => {
     cluster = await UpCluster.start(1);

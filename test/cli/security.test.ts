@@ -6,12 +6,11 @@ import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-const limits = { timeout: 120_000 };
-
-test('two members bootstrap over TLS, and serve clients with a certificate', limits, async (t) => {
+test('two members bootstrap over TLS, and serve clients with a certificate', async (t) => {
   const files = makeTlsPaths(t);
   // The root certificate is not available, as when a company's CA has signed an intermediate for servers.
   await issue(await makeCa('issuing', await makeCa('root')), files, ['127.0.0.1']);
@@ -40,6 +39,11 @@ test('two members bootstrap over TLS, and serve clients with a certificate', lim
 
   const [ca, cert, key] = [files.caPath, files.certPath, files.keyPath].map((file) => readFileSync(file, 'utf8'));
   const client = createClient({ endpoints, fetch: tlsFetch({ ca, cert, key }) });
+  for (const endpoint of endpoints) {
+    await until(`${endpoint} to serve`, async () => (await client.at(endpoint).get('secret')) === null, {
+      retryOnError: true,
+    });
+  }
   const { revision } = await client.put('secret', 'x');
   assert.equal((await client.at(endpoints[1]!).get('secret'))?.modRevision, revision);
 
@@ -54,7 +58,7 @@ test('two members bootstrap over TLS, and serve clients with a certificate', lim
   }
 });
 
-test('an unusable certificate file is reported as such, not as an unreachable member', limits, async (t) => {
+test('an unusable certificate file is reported as such, not as an unreachable member', async (t) => {
   const files = makeTlsPaths(t);
   await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
   const { certPath, keyPath, caPath } = files;
@@ -72,7 +76,7 @@ test('an unusable certificate file is reported as such, not as an unreachable me
   }
 });
 
-test('only administrative requests need the admin token', limits, async () => {
+test('only administrative requests need the admin token', async () => {
   await using directory = await temporaryDirectory();
   const tokenFile = `${directory.path}/token`;
   writeFileSync(tokenFile, 'correct-horse-battery-staple\n');

@@ -11,15 +11,13 @@ import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-const options = { timeout: 120_000 };
-
 let cluster: UpCluster;
 before(async () => {
   cluster = await UpCluster.start();
 });
 after(() => cluster[Symbol.asyncDispose]());
 
-test('one endpoint is enough to find a busy prefix on another member', options, async () => {
+test('one endpoint is enough to find a busy prefix on another member', async () => {
   let isDone = false;
   const top = cluster.run(['top', `--endpoints=${cluster.endpoints[0]}`]).finally(() => {
     isDone = true;
@@ -32,7 +30,7 @@ test('one endpoint is enough to find a busy prefix on another member', options, 
   assert.ok(!stdout.includes('\x1b') && !stdout.includes('secret'));
 });
 
-test('a client that does not read its watch is listed and can be disconnected', options, async (t) => {
+test('a client that does not read its watch is listed and can be disconnected', async (t) => {
   const endpoint = cluster.endpoints[1]!;
   const socket = connect(Number(new URL(endpoint).port), '127.0.0.1').on('error', () => {});
   t.after(() => socket.destroy());
@@ -51,7 +49,7 @@ test('a client that does not read its watch is listed and can be disconnected', 
   assert.match(again.stderr, /no client is connected from/);
 });
 
-test('the commands of the guide work', options, async () => {
+test('the commands of the guide work', async () => {
   await using directory = await temporaryDirectory();
   const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);

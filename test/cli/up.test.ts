@@ -12,13 +12,12 @@ import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const limits = { timeout: 120_000 };
 
 function endpointsFrom(port: number): string[] {
   return [0, 2, 4].map((offset) => `http://127.0.0.1:${port + offset}`);
 }
 
-test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', limits, async () => {
+test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const args = ['up', `--port=${port}`, `--data-dir=${directory.path}/data`];
@@ -48,7 +47,7 @@ test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', l
   assert.match(elsewhere.stderr, new RegExp(`^quorate: port ${port}, which member m1 needs, is in use: .*\n$`));
 });
 
-test('up reports a port in use before it starts anything', limits, async () => {
+test('up reports a port in use before it starts anything', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const other = createServer().listen(port + 3, '127.0.0.1');
@@ -59,7 +58,7 @@ test('up reports a port in use before it starts anything', limits, async () => {
   assert.match(stderr, new RegExp(`^quorate: port ${port + 3}, which member m2 needs, is in use: .*\n$`));
 });
 
-test('up restarts a killed member, and its members exit when it is killed', limits, async () => {
+test('up restarts a killed member, and its members exit when it is killed', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
@@ -79,7 +78,7 @@ test('up restarts a killed member, and its members exit when it is killed', limi
 });
 
 for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-  test(`the cluster stops when npm start receives ${signal}`, limits, async () => {
+  test(`the cluster stops when npm start receives ${signal}`, async () => {
     await using directory = await temporaryDirectory();
     const port = await freePorts(2);
     const args = ['start', '--', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`];
@@ -95,7 +94,7 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
   });
 }
 
-test('a Ctrl-C that arrives from the terminal and from npm stops the members cleanly', limits, async () => {
+test('a Ctrl-C that arrives from the terminal and from npm stops the members cleanly', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
@@ -107,7 +106,7 @@ test('a Ctrl-C that arrives from the terminal and from npm stops the members cle
   await program.printed('all members have stopped');
 });
 
-test('a second Ctrl-C kills members that do not stop', limits, async () => {
+test('a second Ctrl-C kills members that do not stop', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
@@ -123,7 +122,7 @@ test('a second Ctrl-C kills members that do not stop', limits, async () => {
   assert.equal(isAlive(member!), false);
 });
 
-test('up reports a removed data directory, restarts no member, and stops gracefully', limits, async () => {
+test('up reports a removed data directory, restarts no member, and stops gracefully', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   const dataDir = `${directory.path}/data`;
@@ -137,7 +136,7 @@ test('up reports a removed data directory, restarts no member, and stops gracefu
   assert.deepEqual([(await program.ended).code, (await program.ended).stderr], [0, '']);
 });
 
-test('node reports a problem in one line, and exits with code 1', limits, async () => {
+test('node reports a problem in one line, and exits with code 1', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using other = createServer().listen(port, '127.0.0.1');

@@ -9,7 +9,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { run } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-describe('users, roles and permissions', { timeout: 240_000 }, () => {
+describe('users, roles and permissions', () => {
   let cluster: UpCluster;
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   let passwords: { root: string; app: string };

@@ -58,7 +58,7 @@ function sampleOf(argument: string): string {
 }
 
 for (const { name, command } of commands) {
-  test(`quorate ${name}`, { timeout: 60_000 }, async () => {
+  test(`quorate ${name}`, async () => {
     const required = command.registeredArguments
       .filter((one) => one.required)
       .map((one) => one.argChoices?.[0] ?? sampleOf(one.name()));

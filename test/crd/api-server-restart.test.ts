@@ -23,7 +23,6 @@ import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/
 import { crdFile } from '../../tools/crd.ts';
 import { until } from '../harness/until.ts';
 
-const limits = { timeout: 120_000 };
 const namespace = 'clusters';
 /** The key under which kube-apiserver keeps an object in etcd. */
 const keyOf = (name: string): string => `/registry/quorate.dev/raftclusters/${namespace}/${name}`;
@@ -105,7 +104,7 @@ function forget(): void {
   failures.length = 0;
 }
 
-test('the cache catches up with changes made while the API server was down', limits, async () => {
+test('the cache catches up with changes made while the API server was down', async () => {
   await Promise.all(['one', 'two', 'three'].map((name) => create(name, 3)));
   await untilKnown('one 3', 'two 3', 'three 3');
   forget();
@@ -120,7 +119,7 @@ test('the cache catches up with changes made while the API server was down', lim
   await untilKnown('one 5', 'two 3', 'four 3', 'five 1');
 });
 
-test('the cache lists again when its watch fails on compacted history', limits, async () => {
+test('the cache lists again when its watch fails on compacted history', async () => {
   // Simulates several API servers behind one address: a retried watch reaches a working server without listing first.
   let reachable = Promise.resolve();
   const balanced = new Proxy<KubeApi>(api, {
@@ -163,7 +162,7 @@ test('the cache lists again when its watch fails on compacted history', limits, 
   }
 });
 
-test('a write based on stale state is a conflict', limits, async () => {
+test('a write based on stale state is a conflict', async () => {
   await create('nine', 1);
   const name = { namespace, name: 'nine' };
   const read = await api.get(raftClusterKind, name);
@@ -173,7 +172,7 @@ test('a write based on stale state is a conflict', limits, async () => {
   await assert.rejects(late, (error) => isKubeError(error, 'Conflict'));
 });
 
-test('an unresponsive connection is dropped, and the watch resumes when the server responds', limits, async () => {
+test('an unresponsive connection is dropped, and the watch resumes when the server responds', async () => {
   const silent: KubeError[] = [];
   const cache = startCache({
     api,

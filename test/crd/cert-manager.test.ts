@@ -19,7 +19,7 @@ const MODULE = fileURLToPath(new URL('../works-with/cert-manager', import.meta.u
 const namespace = 'orders';
 const EXAMPLE = new URL('../../examples/kubernetes/cert-manager.yaml', import.meta.url);
 
-test('the API server accepts all objects of the example, with no unknown fields', { timeout: 240_000 }, async (t) => {
+test('the API server accepts all objects of the example, with no unknown fields', async (t) => {
   const controlPlane = await ControlPlane.start({ hasControllers: false });
   t.after(() => controlPlane.stop());
   const api = await controlPlane.connect();

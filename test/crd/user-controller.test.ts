@@ -34,9 +34,7 @@ const clusterName = { namespace: 'data', name: 'db' };
 const userName = { namespace: 'shop', name: 'orders' };
 const secretName = { namespace: 'shop', name: 'orders-quorate' };
 
-test('a RaftUser in another namespace is provisioned, edited, restored and revoked', {
-  timeout: 600_000,
-}, async (t) => {
+test('a RaftUser in another namespace is provisioned, edited, restored and revoked', async (t) => {
   await using cleanup = new AsyncDisposableStack();
   const controlPlane = cleanup.adopt(await ControlPlane.start({ hasControllers: false }), (one) => one.stop());
   const api = cleanup.adopt(await controlPlane.connect(), (one) => one.close());

@@ -10,7 +10,7 @@ import { linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 import { Terminal } from './terminal.ts';
 
-test('a backup is taken and restored as documented', { timeout: 180_000 }, async () => {
+test('a backup is taken and restored as documented', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   await cluster.client.put('a', '1');
@@ -32,7 +32,7 @@ test('a backup is taken and restored as documented', { timeout: 180_000 }, async
   }
 });
 
-test('individual keys are restored from a backup', { timeout: 180_000 }, async () => {
+test('individual keys are restored from a backup', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using restored = await UpCluster.start(1);
@@ -47,7 +47,7 @@ test('individual keys are restored from a backup', { timeout: 180_000 }, async (
   assert.equal(await cluster.client.get('other'), null);
 });
 
-test("blame reports a key's changes from the cluster and from the archive", { timeout: 180_000 }, async () => {
+test("blame reports a key's changes from the cluster and from the archive", async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using follower = start(['backup', 'follow', '--to', `${directory.path}/backups`], { env: cluster.env });

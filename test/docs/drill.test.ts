@@ -5,7 +5,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-test('a drill passes as documented', { timeout: 180_000 }, async () => {
+test('a drill passes as documented', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const shell = shellIn(directory.path);

@@ -18,9 +18,7 @@ import { shellIn } from './loopback.ts';
 
 const PAGE = 'docs/migration/from-etcd.md';
 
-test('an offline migration preserves revisions, and so does the rollback to etcd', {
-  timeout: 180_000,
-}, async (t) => {
+test('an offline migration preserves revisions, and so does the rollback to etcd', async (t) => {
   await using directory = await temporaryDirectory();
   const etcd = await RealEtcd.start();
   t.after(() => etcd.remove());
@@ -76,9 +74,7 @@ test('the kubeadm manifest uses only valid settings', () => {
   assert.equal(parseConfig(Object.fromEntries(flags), {}, () => '').name, 'NAME');
 });
 
-test('a live migration replicates from etcd and then fences it', {
-  timeout: 180_000,
-}, async (t) => {
+test('a live migration replicates from etcd and then fences it', async (t) => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   const etcd = await RealEtcd.start();

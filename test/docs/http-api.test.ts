@@ -12,7 +12,7 @@ const before: readonly (readonly [example: string, puts: readonly string[]])[] =
   ['curl -X POST http://127.0.0.1:2379/v1/leases ', ['app/a']],
 ];
 
-test('the HTTP API examples print the documented output', { timeout: 180_000 }, async () => {
+test('the HTTP API examples print the documented output', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const first = Number(new URL(cluster.endpoints[0]!).port);

@@ -67,7 +67,7 @@ test('the walkthrough of the local tutorial works', {
   }
 });
 
-test('the etcdctl commands of the local tutorial work', { timeout: 180_000 }, async () => {
+test('the etcdctl commands of the local tutorial work', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const firstPort = Number(new URL(cluster.endpoints[0]!).port);

@@ -14,12 +14,11 @@ import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 
 const PAGE = 'docs/guides/deploy-on-machines.md';
-const limits = { timeout: 180_000 };
 const numbers = [1, 2, 3] as const;
 
 const example = (name: string): string => readFileSync(path.join(root, 'examples/machines', name), 'utf8');
 
-test('the three commands form a cluster', limits, async () => {
+test('the three commands form a cluster', async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const shell = shellIn(directory.path);
@@ -34,9 +33,7 @@ test('the three commands form a cluster', limits, async () => {
   }
 });
 
-test('with the documented certificates, the systemd unit starts members that require TLS', {
-  ...limits,
-}, async () => {
+test('with the documented certificates, the systemd unit starts members that require TLS', {}, async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const shell = shellIn(directory.path);
@@ -59,7 +56,7 @@ test('with the documented certificates, the systemd unit starts members that req
   );
 });
 
-test('the services of the Compose file form a cluster', limits, async () => {
+test('the services of the Compose file form a cluster', async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const { services } = parse(example('compose.yaml'), { merge: true });

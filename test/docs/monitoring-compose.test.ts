@@ -25,7 +25,7 @@ function mount(service: string, directory: string): void {
   }
 }
 
-test('Prometheus loads the alerts and scrapes all members', { timeout: 180_000 }, async () => {
+test('Prometheus loads the alerts and scrapes all members', async () => {
   await using directory = await temporaryDirectory();
   await using running = new AsyncDisposableStack();
   const loopback = await Loopback.reserve();

@@ -11,9 +11,7 @@ import { Prometheus } from '../monitoring/prometheus.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 
-test('Prometheus accepts the example configuration, labels the members and loads their alerts', {
-  timeout: 180_000,
-}, async () => {
+test('Prometheus accepts the example configuration, labels the members and loads their alerts', async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const address = (port: number): string => loopback.exchange(`10.0.0.1:${port}`);

@@ -6,7 +6,7 @@ import { until } from '../harness/until.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-test('a write above a quota fails with the documented message', { timeout: 180_000 }, async () => {
+test('a write above a quota fails with the documented message', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const shell = shellIn(directory.path);

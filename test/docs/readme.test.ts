@@ -9,7 +9,7 @@ import { assertPrints, linesOf, root } from './console-lines.ts';
 
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
 
-test('the local tour works', { timeout: 180_000 }, async () => {
+test('the local tour works', async () => {
   await using cluster = await UpCluster.start();
   const firstPort = Number(new URL(cluster.endpoints[0]!).port);
   const lines = linesOf('README.md', 'Try it locally');

@@ -9,7 +9,6 @@ import { Loopback, shellIn } from './loopback.ts';
 import type { Shell } from './shell.ts';
 
 const PAGE = 'docs/guides/remote-learners.md';
-const limits = { timeout: 180_000 };
 
 class Regions implements AsyncDisposable {
   readonly #loopback: Loopback;
@@ -68,7 +67,7 @@ class Regions implements AsyncDisposable {
   }
 }
 
-test('a remote learner joins, and recovers the cluster after the voters are lost', limits, async () => {
+test('a remote learner joins, and recovers the cluster after the voters are lost', async () => {
   await using directory = await temporaryDirectory();
   await using regions = new Regions(await Loopback.reserve(4), directory.path);
   const first = await regions.startFirst();
@@ -79,7 +78,7 @@ test('a remote learner joins, and recovers the cluster after the voters are lost
   await regions.type('Recover after losing the voters');
 });
 
-test('three learners in another region become the voters in one change', limits, async () => {
+test('three learners in another region become the voters in one change', async () => {
   await using directory = await temporaryDirectory();
   await using regions = new Regions(await Loopback.reserve(6), directory.path);
   await regions.startFirst();

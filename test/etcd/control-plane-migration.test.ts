@@ -21,7 +21,7 @@ const OBJECTS_AFTER = 20;
 /** Prints one line for each event of a watch. */
 const EVENT_LINE = 'jsonpath={.type} {.object.metadata.name} {.object.data.n}{"\\n"}';
 
-test('an API server and its watches continue after a migration from etcd', { timeout: 300_000 }, async () => {
+test('an API server and its watches continue after a migration from etcd', async () => {
   await using ends = new AsyncDisposableStack();
   const controlPlane = await ControlPlane.start({ hasControllers: false });
   ends.defer(() => controlPlane.stop());

@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 
-test('bootstrap, join, the CLI, HTTP and gRPC work over IPv6 only', { timeout: 120_000 }, async (t) => {
+test('bootstrap, join, the CLI, HTTP and gRPC work over IPv6 only', async (t) => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const endpoints = [0, 2, 4].map((offset) => `http://[::1]:${port + offset}`);

@@ -13,7 +13,7 @@ import { listen } from './notify-socket.ts';
 
 const BIN = join(import.meta.dirname, '../../bin');
 
-test('the main process notifies systemd once it accepts writes, and stops cleanly', { timeout: 120_000 }, async () => {
+test('the main process notifies systemd once it accepts writes, and stops cleanly', async () => {
   await using directory = await temporaryDirectory();
   const [link, socket, logFile] = ['etcd', 'notify', 'log'].map((name) => join(directory.path, name));
   symlinkSync(join(BIN, 'quorate-etcd'), link!);

@@ -9,7 +9,7 @@ const names = Array.from({ length: 1001 }, (_, at) => `${at}`.padStart(4, '0'));
 /** The number of objects that the test creates concurrently. The others already exist. */
 const MADE = 40;
 
-describe('S3', { timeout: 300_000 }, () => {
+describe('S3', () => {
   let end: () => Promise<void>;
   before(async () => {
     end = await startMoto(
