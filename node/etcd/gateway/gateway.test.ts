@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import test, { type TestContext } from 'node:test';
+import { until } from '../../../test/harness/until.ts';
+import { testClient } from '../../admission/testing/test-admission.ts';
 import { Drain } from '../../api/drain.ts';
 import { StoreMember } from '../../api/testing/store-member.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
@@ -9,7 +11,7 @@ import { RequestError } from '../../server/request-error.ts';
 import { createEtcdApi } from '../etcd-api.ts';
 import { allMethods } from '../methods.ts';
 import { protoRoot } from '../proto/reflected.ts';
-import { contextOf, testLimits, testPolicies } from '../testing/start-test-etcd.ts';
+import { contextOf, startTestEtcd, testLimits, testPolicies } from '../testing/start-test-etcd.ts';
 import { gatewayRoutes } from './routes.ts';
 
 type Json = Record<string, unknown>;
@@ -255,3 +257,16 @@ function linesOf(response: Response): () => Promise<unknown> {
     }
   };
 }
+
+test('a stalled body that gives way to other requests is not logged as an internal error', async (t) => {
+  const { port, member, faults, calls } = await startTestEtcd(t);
+  const { memory } = member.admission;
+  const socket = connect(port, '127.0.0.1').on('error', () => {});
+  t.after(() => socket.destroy());
+  socket.write(`POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000\r\n\r\n${' '.repeat(1_000_000)}`);
+  await until(() => memory.usedBytes >= 1_000_000);
+  member.nowMs = 60_000;
+  memory.reserve(testClient(member.admission), 'request').tryAdd(memory.limitBytes);
+  await until(() => calls.length > 0);
+  assert.deepEqual([calls, faults], [['/etcdserverpb.KV/Put Canceled'], []]);
+});

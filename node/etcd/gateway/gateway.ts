@@ -203,7 +203,11 @@ export class Gateway {
   async #read(route: GatewayRoute, request: IncomingMessage, response: ServerResponse, call: Call): Promise<Buffer[]> {
     if (request.headers.expect !== undefined) response.writeContinue();
     const { limits, member } = this.#options.etcd;
-    const transfer = new Transfer(member.admission.memory, call.request.client, 'request', () => request.destroy());
+    const transfer = new Transfer(member.admission.memory, call.request.client, 'request', () => {
+      request.destroy();
+      // This marks the call as canceled. Otherwise the failed read would be logged as an internal error.
+      response.destroy();
+    });
     const { input } = member.admission;
     const chunks: Buffer[] = [];
     let bytes = 0;
