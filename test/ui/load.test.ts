@@ -14,6 +14,7 @@ test('an administrator sees a running request as text, and disconnects its clien
   await writeFile(tokenFile, 'admin');
   const { url, member } = await startTestApi(t, { adminAuth: { tokenFile, certificateNames: null } });
   const client = testClient(member.admission, '10.0.0.9');
+  client.usage.calls += 1;
   member.admission.begin(client, '/KV/Range').range = { key: Buffer.from('<img src=x>\xff', 'latin1'), rangeEnd: null };
 
   const page = await openPage(t, url, '#load');
