@@ -37,6 +37,7 @@ test('a member that has run etcd or has voted does not join', () => {
 
 test('a cluster that started empty, with other members or on a later release is not joined', () => {
   assert.ok(!joins({ clusterId: clusterIdOf(settings, [a, b, c]) }));
+  assert.ok(!joins({ clusterId: clusterIdOf({ ...settings, token: 'etcd-cluster' }, [a, b, c]) }));
   assert.ok(!joins({ tokenHash: 'verified' }));
   assert.ok(!joins({ founders: [a, c] }));
   assert.ok(!joins({ founders: [a, { ...b, peerAddress: 'other:2380' }, c] }));

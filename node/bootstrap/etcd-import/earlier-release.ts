@@ -39,7 +39,13 @@ export function earlierReleaseStatus(
   const hasPlace = members.some(
     ({ etcdId, incarnation }) => etcdId === self.etcdId && ['', self.incarnation].includes(incarnation),
   );
-  const hasStartedEmpty = reply.tokenHash !== undefined || clusterId === clusterIdOf(settings, founders);
+  // etcd ignores the --initial-cluster* flags of a restored member, so they are often left out.
+  const likelySettings = [
+    settings,
+    ...[settings.token, 'etcd-cluster'].map((token) => ({ ...settings, members: plan.members, token })),
+  ];
+  const hasStartedEmpty =
+    reply.tokenHash !== undefined || likelySettings.some((one) => clusterId === clusterIdOf(one, founders));
   if (!hasSameMembers || !hasPlace || hasStartedEmpty) {
     return { kind: 'Unavailable', reason: 'it runs a Quorate cluster that was not restored together with this member' };
   }
