@@ -64,10 +64,10 @@ import type {
 import { BackendQuota } from './writes/backend-quota.ts';
 import { withDefaults } from './writes/command-defaults.ts';
 import { LeaseLimit } from './writes/lease-limit.ts';
-import { admitLongKey, putsLongKey } from './writes/long-keys.ts';
+import { putsLongKey, withIndexLimit } from './writes/long-keys.ts';
 import { prescanWrite } from './writes/prescan-write.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
-import { type Submitter, submitInTurn } from './writes/write-cost.ts';
+import { submitInTurn } from './writes/write-cost.ts';
 
 /** How long calls without their own timeout wait for a newly started member to catch up. */
 const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
@@ -301,20 +301,14 @@ export class LocalMember implements Member {
   }
 
   #submit(replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
-    const writes = putsLongKey(command) ? this.#withIndexLimit(replica.writes) : replica.writes;
+    const writes = putsLongKey(command)
+      ? withIndexLimit(
+          replica.writes,
+          () => this.#lifecycle.directory?.engine ?? null,
+          this.#deps.options.admission.budgetBytes,
+        )
+      : replica.writes;
     return submitInTurn(this.admission.writes, writes, command, options);
-  }
-
-  /** Checks the limit in the write's turn, because the writes ahead of it may have reached it. */
-  #withIndexLimit(writes: Submitter): Submitter {
-    return {
-      submit: async (command, options) => {
-        // A snapshot can replace the engine during the call.
-        const indexBytes = await this.#lifecycle.directory?.engine?.indexBytes?.().catch(() => 0);
-        admitLongKey(indexBytes ?? 0, this.#deps.options.admission.budgetBytes);
-        return writes.submit(command, options);
-      },
-    };
   }
 
   limits(): readonly PrefixStatus[] {

@@ -27,6 +27,7 @@ export function openDirectory(
     disk: systemDisk,
     directory,
     openEngine: (path) => openRocksDbEngine(path, maxIndexBytes),
+    openStagedEngine: openRocksDbEngine,
     engineFiles: rocksDbFiles,
     sendsRowsOnly,
     initializeState,

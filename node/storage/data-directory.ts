@@ -36,7 +36,7 @@ import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
 import { type FilesPlace, hasSpaceToPinFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
-import { type StagedState, StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
+import { type EngineOpener, type StagedState, StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { type RowPages, rowsOfSnapshotFile } from './state-rows.ts';
 import type {
   BootstrapRecord,
@@ -68,11 +68,9 @@ export type StateOrigin =
       readonly tail: readonly Entry[];
     };
 
-export type DataDirectoryOptions = {
+export type DataDirectoryOptions = EngineOpener & {
   readonly disk: Disk;
   readonly directory: string;
-  /** Opens the engine in an existing directory, or creates one if the directory is empty. */
-  readonly openEngine: (directory: string) => Promise<Engine>;
   /** If absent, snapshots are always sent as rows. */
   readonly engineFiles?: EngineFiles;
   /** Whether to send snapshots as rows even with `engineFiles`. The member can still receive snapshots as files. */
@@ -207,7 +205,7 @@ class OpenDataDirectory implements DataDirectory {
     this.#record = record;
     this.#segments = opened.log;
     this.#restored = opened.restored;
-    this.#states = new StateDirectories(options.disk, options.directory, options.openEngine, stateDirectories);
+    this.#states = new StateDirectories(options.disk, options.directory, options, stateDirectories);
     const { disk, engineFiles } = options;
     this.#filesPlace = engineFiles === undefined ? null : { disk, states: this.#states, engineFiles };
     this.log = this.#releaseRestoredOnAppend(opened.log);
@@ -447,7 +445,7 @@ class OpenDataDirectory implements DataDirectory {
         isLogRestarted: false,
       },
     });
-    this.#engine = this.#watched(staged.engine);
+    this.#engine = this.#watched(await this.#states.promote(staged));
     await this.#restartLog(applied);
     await this.#noteLogRestarted();
     await old.engine?.close();

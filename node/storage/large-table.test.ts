@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
+import type { Engine } from '../store/engine.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
+import { StateDirectories } from './state-directories.ts';
+import { systemDisk } from './system-disk.ts';
 
 const ROWS = 450_000;
 const BATCH_ROWS = 5000;
@@ -33,19 +36,25 @@ test('a lookup in an SST file with many rows reads about one block', { skip }, a
 });
 
 /** Writes an SST file whose index has about 4 MiB. */
-async function writeLongKeys(directory: string): Promise<void> {
-  const engine = await openRocksDbEngine(directory);
+async function writeLongKeys(engine: Engine): Promise<void> {
   const short = Array.from({ length: 2000 }, (_, at) => keyOf(at));
   const long = short.slice(0, 40).map((suffix) => Buffer.concat([Buffer.alloc(100_000, 'x'), suffix]));
   await engine.write([...short, ...long].map((key) => ({ kind: 'Put', key, value: Buffer.alloc(20) })));
   await engine.reclaim(everything);
-  await engine.close();
+}
+
+async function restoreLongKeys(directory: string, maxIndexBytes: number): Promise<Engine> {
+  const openEngine = (path: string) => openRocksDbEngine(path, maxIndexBytes);
+  const states = new StateDirectories(systemDisk, directory, { openEngine, openStagedEngine: openRocksDbEngine }, []);
+  const staged = await states.stage();
+  await writeLongKeys(staged.engine);
+  assert.ok((await staged.engine.indexBytes!()) < 1 << 20);
+  return states.promote(staged);
 }
 
 test('long keys do not slow down lookups of other keys in their SST file', { skip }, async () => {
   await using directory = await temporaryDirectory();
-  await writeLongKeys(directory.path);
-  const engine = await openRocksDbEngine(directory.path, 8 << 20);
+  const engine = await restoreLongKeys(directory.path, 8 << 20);
   try {
     await engine.get(keyOf(0));
     const before = bytesRead();
@@ -59,8 +68,7 @@ test('long keys do not slow down lookups of other keys in their SST file', { ski
 
 test('a store whose indexes exceed the limit opens without holding them', async () => {
   await using directory = await temporaryDirectory();
-  await writeLongKeys(directory.path);
-  const engine = await openRocksDbEngine(directory.path, 1 << 20);
+  const engine = await restoreLongKeys(directory.path, 1 << 20);
   try {
     assert.notEqual(await engine.get(keyOf(1000)), null);
     assert.ok((await engine.indexBytes!()) < 1 << 20);

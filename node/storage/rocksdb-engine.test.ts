@@ -112,7 +112,7 @@ test('corrupt, truncated or missing files are reported as DataDamaged', async ()
     (directory) => unlinkSync(find(directory, /^MANIFEST/)),
     (directory) => writeFileSync(find(directory, /^CURRENT/), 'nonsense'),
   ];
-  for (const damage of damages) {
+  for (const [damage, maxIndexBytes] of damages.flatMap((one) => [[one, 0] as const, [one, 1 << 20] as const])) {
     await withEngine(async (engine, directory) => {
       const put = (at: number) => ({ kind: 'Put' as const, key: Buffer.from(`k${at}`), value: Buffer.alloc(500, at) });
       await engine.write(Array.from({ length: 100 }, (_, at) => put(at)));
@@ -120,7 +120,7 @@ test('corrupt, truncated or missing files are reported as DataDamaged', async ()
       await engine.close();
       damage(directory);
       await assert.rejects(async () => {
-        const again = await openRocksDbEngine(directory);
+        const again = await openRocksDbEngine(directory, maxIndexBytes);
         try {
           await again.scan({ from: Buffer.from('k'), to: Buffer.from('l') }, { limit: 1000 });
         } finally {

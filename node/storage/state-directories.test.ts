@@ -20,7 +20,7 @@ async function start(t: TestContext, present: readonly string[]) {
     await writeFile(join(path, 'rows'), '');
     return { close: async () => void open.delete(path) } as unknown as Engine;
   };
-  return { directory, open, states: new StateDirectories(systemDisk, directory, openEngine, present) };
+  return { directory, open, states: new StateDirectories(systemDisk, directory, { openEngine }, present) };
 }
 
 test('a new state gets an unused name, even after the last one was dropped', async (t) => {

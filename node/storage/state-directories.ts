@@ -10,24 +10,26 @@ export type StagedState = {
   drop(): Promise<void>;
 };
 
+export type EngineOpener = {
+  /** Opens the engine in an existing directory, or creates one if the directory is empty. */
+  readonly openEngine: (directory: string) => Promise<Engine>;
+  /** Replaces `openEngine` for a state that is being built, whose size is not known yet. */
+  readonly openStagedEngine?: (directory: string) => Promise<Engine>;
+};
+
 const NAME = /^state-(\d+)$/;
 
 export class StateDirectories {
   readonly #disk: Disk;
   readonly #directory: string;
-  readonly #openEngine: (path: string) => Promise<Engine>;
+  readonly #opener: EngineOpener;
   #lastNumber: number;
 
   /** @param present the existing state directories, whose numbers must not be reused */
-  constructor(
-    disk: Disk,
-    directory: string,
-    openEngine: (path: string) => Promise<Engine>,
-    present: readonly string[],
-  ) {
+  constructor(disk: Disk, directory: string, opener: EngineOpener, present: readonly string[]) {
     this.#disk = disk;
     this.#directory = directory;
-    this.#openEngine = openEngine;
+    this.#opener = opener;
     this.#lastNumber = Math.max(0, ...present.map((name) => Number(NAME.exec(name)?.[1])));
   }
 
@@ -36,7 +38,7 @@ export class StateDirectories {
   }
 
   open(name: string): Promise<Engine> {
-    return this.#openEngine(this.pathOf(name));
+    return this.#opener.openEngine(this.pathOf(name));
   }
 
   /** Creates an empty directory with a new name, and returns the name. */
@@ -54,12 +56,20 @@ export class StateDirectories {
 
   /** Opens the state in a directory created by `make`. */
   async stageIn(stateDirectory: string): Promise<StagedState> {
-    const engine = await this.open(stateDirectory);
+    const { openEngine, openStagedEngine = openEngine } = this.#opener;
+    const engine = await openStagedEngine(this.pathOf(stateDirectory));
     const drop = async (): Promise<void> => {
       await engine.close();
       await this.remove([stateDirectory]);
     };
     return { engine, stateDirectory, drop };
+  }
+
+  /** Returns the engine that serves a complete state. The state must have been flushed. */
+  async promote({ engine, stateDirectory }: StagedState): Promise<Engine> {
+    if (this.#opener.openStagedEngine === undefined) return engine;
+    await engine.close();
+    return this.open(stateDirectory);
   }
 
   async remove(names: readonly string[]): Promise<void> {

@@ -3,24 +3,41 @@
  * make it as large as the data. The member that receives a write checks it before proposing, so applying an entry never
  * depends on a member's memory.
  */
+
 import { overloaded } from '../../admission/limit-error.ts';
+import type { Engine } from '../../store/engine.ts';
 import type { Command } from '../../store/types.ts';
+import type { Submitter } from './write-cost.ts';
 
 const LONG_KEY_BYTES = 512;
 /** Writes reach an index only when they are flushed, and a compaction holds the old and the new index. */
 const BUDGET_SHARE = 1 / 2;
+/** The indexes of ordinary keys stay below this share of the store, and must not use up the total. */
+const STORE_SHARE = 1 / 100;
 
 export function putsLongKey(command: Command): boolean {
   if (command.kind === 'Txn') return command.success.some(putsLongKey) || command.failure.some(putsLongKey);
   return command.kind === 'Put' && command.key.length > LONG_KEY_BYTES;
 }
 
-/** @throws LimitError */
-export function admitLongKey(indexBytes: number, budgetBytes: number): void {
-  const limit = Math.floor(budgetBytes * BUDGET_SHARE);
-  if (indexBytes <= limit) return;
+/** Checks the limit when a write is submitted, because the writes that were queued ahead of it may have reached it. */
+export function withIndexLimit(writes: Submitter, currentEngine: () => Engine | null, budgetBytes: number): Submitter {
+  return {
+    submit: async (command, options) => {
+      const engine = currentEngine();
+      // A snapshot can replace the engine during the calls.
+      const sizes = await Promise.all([engine?.indexBytes?.(), engine?.sizeBytes()]).catch(() => []);
+      const [indexBytes = 0, storeBytes = 0] = sizes;
+      assertIndexesFit(indexBytes, Math.floor(budgetBytes * BUDGET_SHARE + storeBytes * STORE_SHARE));
+      return writes.submit(command, options);
+    },
+  };
+}
+
+function assertIndexesFit(indexBytes: number, limitBytes: number): void {
+  if (indexBytes <= limitBytes) return;
   throw overloaded(
-    `its key indexes exceed ${limit} bytes, so it accepts no keys longer than ${LONG_KEY_BYTES} bytes ` +
+    `its key indexes exceed ${limitBytes} bytes, so it accepts no keys longer than ${LONG_KEY_BYTES} bytes ` +
       '(delete long keys, compact and defragment, or raise --memory-limit)',
   );
 }
