@@ -209,7 +209,7 @@ test('on a full disk, appends and truncation continue in the reserve segment unt
 
 test('a failed preallocation leaves no gap before a spare segment left by a crash', async () => {
   const { disk } = await written(3, 1);
-  await (await prepareSegment(optionsFor(disk.boot().disk), 3)).file.close();
+  await (await prepareSegment(optionsFor(disk.boot().disk), 3, () => false)).file.close();
   const { log } = await open(disk.boot().disk);
   disk.failsSyncs = true;
   await log.close();
@@ -249,4 +249,23 @@ test('log truncation deletes the segments below the new base', async () => {
   await log.close();
   assert.ok(disk.files().length <= 3, String(disk.files()));
   assert.ok(!disk.files().includes(segmentPath(DIRECTORY, 1)));
+});
+
+test('an append that waits for the next segment does not wait for a step per megabyte', async () => {
+  const disk = new FaultyDisk();
+  const maxSegmentBytes = (8 << 20) + 123;
+  const { log } = await open(disk.boot().disk, { maxSegmentBytes });
+  const append = (index: number) =>
+    log.append({
+      hardState: { term: 1, vote: 0, commit: 0 },
+      configuration: null,
+      entries: [{ index, term: 1, kind: 0, data: Buffer.alloc(5 << 20, 'x') }],
+    });
+  await append(1);
+  const before = disk.operations;
+  await append(2);
+  assert.ok(disk.operations - before < 16, `${disk.operations - before} operations`);
+  await log.close();
+  const segment = await disk.boot().disk.open(segmentPath(DIRECTORY, 2), 'read');
+  assert.equal(await segment.size(), maxSegmentBytes);
 });

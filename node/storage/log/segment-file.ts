@@ -50,8 +50,14 @@ export function segmentNumber(name: string): number | null {
 /**
  * Preallocates a segment: writes its header, fills it with zeros, and syncs the file and its directory. Appends then
  * change no metadata, and succeed even if the disk fills up. Reuses an unwritten file left by an earlier process.
+ *
+ * @param isAwaited whether an append is waiting for the segment
  */
-export async function prepareSegment(options: LogOptions, number: number): Promise<OpenSegment> {
+export async function prepareSegment(
+  options: LogOptions,
+  number: number,
+  isAwaited: () => boolean,
+): Promise<OpenSegment> {
   const { disk, directory, incarnation, maxSegmentBytes } = options;
   const path = segmentPath(directory, number);
   const file = await openOrCreate(disk, path);
@@ -62,7 +68,7 @@ export async function prepareSegment(options: LogOptions, number: number): Promi
     sizeBytes = Math.max(maxSegmentBytes, presentBytes);
     header = encodeSegmentHeader({ format: LOG_FORMAT, number, incarnation, sizeBytes });
     await file.write([header], 0);
-    await fillWithZeros(file, Math.max(SEGMENT_HEADER_BYTES, presentBytes), sizeBytes);
+    await fillWithZeros(file, Math.max(SEGMENT_HEADER_BYTES, presentBytes), sizeBytes, isAwaited);
     await file.sync();
     await disk.syncDirectory(directory);
   } catch (error) {
@@ -81,11 +87,20 @@ export async function makeLogDirectory(disk: Disk, directory: string): Promise<v
 
 const ZEROS = Buffer.alloc(1024 * 1024);
 
-/** Syncs in steps, so that the log's own fsyncs never wait behind a whole segment of zeros. */
-async function fillWithZeros(file: DiskFile, from: number, to: number): Promise<void> {
-  for (let at = from; at < to; at += ZEROS.length) {
-    await file.write([ZEROS.subarray(0, Math.min(ZEROS.length, to - at))], at);
+/**
+ * Syncs in steps, so that the log's own fsyncs never wait behind a whole segment of zeros. Once an append is waiting, the
+ * rest is one step, because each step needs two iterations of the event loop, which are slow on a busy member.
+ */
+async function fillWithZeros(file: DiskFile, from: number, to: number, isAwaited: () => boolean): Promise<void> {
+  for (let at = from; at < to; ) {
+    const stepBytes = isAwaited() ? to - at : Math.min(ZEROS.length, to - at);
+    const length = Math.ceil(stepBytes / ZEROS.length);
+    await file.write(
+      Array.from({ length }, (_, n) => ZEROS.subarray(0, stepBytes - n * ZEROS.length)),
+      at,
+    );
     await file.sync();
+    at += stepBytes;
   }
 }
 

@@ -32,6 +32,7 @@ export class SegmentLog implements RaftLog {
   #scratch: Buffer = Buffer.allocUnsafeSlow(16 * 1024);
   /** The next segment, which is preallocated while the active one fills. */
   #reserve: Promise<OpenSegment> | null = null;
+  #isReserveAwaited = false;
   #failure: LogFailed | null = null;
   #isClosed = false;
   #lastWrite: Promise<void> = Promise.resolve();
@@ -149,7 +150,10 @@ export class SegmentLog implements RaftLog {
     const { disk, directory } = this.#options;
     const number = (this.#active?.number ?? 0) + 1;
     if (this.#active === null) await makeLogDirectory(disk, directory);
-    const segment = (await this.#reserve?.catch(retryWhenFull)) ?? (await prepareSegment(this.#options, number));
+    this.#isReserveAwaited = true;
+    const segment =
+      (await this.#reserve?.catch(retryWhenFull)) ?? (await prepareSegment(this.#options, number, () => true));
+    this.#isReserveAwaited = false;
     this.#reserve = null;
     await this.#active?.file.close();
     this.#active = segment;
@@ -159,7 +163,7 @@ export class SegmentLog implements RaftLog {
   }
 
   #prepareReserve(number: number): void {
-    this.#reserve = prepareSegment(this.#options, number);
+    this.#reserve = prepareSegment(this.#options, number, () => this.#isReserveAwaited);
     // A failure is reported only when the segment is needed. Until then, a full disk does not fail the log.
     this.#reserve.catch(() => {});
   }
