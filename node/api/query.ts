@@ -2,6 +2,7 @@
  * Parses a request's query string. Unknown and repeated parameters are rejected: ignoring a misspelled `prefx` could
  * delete more than intended.
  */
+import { bytesOfBase64 } from '../text/base64.ts';
 import { NotUtf8, textOf } from '../text/utf8.ts';
 import { invalid } from './errors.ts';
 import { decodeQueryValue } from './percent-encoding.ts';
@@ -94,13 +95,10 @@ export function parseQuery(text: string | null, known: ReadonlySet<string>): Que
   return new Query(values);
 }
 
-/**
- * Decodes standard or URL-safe base64, with or without padding. Validates first, because Node's decoder skips invalid
- * characters.
- */
 export function decodeBase64(text: string, what: string): Buffer {
-  if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text) || text.replaceAll('=', '').length % 4 === 1) {
+  const bytes = bytesOfBase64(text);
+  if (bytes === null || text.replaceAll('=', '').length % 4 === 1) {
     throw invalid(`'${what}' is not base64`);
   }
-  return Buffer.from(text, 'base64');
+  return bytes;
 }

@@ -8,15 +8,11 @@ export function parseDocuments(text: string): unknown[] {
   const documents: unknown[] = [];
   let depth = 0;
   let start = -1;
-  let isText = false;
   for (let at = 0; at < text.length; at += 1) {
     const char = text[at];
-    if (isText) {
-      if (char === '\\') at += 1;
-      else if (char === '"') isText = false;
-    } else if (char === '"') {
-      isText = true;
+    if (char === '"') {
       if (start < 0) start = at;
+      at = closingQuoteAt(text, at);
     } else if (char === '{' || char === '[') {
       if (depth === 0 && start < 0) start = at;
       depth += 1;
@@ -30,6 +26,16 @@ export function parseDocuments(text: string): unknown[] {
   }
   if (start >= 0) documents.push(parseExactly(text.slice(start)));
   return documents;
+}
+
+/** Searches instead of visiting each character, because a string can hold megabytes. */
+function closingQuoteAt(text: string, openingAt: number): number {
+  for (let at = text.indexOf('"', openingAt + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text[at - 1 - backslashes] === '\\') backslashes += 1;
+    if (backslashes % 2 === 0) return at;
+  }
+  return text.length;
 }
 
 type Reviver = (name: string, value: unknown, context?: { readonly source?: string }) => unknown;

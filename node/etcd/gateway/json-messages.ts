@@ -2,7 +2,9 @@
  * Converts between protobuf and proto3 JSON: bytes as base64, 64-bit integers as strings, enums as names. Requests may
  * also use camelCase field names, numeric enums and integers, and unknown fields.
  */
+
 import protobuf from 'protobufjs';
+import { bytesOfBase64 } from '../../text/base64.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { protoRoot } from '../proto/reflected.ts';
 
@@ -78,8 +80,9 @@ function fieldValue(field: protobuf.Field, value: unknown, at: string, depth: nu
 }
 
 function bytesOf(value: unknown, at: string): Buffer {
-  if (typeof value !== 'string' || !/^[A-Za-z0-9+/_-]*={0,2}$/.test(value)) throw invalid(`${at} must be base64`);
-  return Buffer.from(value, 'base64');
+  const bytes = typeof value === 'string' ? bytesOfBase64(value) : null;
+  if (bytes === null) throw invalid(`${at} must be base64`);
+  return bytes;
 }
 
 function integerOf(value: unknown, at: string, type: string): bigint {
