@@ -27,6 +27,15 @@ const CONCURRENT_LOGINS = 2;
  */
 const SLOW_BATCH_MS = 100;
 
+type ApplyProgress = {
+  /** How long the member has been applying its current batch of entries. */
+  batchAgeMs(): number;
+  /** Whether the member has fallen behind the cluster. */
+  isLagging(): boolean;
+};
+
+const UP_TO_DATE: ApplyProgress = { batchAgeMs: () => 0, isLagging: () => false };
+
 export class Admission {
   readonly clock: Clock;
   readonly clients: Clients;
@@ -43,17 +52,19 @@ export class Admission {
   readonly requests: RunningRequests = new RunningRequests();
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
-  /** @param batchAgeMs how long the member has been applying its current batch of entries */
-  constructor(limits: AdmissionLimits, clock: Clock, batchAgeMs: () => number = () => 0) {
-    const afterApply: Pick<Clock, 'soon'> = {
-      soon: (resume) => (batchAgeMs() > SLOW_BATCH_MS ? void clock.after(SLOW_BATCH_MS, resume) : clock.soon(resume)),
-    };
+  constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {
+    const pausingWhile = (isBehind: () => boolean): Pick<Clock, 'soon'> => ({
+      soon: (resume) => (isBehind() ? void clock.after(SLOW_BATCH_MS, resume) : clock.soon(resume)),
+    });
+    const isBatchSlow = (): boolean => progress.batchAgeMs() > SLOW_BATCH_MS;
+    // Lag can also come from a slow disk and last long, so it does not pause small reads.
+    const afterApply = pausingWhile(() => isBatchSlow() || progress.isLagging());
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);
     this.memory = new MemoryBudget(limits, clock);
     this.watches = new WatchResources(this.memory);
     this.input = new InputScheduler(clock, afterApply);
-    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, afterApply);
+    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, pausingWhile(isBatchSlow));
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, afterApply);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
     this.quorumHashes = new FairQueue('hashes', 1, clock);

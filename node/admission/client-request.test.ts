@@ -51,14 +51,29 @@ test('a small read does not wait behind large reads, even of its own client', ()
   assert.equal(admission.begin(client, 'Range').pace(10, 20_000), undefined);
 });
 
-test('large reads pause between their slices while a batch of entries is slow', async () => {
+for (const [when, progress] of Object.entries({
+  'a batch of entries is slow': { batchAgeMs: () => 101, isLagging: () => false },
+  'the member lags': { batchAgeMs: () => 0, isLagging: () => true },
+})) {
+  test(`large reads pause between their slices while ${when}`, async () => {
+    const clock = new ManualClock();
+    const admission = new Admission({ budgetBytes: MIB, maxOversizedBytes: MIB, maxConnections: 1 }, clock, progress);
+    const request = admission.begin(testClient(admission), 'Range');
+    const turn = request.pace(1000, 0);
+    clock.advance(1000);
+    await turn;
+    assert.equal(request.queuedMs, 100);
+  });
+}
+
+test('while the member lags, only a large body waits to be parsed', () => {
   const clock = new ManualClock();
-  const admission = new Admission({ budgetBytes: MIB, maxOversizedBytes: MIB, maxConnections: 1 }, clock, () => 101);
-  const request = admission.begin(testClient(admission), 'Range');
-  const turn = request.pace(1000, 0);
-  clock.advance(1000);
-  await turn;
-  assert.equal(request.queuedMs, 100);
+  const progress = { batchAgeMs: () => 0, isLagging: () => true };
+  const admission = new Admission({ budgetBytes: MIB, maxOversizedBytes: MIB, maxConnections: 1 }, clock, progress);
+  const client = testClient(admission);
+  assert.notEqual(admission.input.turn(client, MIB), undefined);
+  assert.deepEqual(clock.delaysMs, [100]);
+  assert.equal(admission.input.turn(client, 1000), undefined);
 });
 
 test('turns alternate between hosts, and then between their connections', async () => {

@@ -10,6 +10,8 @@ import { RoundRobin } from './round-robin.ts';
 /** New input gets this much time in each iteration, and so does deferred input. */
 const SLICE_MS = 15;
 const MAX_TURNS_PER_ITERATION = 128;
+/** Parsing a larger body can overrun a slice, so it waits for a round. Rounds pause while the member is behind. */
+const LARGE_BODY_BYTES = 256 << 10;
 
 export class InputScheduler {
   readonly #clock: Clock;
@@ -33,8 +35,9 @@ export class InputScheduler {
   }
 
   /** Returns a promise if the client must wait for its turn. */
-  turn(client: Client): Promise<void> | undefined {
-    return this.hasTime() ? undefined : new Promise((resolve) => this.defer(client, resolve));
+  turn(client: Client, bodyBytes = 0): Promise<void> | undefined {
+    if (bodyBytes <= LARGE_BODY_BYTES && this.hasTime()) return undefined;
+    return new Promise((resolve) => this.defer(client, resolve));
   }
 
   defer(client: Client, resume: () => void): void {

@@ -32,6 +32,7 @@ import { StateHashes } from './reads/state-hashes.ts';
 import { SnapshotExchange } from './snapshots/snapshot-exchange.ts';
 import { AppliedState, type AppliedStateEvents } from './state/applied-state.ts';
 import { type StateAtStart, stateAtStart } from './state/state-at-start.ts';
+import { LagBackpressure } from './writes/lag-backpressure.ts';
 import { WritePath } from './writes/write-path.ts';
 
 export type ComponentDependencies = {
@@ -78,6 +79,7 @@ type AgreementParts = {
   readonly timings: ReplicationTimings;
   readonly peers: Peers;
   readonly calls: Calls;
+  readonly backpressure: LagBackpressure;
   readonly leader: KnownLeader;
   readonly snapshots: SnapshotExchange;
   readonly forks: ForkGuard;
@@ -175,12 +177,24 @@ function agreementParts(
   );
   const timings = new ReplicationTimings(clock, observer);
   const peers = new Peers(id, options.clientUrl, network, clock, timings, electionTimeoutMs);
-  const calls = new Calls(random, (to, frame) => network.send(to, frame), {
+  const backpressure = new LagBackpressure({
+    clock,
+    log: (...event) => observer.log(...event),
+    report: (deadlineMs) => {
+      // Earlier releases reject the call, and keep writing at full speed.
+      for (const peer of peers.states()) calls.ask(peer.id, 'reportLag', null, deadlineMs).catch(() => {});
+    },
+  });
+  const calls: Calls = new Calls(random, (to, frame) => network.send(to, frame), {
     ...callHandlers,
     hash: (request) => loop.hashes().own(request),
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
     scrubFinished: async () => {
       scrubber.finished('hashes');
+      return null;
+    },
+    reportLag: async (_, from) => {
+      backpressure.reported(from);
       return null;
     },
     reportSpace: async (isLow, from) => {
@@ -235,7 +249,7 @@ function agreementParts(
     },
     schedule,
   });
-  return { raft, truncator, timings, peers, calls, leader, snapshots, forks, connections };
+  return { raft, truncator, timings, peers, calls, backpressure, leader, snapshots, forks, connections };
 }
 
 function requestParts(

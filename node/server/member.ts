@@ -116,11 +116,10 @@ export class LocalMember implements Member {
     this.#deps = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
     this.#leaseLimit = new LeaseLimit(dependencies.options.admission.budgetBytes);
-    this.admission = new Admission(
-      dependencies.options.admission,
-      dependencies.clock,
-      () => this.replica?.state.batchAgeMs ?? 0,
-    );
+    this.admission = new Admission(dependencies.options.admission, dependencies.clock, {
+      batchAgeMs: () => this.replica?.state.batchAgeMs ?? 0,
+      isLagging: () => this.replica?.backpressure.isLagging ?? false,
+    });
     const { backendQuotaBytes } = dependencies.options.limits;
     this.#backendQuota =
       backendQuotaBytes === null
@@ -308,7 +307,7 @@ export class LocalMember implements Member {
           this.#deps.options.admission.budgetBytes,
         )
       : replica.writes;
-    return submitInTurn(this.admission.writes, writes, command, options);
+    return submitInTurn(this.admission.writes, writes, command, options, replica.backpressure.delayTurn);
   }
 
   limits(): readonly PrefixStatus[] {

@@ -229,6 +229,11 @@ export class RaftLoop implements ComponentEvents {
     writes.expire(nowMs);
     reads.expire(nowMs);
     calls.expire(nowMs);
+    this.components.backpressure.tick(nowMs, {
+      isVoter: state.membership?.voters.includes(this.#deps.id) ?? false,
+      readWaitMs: reads.applyWaitMs(nowMs),
+      lastAppliedMs: writes.lastAppliedMs,
+    });
     leadership.tick();
     if (space.isLow) this.#reportLowSpace();
     space.tick();

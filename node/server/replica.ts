@@ -34,6 +34,7 @@ export class Replica {
   readonly leader: Components['leader'];
   readonly leadership: Components['leadership'];
   readonly writes: Components['writes'];
+  readonly backpressure: Components['backpressure'];
   readonly reads: Components['reads'];
   readonly hashes: Components['hashes'];
   readonly committedLog: CommittedLog;
@@ -84,6 +85,7 @@ export class Replica {
     this.leader = components.leader;
     this.leadership = components.leadership;
     this.writes = components.writes;
+    this.backpressure = components.backpressure;
     this.reads = components.reads;
     this.hashes = components.hashes;
     this.committedLog = new CommittedLog({ raft: components.raft, stored: directory.log, clock });

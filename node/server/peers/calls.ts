@@ -13,7 +13,10 @@ export type CallHandlers = {
 };
 
 /** The handlers in leader/leader-calls.ts. The replica's components handle the other calls (components.ts). */
-export type LeaderCallHandlers = Omit<CallHandlers, 'reportSpace' | 'hash' | 'compactionChecksum' | 'scrubFinished'>;
+export type LeaderCallHandlers = Omit<
+  CallHandlers,
+  'reportSpace' | 'reportLag' | 'hash' | 'compactionChecksum' | 'scrubFinished'
+>;
 
 /** The called member runs an older version that does not know the call, so the call had no effect. */
 export class UnknownCall extends RequestError {

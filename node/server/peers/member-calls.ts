@@ -39,6 +39,8 @@ export type MemberCalls = {
   readonly compactionChecksum: Call<{ readonly revision: number }, CompactionChecksum | null>;
   /** Reports that the leader has compared the called member's keys in a scrub. */
   readonly scrubFinished: Call<null, null>;
+  /** Reports that the calling voter cannot keep up with the writes. */
+  readonly reportLag: Call<null, null>;
 };
 
 export type CallName = keyof MemberCalls;
@@ -83,6 +85,7 @@ export const callSchemas: {
   reportSpace: { body: z.boolean(), response: z.null() },
   hash: { body: z.object({ revision: integer, isThrottled: z.exactOptional(z.boolean()) }), response: z.string() },
   scrubFinished: { body: z.null(), response: z.null() },
+  reportLag: { body: z.null(), response: z.null() },
   compactionChecksum: {
     body: z.object({ revision: integer }),
     response: z.object({ afterRevision: integer, crc: integer }).nullable(),

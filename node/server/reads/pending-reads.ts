@@ -15,7 +15,7 @@ type Waiter = {
 
 type Round = { readonly waiters: Waiter[]; readonly askedMs: number };
 
-type Unapplied = { readonly index: number; readonly waiters: Waiter[] };
+type Unapplied = Round & { readonly index: number };
 
 export class PendingReads {
   /** A round is retried after this time, because the request or its response may have been lost. */
@@ -42,6 +42,11 @@ export class PendingReads {
     );
   }
 
+  /** The age of the oldest round whose read index is known but not applied, or 0 if there is none. */
+  applyWaitMs(nowMs: number): number {
+    return nowMs - (this.#unapplied[0]?.askedMs ?? nowMs);
+  }
+
   get hasArrived(): boolean {
     return this.#arrived.length > 0;
   }
@@ -60,7 +65,7 @@ export class PendingReads {
     if (round === undefined) return;
     this.#asked.delete(requestId);
     if (index <= appliedIndex) for (const waiter of round.waiters) waiter.resolve();
-    else this.#unapplied.push({ index, waiters: round.waiters });
+    else this.#unapplied.push({ index, waiters: round.waiters, askedMs: round.askedMs });
   }
 
   /** Moves the reads of a round that the core dropped to the next round. */
@@ -94,7 +99,7 @@ export class PendingReads {
     }
     this.#unapplied = this.#unapplied
       .map((entry) => ({
-        index: entry.index,
+        ...entry,
         waiters: entry.waiters.filter((waiter) => isInTime(waiter, nowMs - waiter.applyGraceMs, notApplied)),
       }))
       .filter((entry) => entry.waiters.length > 0);

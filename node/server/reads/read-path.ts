@@ -74,6 +74,10 @@ export class ReadPath {
     this.#pending.completeThrough(index);
   }
 
+  applyWaitMs(nowMs: number): number {
+    return this.#pending.applyWaitMs(nowMs);
+  }
+
   expire(nowMs: number): void {
     const { leader, isStateStalled } = this.#deps;
     this.#pending.expire(

@@ -23,6 +23,7 @@ export function submitInTurn(
   writes: Submitter,
   command: Command,
   options: WriteOptions,
+  delayTurn?: () => Promise<void> | undefined,
 ): Promise<Result> {
   const { request } = options;
   const cost = payloadBytes(command) + operationsCost(command) + (options.scanCost ?? 0);
@@ -38,7 +39,7 @@ export function submitInTurn(
         .then(resolve, reject)
         .then(endTurn);
     };
-    request.runIn(queue, () => new Promise<void>(submit), cost).catch(reject);
+    request.runIn(queue, () => new Promise<void>(submit).then(delayTurn), cost).catch(reject);
   });
 }
 
