@@ -57,7 +57,7 @@ export class Admission {
       soon: (resume) => (isBehind() ? void clock.after(SLOW_BATCH_MS, resume) : clock.soon(resume)),
     });
     const isBatchSlow = (): boolean => progress.batchAgeMs() > SLOW_BATCH_MS;
-    // Lag can also come from a slow disk and last long, so it does not pause small reads.
+    // Lag can also come from a slow disk and last long, so it does not pause the queue of small reads.
     const afterApply = pausingWhile(() => isBatchSlow() || progress.isLagging());
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);

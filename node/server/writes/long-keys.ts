@@ -23,12 +23,16 @@ export function putsLongKey(command: Command): boolean {
 /** Checks the limit when a write is submitted, because the writes that were queued ahead of it may have reached it. */
 export function withIndexLimit(writes: Submitter, currentEngine: () => Engine | null, budgetBytes: number): Submitter {
   return {
+    pendingCount: writes.pendingCount,
     submit: async (command, options) => {
       const engine = currentEngine();
       // A snapshot can replace the engine during the calls.
       const sizes = await Promise.all([engine?.indexBytes?.(), engine?.sizeBytes()]).catch(() => []);
       const [indexBytes = 0, storeBytes = 0] = sizes;
-      assertIndexesFit(indexBytes, Math.floor(budgetBytes * BUDGET_SHARE + storeBytes * STORE_SHARE));
+      assertIndexesFit(
+        indexBytes,
+        Math.floor(Math.min(budgetBytes, budgetBytes * BUDGET_SHARE + storeBytes * STORE_SHARE)),
+      );
       return writes.submit(command, options);
     },
   };

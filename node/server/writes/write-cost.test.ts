@@ -19,7 +19,10 @@ for (const [name, flood, admitted] of floods) {
   test(`a flood of ${name} does not get ahead of other clients' writes`, async () => {
     const admission = testAdmission();
     const log: { command: Command; resolve: (result: Result) => void }[] = [];
-    const writes = { submit: (command: Command) => new Promise<Result>((resolve) => log.push({ command, resolve })) };
+    const writes = {
+      pendingCount: 1000,
+      submit: (command: Command) => new Promise<Result>((resolve) => log.push({ command, resolve })),
+    };
     const send = (client: Client, command: Command): void => {
       client.usage.calls += 1;
       void submitInTurn(admission.writes, writes, command, { timeoutMs: 1, request: admission.begin(client, 'Put') });
@@ -35,3 +38,15 @@ for (const [name, flood, admitted] of floods) {
     assert.equal(log[admitted + 2]?.command, large);
   });
 }
+
+test('small writes of a busy connection pass a full queue only while few writes are pending', () => {
+  const admission = testAdmission();
+  admission.writes.tryAcquire(1 << 30);
+  const client = testClient(admission);
+  client.usage.calls = 100;
+  const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
+  for (let n = 0; n < 100; n += 1) {
+    void submitInTurn(admission.writes, writes, put(10), { timeoutMs: 1, request: admission.begin(client, 'Put') });
+  }
+  assert.deepEqual([writes.pendingCount, admission.writes.waitingCount], [64, 36]);
+});

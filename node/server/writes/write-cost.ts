@@ -13,10 +13,13 @@ const OPERATION_COST = 1 << 10;
 const RANGE_COST = 256 * OPERATION_COST;
 /** A range read normally runs after its write is applied. */
 const RANGE_READ_COST = 64 * OPERATION_COST;
-/** A small write skips the queue, unless its client has many requests open. */
-const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32 };
+/** A small write skips the queue, unless its client has many requests open and the member has many writes pending. */
+const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32, pendingWrites: 64 };
 
-export type Submitter = { submit(command: Command, options: WriteOptions): Promise<Result> };
+export type Submitter = {
+  readonly pendingCount: number;
+  submit(command: Command, options: WriteOptions): Promise<Result>;
+};
 
 export function submitInTurn(
   queue: FairQueue,
@@ -27,7 +30,7 @@ export function submitInTurn(
 ): Promise<Result> {
   const { request } = options;
   const cost = payloadBytes(command) + operationsCost(command) + (options.scanCost ?? 0);
-  if (request === undefined || (cost <= UNQUEUED.cost && request.client.requestCount <= UNQUEUED.requests)) {
+  if (request === undefined || skipsQueue(cost, request.client.requestCount, writes.pendingCount)) {
     return writes.submit(command, options);
   }
   return new Promise((resolve, reject) => {
@@ -41,6 +44,10 @@ export function submitInTurn(
     };
     request.runIn(queue, () => new Promise<void>(submit).then(delayTurn), cost).catch(reject);
   });
+}
+
+function skipsQueue(cost: number, requestCount: number, pendingCount: number): boolean {
+  return cost <= UNQUEUED.cost && (requestCount <= UNQUEUED.requests || pendingCount < UNQUEUED.pendingWrites);
 }
 
 function operationsCost(command: Command): number {
