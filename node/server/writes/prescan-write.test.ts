@@ -110,6 +110,27 @@ test('applying a prescanned write reads only a few rows of a large range', async
     assert.equal(store.revision, revision + revisions);
   }
 
+  await subject.apply(put('a0', 'ok'));
+  await subject.apply(put('a1', 'bad'));
+  for (const from of ['a0', 'a1']) {
+    const failing = txnOf([allAreOk(from, 'l')], put('a', 'never'));
+    const prescan = await store.reads.dryRun(failing, {}, (draft) => prescanComparisons(draft, failing));
+    const { revision } = store;
+    rowsRead = 0;
+    await store.apply([entry(store.appliedIndex + 1, failing, { prescan: { ...prescan, result: 'Unmeasured' } })]);
+    assert.ok(rowsRead < 10, `${rowsRead} rows`);
+    assert.equal(store.revision, revision);
+  }
+
+  const flipped = txnOf([allAreOk('a1', 'a2')], put('a', '3'), { ...range('k', 'l'), revision: store.revision });
+  const beforeFlip = await prescanOf(flipped, false);
+  await subject.apply(put('a1', 'ok'));
+  const { revision } = store;
+  rowsRead = 0;
+  await store.apply([entry(store.appliedIndex + 1, flipped, { prescan: beforeFlip.prescan! })]);
+  assert.ok(rowsRead < 10, `${rowsRead} rows`);
+  assert.equal(store.revision, revision + 1);
+
   const inMixedCluster = await prescanOf(compared, false, () => Promise.reject(notKnownToAll(6, 7)));
   assert.equal(inMixedCluster.prescan, undefined);
   rowsRead = 0;

@@ -2,7 +2,7 @@
 
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { Draft } from '../../store/execute/draft.ts';
-import { prescanComparisons, prescanResult } from '../../store/execute/prescan.ts';
+import { mayMeasureLong, prescanComparisons, prescanResult } from '../../store/execute/prescan.ts';
 import { MAX_WRITE_RESULT_BYTES } from '../../store/reads/result-budget.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
@@ -32,19 +32,21 @@ export async function prescanWrite(
     const before = request.slices;
     return [await read(), request.slices - before];
   };
-  const [{ compared, resultBytes, resultSlices }, allSlices] = await counted(() =>
+  const [{ compared, resultBytes, resultSlices, needsVerdict }, allSlices] = await counted(() =>
     dryRun(async (draft) => {
       const { path, ...compared } = await prescanComparisons(draft, txn);
       const [resultBytes, resultSlices] = await counted(() => prescanResult(draft, path, isResultStored));
-      return { compared, resultBytes, resultSlices };
+      // A concurrent write can select another branch. A mere risk does not justify losing the stored result, though.
+      const needsVerdict = resultSlices > MAX_SHORT_SCAN_SLICES || (!isResultStored && mayMeasureLong(draft, txn));
+      return { compared, resultBytes, resultSlices, needsVerdict };
     }),
   );
   const storedBytes = isResultStored ? resultBytes : 0;
-  if (allSlices <= MAX_SHORT_SCAN_SLICES || !(await isSupported(raiseFormat()))) {
+  if ((allSlices <= MAX_SHORT_SCAN_SLICES && !needsVerdict) || !(await isSupported(raiseFormat()))) {
     return { scanCost: allSlices * SLICE_COST + storedBytes };
   }
   const verdict = resultBytes > MAX_WRITE_RESULT_BYTES ? 'TooLarge' : 'Fits';
-  const result = resultSlices > MAX_SHORT_SCAN_SLICES ? verdict : 'Unmeasured';
+  const result = needsVerdict ? verdict : 'Unmeasured';
   let prescan: Prescan = { ...compared, result };
   let slices = allSlices;
   for (let round = 1; round < MAX_ROUNDS && slices > MAX_SHORT_SCAN_SLICES; round += 1) {

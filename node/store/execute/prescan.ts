@@ -14,6 +14,7 @@ import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
 /** Scanning a row takes about as long as loading this many bytes of values. */
 const ROW_BYTES = 1 << 10;
 const MAX_SHORT_SCAN_BYTES = 2 << 20;
+const MAX_SHORT_MEASURE_KEYS = 10_000;
 
 export function namesRange(command: Command): boolean {
   if (command.kind !== 'Txn') return 'rangeEnd' in command && command.rangeEnd !== null;
@@ -37,6 +38,15 @@ export function mayScanLong(draft: Draft, command: Command, isResultStored: bool
     bytes += sum(reads.map((range) => scanBytes(range, isResultStored)));
   }
   return bytes > MAX_SHORT_SCAN_BYTES;
+}
+
+/** Whether measuring the result may need a long scan in any branch. Reads nothing. */
+export function mayMeasureLong(draft: Draft, txn: Txn): boolean {
+  const reads = rangeReadsOf(txn).filter(({ countOnly }) => !countOnly);
+  return (
+    sum(reads.map((range) => draft.mostBytes(range))) > MAX_WRITE_RESULT_BYTES &&
+    sum(reads.map((range) => draft.mostKeys(range))) > MAX_SHORT_MEASURE_KEYS
+  );
 }
 
 /** Evaluates the comparisons that the transaction reaches. Continues from `draft.prescan`, if there is one. */

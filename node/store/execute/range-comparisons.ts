@@ -37,7 +37,9 @@ export class RangeComparisons {
     if (holdsForAnyKey(compare, draft.revision)) return true;
     this.#positions ??= new Map(rangeComparesOf(this.#command).map((one, position) => [one, position]));
     const position = this.#positions.get(compare)!;
-    const failure = await findFailure(draft, compare, position, draft.prescan);
+    // Most comparisons that fail do so at the first key, and then need neither a page of keys nor the history.
+    const failure =
+      (await failureAmong(draft, compare, [first])) ?? (await findFailure(draft, compare, position, draft.prescan));
     this.firstFailures.push([position, failure]);
     return failure === null;
   }
@@ -69,7 +71,7 @@ async function findFailure(
     return scanForFailure(draft, compare);
   }
   // A key before the known failure can fail only if it was put after the prescan.
-  let failure = known && (await scanForFailure(draft, { ...compare, key: known }));
+  let failure = known && (await confirmFailure(draft, { ...compare, key: known }));
   for await (const events of eventsAfter(draft, prescan.revision)) {
     for (const event of events) {
       const { key, modRevision } = event.item;
@@ -80,6 +82,12 @@ async function findFailure(
     }
   }
   return failure;
+}
+
+/** Scans a range whose first key has failed before, and therefore most likely still does. */
+async function confirmFailure(draft: Draft, compare: Compare): Promise<Buffer | null> {
+  const first = await firstVersion(draft, compare);
+  return first && ((await failureAmong(draft, compare, [first])) ?? scanForFailure(draft, compare));
 }
 
 async function scanForFailure(draft: Draft, compare: Compare): Promise<Buffer | null> {
