@@ -26,6 +26,8 @@ const CONCURRENT_LOGINS = 2;
  * event loop. All clients wait for the batch, so once it is this slow, queued work pauses for as long between its turns.
  */
 const SLOW_BATCH_MS = 100;
+/** On a member that is short of CPU time, one iteration can outlast the pause. Each step needs an iteration of its own. */
+const PAUSE_STEPS = 5;
 
 type ApplyProgress = {
   /** How long the member has been applying its current batch of entries. */
@@ -53,22 +55,27 @@ export class Admission {
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
   constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {
-    const pausingWhile = (isBehind: () => boolean): Pick<Clock, 'soon'> => ({
-      soon: (resume) => (isBehind() ? void clock.after(SLOW_BATCH_MS, resume) : clock.soon(resume)),
-    });
+    const pausingWhile = (shouldPause: () => boolean): Pick<Clock, 'soon'> => {
+      const pause = (resume: () => void, steps: number): void => {
+        if (steps > 0 && shouldPause()) clock.after(SLOW_BATCH_MS / PAUSE_STEPS, () => pause(resume, steps - 1));
+        else clock.soon(resume);
+      };
+      return { soon: (resume) => pause(resume, PAUSE_STEPS) };
+    };
     const isBatchSlow = (): boolean => progress.batchAgeMs() > SLOW_BATCH_MS;
     // Lag can also come from a slow disk and last long, so it does not pause the queue of small reads.
-    const afterApply = pausingWhile(() => isBatchSlow() || progress.isLagging());
+    const isBehind = (): boolean => isBatchSlow() || progress.isLagging();
+    const afterApply = pausingWhile(isBehind);
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);
     this.memory = new MemoryBudget(limits, clock);
     this.watches = new WatchResources(this.memory);
-    this.input = new InputScheduler(clock, afterApply);
+    this.input = new InputScheduler(clock, afterApply, isBehind);
     this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, pausingWhile(isBatchSlow));
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, afterApply);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
     this.quorumHashes = new FairQueue('hashes', 1, clock);
-    this.logins = new FairQueue('logins', CONCURRENT_LOGINS, clock);
+    this.logins = new FairQueue('logins', CONCURRENT_LOGINS, afterApply);
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }
 

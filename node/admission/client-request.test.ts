@@ -66,14 +66,15 @@ for (const [when, progress] of Object.entries({
   });
 }
 
-test('while the member lags, only a large body waits to be parsed', () => {
+test('while the member lags, only the input of a heavy client waits, for several iterations', () => {
   const clock = new ManualClock();
   const progress = { batchAgeMs: () => 0, isLagging: () => true };
   const admission = new Admission({ budgetBytes: MIB, maxOversizedBytes: MIB, maxConnections: 1 }, clock, progress);
   const client = testClient(admission);
-  assert.notEqual(admission.input.turn(client, MIB), undefined);
-  assert.deepEqual(clock.delaysMs, [100]);
-  assert.equal(admission.input.turn(client, 1000), undefined);
+  admission.begin(client, 'Put').hold(MIB / 2);
+  assert.notEqual(admission.input.turn(client), undefined);
+  assert.deepEqual(clock.delaysMs, [20]);
+  assert.equal(admission.input.turn(testClient(admission)), undefined);
 });
 
 test('turns alternate between hosts, and then between their connections', async () => {

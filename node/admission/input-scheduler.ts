@@ -10,24 +10,31 @@ import { RoundRobin } from './round-robin.ts';
 /** New input gets this much time in each iteration, and so does deferred input. */
 const SLICE_MS = 15;
 const MAX_TURNS_PER_ITERATION = 128;
-/** Parsing a larger body can overrun a slice, so it waits for a round. Rounds pause while the member is behind. */
-const LARGE_BODY_BYTES = 256 << 10;
+/** While the member is behind, a client that holds more memory gets only rounds, which pause. */
+const HEAVY_CLIENT_BYTES = 256 << 10;
 
 export class InputScheduler {
   readonly #clock: Clock;
   readonly #rounds: Pick<Clock, 'soon'>;
+  readonly #isBehind: () => boolean;
   readonly #deferred = new RoundRobin<{ readonly client: Client; readonly resume: () => void }>();
   #sliceEndMs: number | null = null;
   #isScheduled = false;
 
   /** @param rounds schedules each round of deferred input */
-  constructor(clock: Clock, rounds: Pick<Clock, 'soon'>) {
+  constructor(clock: Clock, rounds: Pick<Clock, 'soon'>, isBehind: () => boolean) {
+    this.#isBehind = isBehind;
     this.#rounds = rounds;
     this.#clock = clock;
   }
 
-  /** Whether more input may be processed now. The first call starts a slice. */
-  hasTime(): boolean {
+  /** Whether the client's input may be processed now. */
+  admits(client: Client): boolean {
+    return !(client.usage.memory > HEAVY_CLIENT_BYTES && this.#isBehind()) && this.#hasTime();
+  }
+
+  /** The first call starts a slice. */
+  #hasTime(): boolean {
     if (this.#sliceEndMs !== null) return this.#clock.nowMs() < this.#sliceEndMs;
     this.#sliceEndMs = this.#clock.nowMs() + SLICE_MS;
     this.#clock.soon(this.#endSlice);
@@ -35,9 +42,8 @@ export class InputScheduler {
   }
 
   /** Returns a promise if the client must wait for its turn. */
-  turn(client: Client, bodyBytes = 0): Promise<void> | undefined {
-    if (bodyBytes <= LARGE_BODY_BYTES && this.hasTime()) return undefined;
-    return new Promise((resolve) => this.defer(client, resolve));
+  turn(client: Client): Promise<void> | undefined {
+    return this.admits(client) ? undefined : new Promise((resolve) => this.defer(client, resolve));
   }
 
   defer(client: Client, resume: () => void): void {
@@ -69,6 +75,6 @@ export class InputScheduler {
   }
 
   readonly #takeTurn = (): void => {
-    if (this.#deferred.size > 0 && this.hasTime()) this.#deferred.shift()!.resume();
+    if (this.#deferred.size > 0 && this.#hasTime()) this.#deferred.shift()!.resume();
   };
 }

@@ -88,7 +88,7 @@ export async function readJson(
     if (ifEmpty === undefined) throw invalid('the request body is empty; it must be JSON');
     return { body, json: ifEmpty };
   }
-  await exchange.takeTurn(body.length);
+  await exchange.takeTurn();
   exchange.clientRequest.hold(parsedJsonBytes(body.length));
   try {
     return { body, json: JSON.parse(documentText(body, 'the request body')) };

@@ -160,7 +160,7 @@ export class Connection implements StreamOwner {
     } catch (error) {
       return this.#fail(error);
     }
-    if (this.#options.admission.input.hasTime()) this.#takeFrames();
+    if (this.#options.admission.input.admits(this.client)) this.#takeFrames();
     else this.#defer();
   }
 

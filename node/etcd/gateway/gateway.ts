@@ -225,7 +225,7 @@ export class Gateway {
     }
     call.request.requestBytes = bytes;
     call.request.hold(bytes);
-    await input.turn(call.request.client, bytes);
+    await input.turn(call.request.client);
     const messages: Buffer[] = [];
     for (const document of documentsOf(chunks)) {
       messages.push(encodeJson(route.request, document));
