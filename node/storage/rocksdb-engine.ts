@@ -79,8 +79,12 @@ export async function openRocksDbEngine(directory: string, maxIndexBytes = 0): P
 async function storedIndexBytes(directory: string): Promise<number> {
   const db = new RocksDB(directory, { ...OPTIONS, readOnly: true });
   await withDatabaseErrors(directory, db.ready());
-  const properties = await db.getProperty('rocksdb.aggregated-table-properties').finally(() => db.close());
-  return Number(/index block size[^=]*=(\d+)/.exec(properties)?.[1] ?? Number.POSITIVE_INFINITY);
+  try {
+    const properties = await db.getProperty('rocksdb.aggregated-table-properties');
+    return Number(/index block size[^=]*=(\d+)/.exec(properties)?.[1] ?? Number.POSITIVE_INFINITY);
+  } finally {
+    await db.close();
+  }
 }
 
 /**
