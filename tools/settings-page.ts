@@ -40,7 +40,7 @@ RocksDB's buffers and cache add about 65 MiB to [an idle member's memory](perfor
 | Raft log entries | \`--max-log-size\`, plus the same amount of spare blocks for reuse. Entries of some sizes use up to two thirds more memory than they are counted as. |
 | Extra entries that a leader retains for a member that is lagging, unavailable or receiving a snapshot | 1/8 of the container's memory limit, up to 256 MiB. Except during a snapshot, also at most 1/4 of the store's size. |
 | Pending writes | \`--max-writes-in-flight-size\` for this member's clients, plus twice \`--max-uncommitted-size\` |
-| Requests, responses, watches and connections | See [Resource limits](limits.md). |
+| Requests, responses, watches, connections and RocksDB indexes | See [Resource limits](limits.md). |
 | Recent events, for watchers that reconnect | 8 MiB |
 | Cache of the latest key versions | 16 MiB |
 | Cache of recently read ranges | 4 MiB, plus the same amount while other ranges are being read |
