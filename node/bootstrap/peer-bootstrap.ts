@@ -194,7 +194,7 @@ export async function admit(
 ): Promise<Reply> {
   try {
     const { clusterId, membership } = await member.cluster(JOIN_STEP);
-    const clusterFormat = member.replica?.state.store?.format ?? 0;
+    const clusterFormat = member.replica?.state.clusterFormat ?? 0;
     if (format < clusterFormat) {
       const reason =
         `it uses data format ${clusterFormat}, but this release supports formats up to ${format}. Upgrade this ` +

@@ -15,7 +15,7 @@ import type {
   RaftEvent,
   SnapshotMetadata,
 } from '../raft/types.ts';
-import { configurationOf } from '../store/execute/membership.ts';
+import { configurationOf, isVoter } from '../store/execute/membership.ts';
 import type { WaitingClients } from '../store/execute/responses.ts';
 import type { Store } from '../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../store/types.ts';
@@ -230,8 +230,8 @@ export class RaftLoop implements ComponentEvents {
     reads.expire(nowMs);
     calls.expire(nowMs);
     this.components.backpressure.tick(nowMs, {
-      isVoter: state.membership?.voters.includes(this.#deps.id) ?? false,
-      readWaitMs: reads.applyWaitMs(nowMs),
+      isVoter: state.membership !== null && isVoter(state.membership, this.#deps.id),
+      readWaitMs: reads.readWaitMs(nowMs),
       lastAppliedMs: writes.lastAppliedMs,
     });
     leadership.tick();

@@ -43,7 +43,7 @@ export class PendingReads {
   }
 
   /** The age of the oldest round whose read index is known but not applied, or 0 if there is none. */
-  applyWaitMs(nowMs: number): number {
+  readWaitMs(nowMs: number): number {
     return nowMs - (this.#unapplied[0]?.askedMs ?? nowMs);
   }
 

@@ -74,8 +74,8 @@ export class ReadPath {
     this.#pending.completeThrough(index);
   }
 
-  applyWaitMs(nowMs: number): number {
-    return this.#pending.applyWaitMs(nowMs);
+  readWaitMs(nowMs: number): number {
+    return this.#pending.readWaitMs(nowMs);
   }
 
   expire(nowMs: number): void {
