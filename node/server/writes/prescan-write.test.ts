@@ -5,6 +5,7 @@ import { testAdmission, testClient } from '../../admission/testing/test-admissio
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { prescanComparisons } from '../../store/execute/prescan.ts';
 import { PRESCAN_FORMAT } from '../../store/formats.ts';
+import { LargestItem } from '../../store/rows/largest-item.ts';
 import {
   applyAll,
   del,
@@ -136,4 +137,23 @@ test('applying a prescanned write reads only a few rows of a large range', async
   rowsRead = 0;
   await subject.apply(compared);
   assert.ok(rowsRead >= 20_000);
+
+  await t.test('a short scan keeps the data format while item sizes are unknown', async (t) => {
+    t.mock.method(LargestItem.prototype, 'bytesAt', () => Number.POSITIVE_INFINITY);
+    const raiseFormat = t.mock.fn(async () => {});
+    const page = { ...range('k', 'l'), limit: 10 };
+    await prescanOf(txnOf([allAreOk('a0', 'a1')], put('a', '4'), page), false, raiseFormat);
+    await prescanOf(txnOf([], put('a', '4'), { ...page, minModRevision: 1 }), false, raiseFormat);
+    assert.equal(raiseFormat.mock.callCount(), 0);
+  });
+
+  await t.test('a change of branch does not delete more previous values than a result can hold', async () => {
+    await subject.applyAll(Array.from({ length: 17 }, (_, n) => put(`k-${n}`, 'v'.repeat(1 << 20))));
+    const txn = txnOf([allAreOk('b', 'c')], { ...del('k', 'l'), returnPrevious: true });
+    const { prescan } = await prescanOf(txn, false);
+    await subject.apply(put('b', 'ok'));
+    const { revision } = store;
+    await store.apply([entry(store.appliedIndex + 1, txn, prescan === undefined ? {} : { prescan })]);
+    assert.equal(store.revision, revision);
+  });
 });

@@ -2,7 +2,7 @@
 
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { Draft } from '../../store/execute/draft.ts';
-import { mayMeasureLong, prescanComparisons, prescanResult } from '../../store/execute/prescan.ts';
+import { mayMeasureLong, prescanComparisons, prescanResult, previousValuesFit } from '../../store/execute/prescan.ts';
 import { MAX_WRITE_RESULT_BYTES } from '../../store/reads/result-budget.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
@@ -36,8 +36,11 @@ export async function prescanWrite(
     dryRun(async (draft) => {
       const { path, ...compared } = await prescanComparisons(draft, txn);
       const [resultBytes, resultSlices] = await counted(() => prescanResult(draft, path, isResultStored));
-      // A concurrent write can select another branch. A mere risk does not justify losing the stored result, though.
-      const needsVerdict = resultSlices > MAX_SHORT_SCAN_SLICES || (!isResultStored && mayMeasureLong(draft, txn));
+      // A concurrent write can select another branch. A mere risk does not justify losing the stored result, though,
+      // or deleting values that the response cannot return.
+      const needsVerdict =
+        resultSlices > MAX_SHORT_SCAN_SLICES ||
+        (!isResultStored && mayMeasureLong(draft, txn) && (await previousValuesFit(draft, txn)));
       return { compared, resultBytes, resultSlices, needsVerdict };
     }),
   );

@@ -4,6 +4,7 @@
  * the outcome.
  */
 import { rangeOf } from '../reads/range-of.ts';
+import { isStreamable } from '../reads/range-read.ts';
 import { MAX_WRITE_RESULT_BYTES, ResultBudget } from '../reads/result-budget.ts';
 import type { Command, Prescan, Range, Txn } from '../types.ts';
 import { holdsForAnyKey } from './compare.ts';
@@ -40,12 +41,16 @@ export function mayScanLong(draft: Draft, command: Command, isResultStored: bool
   return bytes > MAX_SHORT_SCAN_BYTES;
 }
 
-/** Whether measuring the result may need a long scan in any branch. Reads nothing. */
+/** Whether a change of branch may need a long scan to measure the result. Reads nothing. */
 export function mayMeasureLong(draft: Draft, txn: Txn): boolean {
+  if (!hasComparison(txn)) return false;
   const reads = rangeReadsOf(txn).filter(({ countOnly }) => !countOnly);
+  // After a restart, `mostBytes` is infinite even for a read that stops at a small limit.
+  const scannedKeys = (range: Range): number =>
+    range.limit !== null && isStreamable(range) ? Math.min(range.limit, draft.mostKeys(range)) : draft.mostKeys(range);
   return (
     sum(reads.map((range) => draft.mostBytes(range))) > MAX_WRITE_RESULT_BYTES &&
-    sum(reads.map((range) => draft.mostKeys(range))) > MAX_SHORT_MEASURE_KEYS
+    sum(reads.map(scannedKeys)) > MAX_SHORT_MEASURE_KEYS
   );
 }
 
@@ -66,6 +71,12 @@ export async function prescanResult(draft: Draft, path: Path, isResultStored: bo
   return MAX_WRITE_RESULT_BYTES - budget.left;
 }
 
+/** Whether the previous values of the deletes in all branches fit in one result. */
+export async function previousValuesFit(draft: Draft, txn: Txn): Promise<boolean> {
+  const steps = operationsOf(txn).filter((operation) => operation.kind === 'DeleteRange');
+  return (await refuse(draft, { succeeded: true, steps }, new ResultBudget(draft))) === null;
+}
+
 /** A stored result has the count of each range, and counting at a past revision is a scan. */
 async function countPastRanges(draft: Draft, { steps }: Path): Promise<void> {
   for (const step of steps) {
@@ -74,12 +85,21 @@ async function countPastRanges(draft: Draft, { steps }: Path): Promise<void> {
   }
 }
 
+function hasComparison(command: Command): boolean {
+  return command.kind === 'Txn' && (command.compares.length > 0 || command.success.some(hasComparison));
+}
+
+function operationsOf(command: Command): Command[] {
+  return command.kind === 'Txn' ? [...command.success, ...command.failure].flatMap(operationsOf) : [command];
+}
+
 function rangeReadsOf(command: Command): Range[] {
-  if (command.kind === 'Txn') return [...command.success, ...command.failure].flatMap(rangeReadsOf);
-  if (command.kind === 'Range' && command.rangeEnd !== null) return [command];
-  return command.kind === 'DeleteRange' && command.returnPrevious && command.rangeEnd !== null
-    ? [rangeOf(command)]
-    : [];
+  return operationsOf(command)
+    .filter(namesRange)
+    .flatMap((operation) => {
+      if (operation.kind === 'Range') return [operation];
+      return operation.kind === 'DeleteRange' && operation.returnPrevious ? [rangeOf(operation)] : [];
+    });
 }
 
 function sum(numbers: readonly number[]): number {
