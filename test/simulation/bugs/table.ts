@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 3,
+    lastFoundBy: 82,
   },
   {
     name: 'counts a learner',
@@ -62,7 +62,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 5,
+    lastFoundBy: 11,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -107,7 +107,7 @@ export const bugs: readonly Bug[] = [
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
     seeds: 200,
-    lastFoundBy: 9,
+    lastFoundBy: 98,
   },
   {
     name: 'truncates applied entries without a flush',
@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 269,
+    lastFoundBy: 18,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,
-    lastFoundBy: 3,
+    lastFoundBy: 20,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -198,7 +198,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 9,
+    lastFoundBy: 2,
   },
   {
     name: 'renews a lease without confirming its leadership',
@@ -262,7 +262,7 @@ export const bugs: readonly Bug[] = [
     replace:
       '      await this.replica?.halt();\n      const replica = assertMayRecover(this.replica, directory.identity, record);\n      try {\n',
     seeds: 250,
-    lastFoundBy: 56,
+    lastFoundBy: 13,
   },
   {
     name: 'reuses revisions after a quorum recovery',
@@ -370,7 +370,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 112,
+    lastFoundBy: 72,
   },
   {
     name: 'puts a key into a range that is still being deleted',
@@ -379,7 +379,7 @@ export const bugs: readonly Bug[] = [
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
     seeds: 50,
-    lastFoundBy: 7,
+    lastFoundBy: 32,
   },
   {
     name: 'numbers the events of a large delete in processing order instead of key order',
@@ -388,7 +388,7 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 112,
+    lastFoundBy: 49,
   },
   {
     name: 'keeps serving after a recovery has replaced its cluster',
