@@ -20,7 +20,8 @@ for (const release of releasesUnderTest.filter(({ newestFormat }) => newestForma
     const replicate = async (key: string, follower: Program): Promise<void> => {
       await using _running = follower;
       await source.client().put(key, 'x');
-      await until(`${key} to arrive`, () => standby.client().get(key));
+      // A standby refuses reads until its first copy is complete.
+      await until(`${key} to arrive`, () => standby.client().get(key), { retryOnError: true });
     };
     await replicate('released follower', new Program(released, args, {}));
     await replicate('new follower', start(args));
