@@ -24,11 +24,12 @@ for (const release of releasesUnderTest.filter(({ newestFormat }) => newestForma
       await until(`${key} to arrive`, () => standby.client().get(key), { retryOnError: true });
     };
     await replicate('released follower', new Program(released, args, {}));
+    const releasedFormat = (await standby.reportedStatusOf(member)).cluster_format;
     await replicate('new follower', start(args));
     await standby.stop(member);
     standby.restart(member);
     await replicate('released follower, new member', new Program(released, args, {}));
-    assert.equal((await standby.reportedStatusOf(member)).cluster_format, 5);
+    assert.equal((await standby.reportedStatusOf(member)).cluster_format, releasedFormat);
 
     const switched = await run([...args, '--switch']);
     assert.equal(switched.code, 0, switched.stderr);
