@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { RequestError } from '../../server/request-error.ts';
+import { enableAuth } from '../testing/enable-auth.ts';
 import type { Message } from '../testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from '../testing/start-test-etcd.ts';
 
@@ -74,4 +75,16 @@ test('a keep-alive stream ends with the error of a failed renewal', async (t) =>
   stream.send({ ID: 1n });
   const { code, message } = await stream.ended;
   assert.deepEqual([code, message], [14, 'etcdserver: no leader']);
+});
+
+test('a negative lease ID is an unknown lease, also where the permissions of a user are checked', async (t) => {
+  const { as, asRoot, tokenOf, faults } = await enableAuth(t);
+  await asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'secret' });
+  const token = await tokenOf('app', 'secret');
+  const call = (method: string, fields = {}) =>
+    as(token, `Lease/${method}`, `${method}Request`, { ID: -1n, ...fields });
+  assert.equal((await call('LeaseKeepAlive')).replies[0]?.['TTL'], 0n);
+  assert.equal((await call('LeaseTimeToLive', { keys: true })).replies[0]?.['TTL'], -1n);
+  assert.equal((await call('LeaseRevoke')).message, 'etcdserver: requested lease not found');
+  assert.deepEqual(faults, []);
 });

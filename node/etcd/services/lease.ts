@@ -84,7 +84,10 @@ async function keepAlive(etcd: EtcdContext, id: bigint, call: Call): Promise<Kee
   const header = etcd.header();
   let ttlSeconds = 0;
   try {
-    ({ ttlSeconds } = await etcd.memberOf(call).keepAlive(id, { timeoutMs: call.timeoutMs, request: call.request }));
+    const member = etcd.memberOf(call);
+    // The store cannot encode a negative ID, so no lease has one.
+    if (id < 0n) member.assertUser();
+    else ({ ttlSeconds } = await member.keepAlive(id, { timeoutMs: call.timeoutMs, request: call.request }));
   } catch (error) {
     if (!isGone(error)) throw error;
   }
