@@ -5,6 +5,7 @@ import type { AdmissionLimits } from './admission-limits.ts';
 import type { Client } from './client.ts';
 import { ClientRequest } from './client-request.ts';
 import { Clients } from './clients.ts';
+import { ConnectionBurst } from './connection-burst.ts';
 import { FairQueue } from './fair-queue.ts';
 import { InputScheduler } from './input-scheduler.ts';
 import { MemoryBudget } from './memory-budget.ts';
@@ -28,6 +29,8 @@ const CONCURRENT_LOGINS = 2;
 const SLOW_BATCH_MS = 100;
 /** On a member that is short of CPU time, one iteration can outlast the pause. Each step needs an iteration of its own. */
 const PAUSE_STEPS = 5;
+/** While the member is behind, the input of a client that holds more memory pauses too. */
+const HEAVY_CLIENT_BYTES = 256 << 10;
 
 type ApplyProgress = {
   /** How long the member has been applying its current batch of entries. */
@@ -41,6 +44,7 @@ const UP_TO_DATE: ApplyProgress = { batchAgeMs: () => 0, isLagging: () => false 
 export class Admission {
   readonly clock: Clock;
   readonly clients: Clients;
+  readonly connectionBurst: ConnectionBurst;
   readonly memory: MemoryBudget;
   readonly watches: WatchResources;
   readonly input: InputScheduler;
@@ -49,6 +53,7 @@ export class Admission {
   readonly snapshots: FairQueue;
   /** These run on other members too, where no client is charged for them. */
   readonly quorumHashes: FairQueue;
+  readonly scrapes: FairQueue;
   readonly logins: FairQueue;
   readonly writes: FairQueue;
   readonly requests: RunningRequests = new RunningRequests();
@@ -58,7 +63,7 @@ export class Admission {
     const pausingWhile = (shouldPause: () => boolean): Pick<Clock, 'soon'> => {
       const pause = (resume: () => void, steps: number): void => {
         if (steps > 0 && shouldPause()) clock.after(SLOW_BATCH_MS / PAUSE_STEPS, () => pause(resume, steps - 1));
-        else clock.soon(resume);
+        else this.connectionBurst.soon(resume);
       };
       return { soon: (resume) => pause(resume, PAUSE_STEPS) };
     };
@@ -68,13 +73,19 @@ export class Admission {
     const afterApply = pausingWhile(isBehind);
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);
+    this.connectionBurst = new ConnectionBurst(clock);
     this.memory = new MemoryBudget(limits, clock);
     this.watches = new WatchResources(this.memory);
-    this.input = new InputScheduler(clock, afterApply, isBehind);
+    this.input = new InputScheduler(
+      clock,
+      afterApply,
+      (client) => this.connectionBurst.hasTurn || (client.usage.memory > HEAVY_CLIENT_BYTES && isBehind()),
+    );
     this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, pausingWhile(isBatchSlow));
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, afterApply);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
     this.quorumHashes = new FairQueue('hashes', 1, clock);
+    this.scrapes = new FairQueue('metrics scrapes', 1, afterApply);
     this.logins = new FairQueue('logins', CONCURRENT_LOGINS, afterApply);
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }

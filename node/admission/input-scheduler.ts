@@ -10,27 +10,28 @@ import { RoundRobin } from './round-robin.ts';
 /** New input gets this much time in each iteration, and so does deferred input. */
 const SLICE_MS = 15;
 const MAX_TURNS_PER_ITERATION = 128;
-/** While the member is behind, a client that holds more memory gets only rounds, which pause. */
-const HEAVY_CLIENT_BYTES = 256 << 10;
 
 export class InputScheduler {
   readonly #clock: Clock;
   readonly #rounds: Pick<Clock, 'soon'>;
-  readonly #isBehind: () => boolean;
+  readonly #mustWait: (client: Client) => boolean;
   readonly #deferred = new RoundRobin<{ readonly client: Client; readonly resume: () => void }>();
   #sliceEndMs: number | null = null;
   #isScheduled = false;
 
-  /** @param rounds schedules each round of deferred input */
-  constructor(clock: Clock, rounds: Pick<Clock, 'soon'>, isBehind: () => boolean) {
-    this.#isBehind = isBehind;
+  /**
+   * @param rounds schedules each round of deferred input
+   * @param mustWait whether a client must wait for a round, even if time is left
+   */
+  constructor(clock: Clock, rounds: Pick<Clock, 'soon'>, mustWait: (client: Client) => boolean) {
+    this.#mustWait = mustWait;
     this.#rounds = rounds;
     this.#clock = clock;
   }
 
   /** Whether the client's input may be processed now. */
   admits(client: Client): boolean {
-    return !(client.usage.memory > HEAVY_CLIENT_BYTES && this.#isBehind()) && this.#hasTime();
+    return !this.#mustWait(client) && this.#hasTime();
   }
 
   /** The first call starts a slice. */

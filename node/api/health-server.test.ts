@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { until } from '../../test/harness/until.ts';
 import { Drain } from './drain.ts';
 import { type HealthServer, startHealthServer } from './health-server.ts';
 import { startTestApi } from './testing/start-test-api.ts';
@@ -92,4 +93,18 @@ test("a standby's incomplete copy fails readiness on the client port, but not th
   server.watch({ member, metrics });
   member.readinessResponse = { ready: false, checks: [{ name: 'standby_copy', ok: false }] };
   assert.deepEqual([(await request('/readyz')).status, (await get('/readyz')).status], [503, 200]);
+});
+
+test('scrapes of both ports run one at a time, and probes do not wait for them', async (t) => {
+  const { server, get } = await start(t);
+  const collected = Promise.withResolvers<void>();
+  const exposition = t.mock.fn(() => collected.promise.then(metrics.exposition));
+  const { member, request } = await startTestApi(t, { metrics: { ...metrics, exposition } });
+  server.watch({ member, metrics: { ...metrics, exposition } });
+  const scrapes = [get, request, get, request].map((send) => send('/metrics'));
+  await until('three scrapes to wait', () => member.admission.scrapes.waitingCount === 3);
+  assert.equal((await get('/livez')).status, 200);
+  assert.equal(exposition.mock.callCount(), 1);
+  collected.resolve();
+  for (const scrape of scrapes) assert.equal(await (await scrape).text(), 'quorate_up 1\n');
 });

@@ -81,9 +81,12 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
       checks: isVerbose ? checks : checks.filter(({ ok }) => !ok),
     });
   };
-  const metrics: Call = async (watched, _request, response) => {
+  const metrics: Call = async (watched, request, response) => {
     if (watched === null) return sendJson(response, 503, starting);
-    const { contentType, text } = await watched.metrics.exposition();
+    const { admission } = watched.member;
+    const scrape = admission.begin(admission.clients.of(request.socket), `${request.method} /metrics`);
+    response.once('close', () => scrape.end(response.writableFinished ? response.statusCode : 'Canceled'));
+    const { contentType, text } = await scrape.runIn(admission.scrapes, () => watched.metrics.exposition());
     send(response, 200, contentType, text);
   };
   const beforeStop: Call = async (watched, _request, response) => {

@@ -22,7 +22,8 @@ export async function readyz(exchange: Exchange): Promise<void> {
 
 /** Like etcd, this and `version` ignore parameters, which some scrapers add. */
 export async function metrics(exchange: Exchange): Promise<void> {
-  const { contentType, text } = await exchange.api.metrics.exposition();
+  const { api, clientRequest } = exchange;
+  const { contentType, text } = await clientRequest.runIn(api.member.admission.scrapes, () => api.metrics.exposition());
   exchange.send(200, ['Content-Type', contentType], text);
 }
 

@@ -81,7 +81,6 @@ async function serve(
   authorize: Authorize | undefined,
 ): Promise<void> {
   const { request } = exchange;
-  if (route.access !== 'Probe') await exchange.takeTurn();
   try {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const handler = Object.hasOwn(route.methods, method!) ? route.methods[method as Method] : undefined;

@@ -1,7 +1,9 @@
 /** The client port: an HTTP or HTTPS server with graceful shutdown. */
+
 import {
   createServer as createHttpServer,
   type IncomingMessage,
+  type RequestListener,
   type Server,
   type ServerOptions,
   type ServerResponse,
@@ -11,6 +13,7 @@ import { type AddressInfo, Server as Listener, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../client/types.ts';
+import type { Admission } from '../admission/admission.ts';
 import {
   alpnOptions,
   type Http2Acceptor,
@@ -22,6 +25,7 @@ import {
 import { chooseCertificateName } from '../server/auth/certificate-name.ts';
 import { errorBody, errorTable } from './errors.ts';
 import type { HttpApi } from './http-api.ts';
+import { serveInTurns } from './request-turns.ts';
 import { type Refusal, TlsRejectionLog } from './tls-rejection-log.ts';
 import { markAwaitingContinue } from './unread-body.ts';
 
@@ -58,8 +62,8 @@ export type HttpServerOptions = {
   readonly tls: ServerTls | null;
   /** Accepts HTTP/2 connections. Absent if HTTP/2 is not served. */
   readonly http2?: Http2Acceptor;
-  /** Called for each accepted connection, before its TLS handshake. */
-  readonly onConnection?: (socket: Socket) => void;
+  /** Limits the connections and schedules their requests. Absent until there is a member. */
+  readonly admission?: Admission;
 };
 
 export type HttpServer = {
@@ -88,35 +92,36 @@ const settings = {
 } as const satisfies ServerOptions;
 
 const idleCheckIntervalMs = 50;
+/**
+ * The kernel lowers this to `net.core.somaxconn`. With Node's default of 511, a burst of connections overflows the queue,
+ * and other clients wait for TCP's retransmissions.
+ */
+const LISTEN_BACKLOG = 65_535;
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
-export async function startHttpServer({
-  api,
-  listen,
-  tls,
-  http2,
-  onConnection,
-}: HttpServerOptions): Promise<HttpServer> {
-  const servers = createServers(api, tls, http2);
+export async function startHttpServer({ api, listen, tls, http2, admission }: HttpServerOptions): Promise<HttpServer> {
+  const listener = admission ? serveInTurns(admission, api.listener) : api.listener;
+  const servers = createServers(listener, tls, http2);
   const [{ server }] = servers;
   // Node's own connection list omits unfinished TLS handshakes and HTTP/2 connections.
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
-    onConnection?.(socket);
+    admission?.clients.of(socket);
+    admission?.connectionBurst.recordAccept();
   });
   for (const { server: each } of servers) {
     each.on('checkContinue', (request, response) => {
       markAwaitingContinue(request);
-      api.listener(request, response);
+      listener(request, response);
     });
     each.on('checkExpectation', refuseExpectation);
     each.on('clientError', rejectUnreadable);
   }
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(listen, () => {
+    server.listen({ ...listen, backlog: LISTEN_BACKLOG }, () => {
       server.off('error', reject);
       resolve();
     });
@@ -140,18 +145,22 @@ type SharedServer = {
 /** The first server listens, and passes TLS connections to the second. */
 type Servers = readonly [SharedServer] | readonly [SharedServer, SharedServer];
 
-function createServers(api: HttpApi, tls: ServerTls | null, http2: Http2Acceptor | undefined): Servers {
-  if (tls === null) return [createPlainServer(api, http2)];
-  const secure = createTlsServer(api, tls, http2);
+function createServers(listener: RequestListener, tls: ServerTls | null, http2: Http2Acceptor | undefined): Servers {
+  if (tls === null) return [createPlainServer(listener, http2)];
+  const secure = createTlsServer(listener, tls, http2);
   if (tls.allowsPlaintext !== true) return [secure];
   // The TLS server never listens itself. Emit the event anyway, because it makes Node enforce request timeouts and
   // track idle connections.
   secure.server.emit('listening');
-  return [createPlainServer(api, http2, secure.server), secure];
+  return [createPlainServer(listener, http2, secure.server), secure];
 }
 
-function createPlainServer(api: HttpApi, http2: Http2Acceptor | undefined, tls?: HttpsServer): SharedServer {
-  const server = createHttpServer(settings, api.listener);
+function createPlainServer(
+  listener: RequestListener,
+  http2: Http2Acceptor | undefined,
+  tls?: HttpsServer,
+): SharedServer {
+  const server = createHttpServer(settings, listener);
   const connections = listConnections(server, 'connection');
   return {
     server,
@@ -161,12 +170,12 @@ function createPlainServer(api: HttpApi, http2: Http2Acceptor | undefined, tls?:
 }
 
 function createTlsServer(
-  api: HttpApi,
+  listener: RequestListener,
   { files, clientCertificates, commonName, verifyCallerAddress = false, onRefused }: ServerTls,
   http2: Http2Acceptor | undefined,
 ): SharedServer & { readonly server: HttpsServer } {
   const alpn = http2 ? alpnOptions : {};
-  const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, api.listener);
+  const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, listener);
   const connections = listConnections(server, 'secureConnection');
   if (http2) shareByAlpn(server, http2);
   if (commonName) server.prependListener('secureConnection', (socket) => chooseCertificateName(socket, commonName));

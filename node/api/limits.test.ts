@@ -162,9 +162,10 @@ test('a stalled response is aborted when its memory is needed', async (t) => {
   socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(2));
   while (memory.bytesByUse.response < 4_600_000) await new Promise(setImmediate);
   const other = memory.reserve(testClient(member.admission), 'request');
-  assert.equal(other.tryAdd(memory.limitBytes), false);
+  const neededBytes = memory.limitBytes - memory.bytesByUse.request;
+  assert.equal(other.tryAdd(neededBytes), false);
   member.nowMs = 60_000;
-  assert.equal(other.tryAdd(memory.limitBytes), true);
+  assert.equal(other.tryAdd(neededBytes), true);
   socket.on('error', () => {});
   socket.resume();
   await once(socket, 'close');

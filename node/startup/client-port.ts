@@ -146,7 +146,7 @@ export async function startClientPort({
       gateway.endStreams();
     },
     grpc,
-    onConnection: (socket) => void member.admission.clients.of(socket),
+    admission: member.admission,
     http2: (service: Http2Service) =>
       new Http2Server({
         service,

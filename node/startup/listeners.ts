@@ -1,7 +1,7 @@
 /** Opens a member's client and metrics listeners. */
 
 import type { RequestListener } from 'node:http';
-import type { Socket } from 'node:net';
+import type { Admission } from '../admission/admission.ts';
 import { type HttpServer, type ServerTls, startHttpServer } from '../api/http-server.ts';
 import type { Listener, Listeners } from '../config/listeners.ts';
 import type { Http2Acceptor } from '../http2/port-sharing.ts';
@@ -13,7 +13,7 @@ export type Handlers = {
   /** Null only if there are no metrics listeners. */
   readonly metrics: RequestListener | null;
   readonly grpc: Http2Service;
-  readonly onConnection: (socket: Socket) => void;
+  readonly admission: Admission;
   readonly endStreams: () => void;
   readonly http2: (service: Http2Service) => Http2Acceptor;
   readonly tls: ServerTls | null;
@@ -49,7 +49,7 @@ export async function startListeners(
         api,
         listen: at,
         tls,
-        onConnection: handlers.onConnection,
+        admission: handlers.admission,
         http2: handlers.http2(service),
       }),
     );

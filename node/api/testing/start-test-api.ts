@@ -60,7 +60,13 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
     ...rest,
   });
   const door = http2 ? { http2: http2(member) } : {};
-  const server = await startHttpServer({ api: before(api), listen: { host: '127.0.0.1', port: 0 }, tls, ...door });
+  const server = await startHttpServer({
+    api: before(api),
+    listen: { host: '127.0.0.1', port: 0 },
+    tls,
+    admission: member.admission,
+    ...door,
+  });
   t.after(() => server.close(0));
   const { port } = server.address;
   const url = `${tls === null ? 'http' : 'https'}://127.0.0.1:${port}`;
