@@ -4,7 +4,7 @@ import type { Clock } from '../server/clock.ts';
 import type { AdmissionLimits } from './admission-limits.ts';
 import type { Client } from './client.ts';
 import { ClientRequest } from './client-request.ts';
-import { Clients } from './clients.ts';
+import { type ClientSocket, Clients } from './clients.ts';
 import { ConnectionBurst } from './connection-burst.ts';
 import { FairQueue } from './fair-queue.ts';
 import { InputScheduler } from './input-scheduler.ts';
@@ -44,7 +44,6 @@ const UP_TO_DATE: ApplyProgress = { batchAgeMs: () => 0, isLagging: () => false 
 export class Admission {
   readonly clock: Clock;
   readonly clients: Clients;
-  readonly connectionBurst: ConnectionBurst;
   readonly memory: MemoryBudget;
   readonly watches: WatchResources;
   readonly input: InputScheduler;
@@ -57,13 +56,14 @@ export class Admission {
   readonly logins: FairQueue;
   readonly writes: FairQueue;
   readonly requests: RunningRequests = new RunningRequests();
+  readonly #burst: ConnectionBurst;
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
   constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {
     const pausingWhile = (shouldPause: () => boolean): Pick<Clock, 'soon'> => {
       const pause = (resume: () => void, steps: number): void => {
         if (steps > 0 && shouldPause()) clock.after(SLOW_BATCH_MS / PAUSE_STEPS, () => pause(resume, steps - 1));
-        else this.connectionBurst.soon(resume);
+        else this.#burst.soon(resume);
       };
       return { soon: (resume) => pause(resume, PAUSE_STEPS) };
     };
@@ -73,13 +73,13 @@ export class Admission {
     const afterApply = pausingWhile(isBehind);
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections);
-    this.connectionBurst = new ConnectionBurst(clock);
+    this.#burst = new ConnectionBurst(clock);
     this.memory = new MemoryBudget(limits, clock);
     this.watches = new WatchResources(this.memory);
     this.input = new InputScheduler(
       clock,
       afterApply,
-      (client) => this.connectionBurst.hasTurn || (client.usage.memory > HEAVY_CLIENT_BYTES && isBehind()),
+      (client) => this.#burst.hasTurn || (client.usage.memory > HEAVY_CLIENT_BYTES && isBehind()),
     );
     this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, pausingWhile(isBatchSlow));
     this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, afterApply);
@@ -88,6 +88,12 @@ export class Admission {
     this.scrapes = new FairQueue('metrics scrapes', 1, afterApply);
     this.logins = new FairQueue('logins', CONCURRENT_LOGINS, afterApply);
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
+  }
+
+  /** Registers a connection that a listener has just accepted. */
+  accept(socket: ClientSocket): void {
+    this.clients.of(socket);
+    this.#burst.recordAccept();
   }
 
   /** Registers a request. The caller must end it. */

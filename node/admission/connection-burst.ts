@@ -4,6 +4,12 @@
  */
 import type { Clock } from '../server/clock.ts';
 
+/**
+ * The kernel lowers this to `net.core.somaxconn`. With Node's default of 511, a burst of connections overflows the queue,
+ * and other clients wait for TCP's retransmissions.
+ */
+export const LISTEN_BACKLOG = 65_535;
+
 const SLICE_MS = 15;
 
 export class ConnectionBurst {

@@ -1,6 +1,6 @@
 /**
  * A semaphore for expensive work, which clients acquire in turns. Queued work starts in a later iteration of the event
- * loop, so that heartbeats, keep-alives, probes and watch events, which never queue, come first.
+ * loop, so that heartbeats, keep-alives, probes and watch events, which skip it, come first.
  */
 import type { Clock } from '../server/clock.ts';
 import type { Client } from './client.ts';

@@ -2,14 +2,17 @@
  * A separate port for supervisors and monitoring. It always uses plain HTTP, because the kubelet and Prometheus have no
  * client certificate. It responds even while the member is still loading its log.
  */
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+
+import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
 import type { ApiReadiness } from '../../client/types.ts';
+import { LISTEN_BACKLOG } from '../admission/connection-burst.ts';
 import { STANDBY_CHECK } from '../server/status.ts';
 import type { Member } from '../server/types.ts';
 import type { HttpMetrics } from './context.ts';
 import type { Drain } from './drain.ts';
 import { prestop } from './prestop.ts';
+import { serveInTurns } from './request-turns.ts';
 
 /** The member and its metrics, available once the member has opened its data directory. */
 export type Watched = { readonly member: Member; readonly metrics: HttpMetrics };
@@ -46,19 +49,26 @@ const starting: ApiReadiness = {
 export async function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
   let watched: Watched | null = null;
   const calls = callsOf(options);
+  const serveNow: RequestListener = (request, response) => void serve(calls, watched, request, response);
+  let serveInTurn = serveNow;
+  const used = new WeakSet<Socket>();
   const server = createServer({ keepAliveTimeout: 75_000, requestTimeout: 10_000 }, (request, response) => {
-    void serve(calls, watched, request, response);
+    // The kubelet opens a connection for each probe, so its probes never wait.
+    if (used.has(request.socket)) return serveInTurn(request, response);
+    used.add(request.socket);
+    serveNow(request, response);
   });
   // These connections use the same file descriptors as those of the client port.
-  server.on('connection', (socket) => watched?.member.admission.clients.of(socket));
+  server.on('connection', (socket) => watched?.member.admission.accept(socket));
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(options.listen.port, options.listen.host, resolve);
+    server.listen({ ...options.listen, backlog: LISTEN_BACKLOG }, resolve);
   });
   return {
     address: server.address() as AddressInfo,
     watch: (ready) => {
       watched = ready;
+      serveInTurn = serveInTurns(ready.member.admission, serveNow);
     },
     close: async () => {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));

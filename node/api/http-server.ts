@@ -14,6 +14,7 @@ import type { Duplex } from 'node:stream';
 import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../client/types.ts';
 import type { Admission } from '../admission/admission.ts';
+import { LISTEN_BACKLOG } from '../admission/connection-burst.ts';
 import {
   alpnOptions,
   type Http2Acceptor,
@@ -92,11 +93,6 @@ const settings = {
 } as const satisfies ServerOptions;
 
 const idleCheckIntervalMs = 50;
-/**
- * The kernel lowers this to `net.core.somaxconn`. With Node's default of 511, a burst of connections overflows the queue,
- * and other clients wait for TCP's retransmissions.
- */
-const LISTEN_BACKLOG = 65_535;
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHttpServer({ api, listen, tls, http2, admission }: HttpServerOptions): Promise<HttpServer> {
@@ -108,8 +104,7 @@ export async function startHttpServer({ api, listen, tls, http2, admission }: Ht
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
-    admission?.clients.of(socket);
-    admission?.connectionBurst.recordAccept();
+    admission?.accept(socket);
   });
   for (const { server: each } of servers) {
     each.on('checkContinue', (request, response) => {
@@ -212,12 +207,14 @@ async function closeServer(
   // Call the TCP server's `close`. The HTTP server's `close` and `closeIdleConnections` would also abort a finished
   // response that a slow client is still receiving.
   const closed = new Promise<void>((resolve) => Listener.prototype.close.call(server, () => resolve()));
-  api.endStreams();
+  const closeIdle = (): void => {
+    api.endStreams();
+    servers.forEach(closeIdleConnections);
+  };
+  closeIdle();
   http2?.close();
   undecided?.destroyAll();
-  const closeIdle = (): void => servers.forEach(closeIdleConnections);
-  closeIdle();
-  // Repeat, because a response that started before the shutdown may leave its connection open.
+  // Repeat, because a request that arrived before the shutdown may still start a stream or leave its connection open.
   const idle = setInterval(closeIdle, idleCheckIntervalMs);
   const deadline = setTimeout(() => {
     for (const socket of sockets) socket.destroy();

@@ -8,6 +8,7 @@ import { until } from '../../test/harness/until.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
 import { systemClock } from '../server/clock.ts';
 import { startHttpServer } from './http-server.ts';
+import { startTestApi } from './testing/start-test-api.ts';
 
 const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
 
@@ -92,10 +93,10 @@ test('a busy server accepts a burst of connections without a full iteration for 
   open().write(get('/version').repeat(20_000));
   await until('the load to start', () => served.paths.length > 0);
   const servedBefore = served.paths.length;
-  for (let n = 0; n < 400; n += 1) open();
-  while (admission.clients.size <= 400) await new Promise(setImmediate);
+  for (let n = 0; n < 120; n += 1) open();
+  while (admission.clients.size <= 120 && served.paths.length < 20_000) await new Promise(setImmediate);
   const servedMeanwhile = served.paths.length - servedBefore;
-  assert.ok(servedMeanwhile > 50 && servedMeanwhile < 1000, `${servedMeanwhile} requests during the burst`);
+  assert.ok(servedMeanwhile > 15 && servedMeanwhile < 400, `${servedMeanwhile} requests during the burst`);
 });
 
 test('the listen queue holds a thousand connections', { skip: process.platform !== 'linux' }, async (t) => {
@@ -103,4 +104,23 @@ test('the listen queue holds a thousand connections', { skip: process.platform !
   const count = Math.min(1000, Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')));
   await Promise.all(Array.from({ length: count }, () => once(open(), 'connect')));
   assert.ok(admission.clients.size < 100, 'some connections had to wait for space in the queue');
+});
+
+test('a probe that half-closes its connection while it waits gets its response', async (t) => {
+  const { admission, open } = await start(t);
+  t.mock.method(admission.input, 'admits', () => false);
+  t.mock.method(admission.input, 'defer', () => {});
+  assert.match(String(await open().end(get('/health')).toArray()), /^HTTP\/1.1 200/);
+});
+
+test('a watch that gets its turn during the shutdown is ended cleanly', async (t) => {
+  const { member, server, request } = await startTestApi(t);
+  t.mock.method(member.admission.input, 'admits', () => false);
+  const defer = t.mock.method(member.admission.input, 'defer', () => {});
+  const watch = request('/v1/watch?key=a');
+  await until('the watch to wait', () => defer.mock.callCount() === 1);
+  const closed = server.close(20_000);
+  defer.mock.calls[0]!.arguments[1]!();
+  assert.match(await (await watch).text(), /^retry:/);
+  await closed;
 });

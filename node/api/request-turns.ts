@@ -15,6 +15,8 @@ export function serveInTurns(admission: Admission, serve: RequestListener): Requ
   return (request, response) => {
     const client = admission.clients.of(clientConnectionOf(request));
     if (!isPipelined(response) && admission.input.admits(client)) return serve(request, response);
+    // Otherwise the connection would look long idle, and be the first to go at the connection limit.
+    client.lastActiveMs = admission.clock.nowMs();
     const queue = queues.get(request.socket) ?? new ConnectionQueue(request.socket, client, admission, serve);
     queues.set(request.socket, queue);
     if (isPipelined(response)) queue.addPipelined(request, response);
@@ -25,6 +27,10 @@ export function serveInTurns(admission: Admission, serve: RequestListener): Requ
 /** Node assigns the socket to a response once all earlier responses of the connection are sent. */
 function isPipelined(response: ServerResponse): boolean {
   return response.socket === null;
+}
+
+function waitingBytes(request: IncomingMessage): number {
+  return request.rawHeaders.reduce((bytes, text) => bytes + text.length, requestOverheadBytes(request));
 }
 
 /** The requests of one connection that have not started, in order. */
@@ -47,6 +53,8 @@ class ConnectionQueue {
     socket.on('resume', () => {
       if (this.#isPaused) socket.pause();
     });
+    // Node closes a half-closed connection, so this is the last chance to respond to a health check by netcat.
+    socket.prependOnceListener('end', () => this.#waiting.shift()?.());
     socket.once('close', () => {
       this.#waiting = [];
       this.#reservation.close();
@@ -54,8 +62,8 @@ class ConnectionQueue {
   }
 
   addFirst(request: IncomingMessage, response: ServerResponse): void {
-    const bytes = requestOverheadBytes(request);
-    // Without memory to wait in, the request goes to its handler, which rejects it in the format of its API.
+    const bytes = waitingBytes(request);
+    // A request cannot wait without memory. Its handler rejects it in the format of its API, unless it is a probe.
     if (!this.#reservation.tryAdd(bytes)) return this.#serve(request, response);
     this.#wait(() => {
       this.#reservation.add(-bytes);
@@ -64,7 +72,7 @@ class ConnectionQueue {
   }
 
   addPipelined(request: IncomingMessage, response: ServerResponse): void {
-    const bytes = requestOverheadBytes(request);
+    const bytes = waitingBytes(request);
     // An error response would free nothing, because it would wait behind the earlier responses too.
     if (!this.#reservation.tryAdd(bytes)) return this.#client.disconnect();
     response.once('socket', () => this.#reservation.add(-bytes));
@@ -79,8 +87,8 @@ class ConnectionQueue {
   }
 
   readonly #takeTurn = (): void => {
-    if (this.#socket.destroyed) return;
-    const start = this.#waiting.shift()!;
+    const start = this.#waiting.shift();
+    if (start === undefined || this.#socket.destroyed) return;
     if (this.#waiting.length > 0) this.#input.defer(this.#client, this.#takeTurn);
     else if (this.#isPaused) {
       this.#isPaused = false;

@@ -95,11 +95,11 @@ function collectStatus(metrics: Metrics, status: MemberStatus): void {
 }
 
 function collectAdmission(metrics: Metrics, admission: Admission): void {
-  const { clients, memory, smallReads, largeReads, writes, logins, snapshots } = admission;
+  const { clients, memory, smallReads, largeReads, writes, logins, snapshots, scrapes } = admission;
   metrics.memoryBudgetBytes.set(memory.limitBytes);
   for (const [use, bytes] of Object.entries(memory.bytesByUse)) metrics.memoryUsedBytes.set({ use }, bytes);
   setTotals(metrics.memoryRefusals, [[{}, memory.refusedCount]]);
-  const queues = { memory, small_reads: smallReads, large_reads: largeReads, writes, logins, snapshots };
+  const queues = { memory, small_reads: smallReads, large_reads: largeReads, writes, logins, snapshots, scrapes };
   for (const [queue, { waitingCount }] of Object.entries(queues)) metrics.queuedRequests.set({ queue }, waitingCount);
   metrics.openRequests.set(admission.requests.size);
   metrics.connections.set(clients.size);

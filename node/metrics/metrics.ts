@@ -232,7 +232,7 @@ function declareMetrics(registry: Registry) {
     ),
     queuedRequests: gauge(
       'queued_requests',
-      'Number of waiting requests. The queue is memory, small_reads, large_reads, writes, logins or snapshots.',
+      'Number of waiting requests. The queue is memory, small_reads, large_reads, writes, logins, snapshots or scrapes.',
       ['queue'],
     ),
     openRequests: gauge('open_requests', 'Number of requests and streams in progress.'),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { type DiskSize, diskSizeOf, lastMeasured } from './disk-size.ts';
+import { type DiskSize, diskSizeOf, freshUnlessHung, lastMeasured } from './disk-size.ts';
 
 test('a hung disk reports its last measurement', async () => {
   const measured = [
@@ -26,4 +26,12 @@ test('the disk size is reported for an existing directory, but not for a missing
   const disk = lastMeasured(() => diskSizeOf(`${import.meta.dirname}/none`));
   await turn();
   assert.equal(disk(), null);
+});
+
+test('only the first scrape waits for a hung disk', async (t) => {
+  const keepAlive = setInterval(() => {}, 1000);
+  t.after(() => clearInterval(keepAlive));
+  const disk = freshUnlessHung(() => new Promise<DiskSize>(() => {}));
+  const unknown = await disk();
+  assert.equal(await Promise.race([disk(), turn('still waiting')]), unknown);
 });

@@ -36,10 +36,14 @@ export function freshUnlessHung(measure: () => Promise<DiskSize>): () => Promise
   let last: DiskSize = { freeBytes: Number.NaN, sizeBytes: Number.NaN };
   let measuring: Promise<DiskSize> | null = null;
   return async () => {
-    measuring ??= measure().finally(() => {
-      measuring = null;
-    });
-    last = await Promise.race([measuring, sleep(MAX_WAIT_MS, last, { ref: false })]);
+    // Scrapes run one at a time, so they share the wait for a hung measurement instead of each starting its own.
+    measuring ??= Promise.race([
+      measure().finally(() => {
+        measuring = null;
+      }),
+      sleep(MAX_WAIT_MS, last, { ref: false }),
+    ]);
+    last = await measuring;
     return last;
   };
 }
