@@ -29,3 +29,19 @@ function begin(tombstones: RangeTombstones): object {
   tombstones.begin([tombstone]);
   return tombstone.counts;
 }
+
+test('a put into a deleted range waits for one step, however many snapshots wait for the range', async (t) => {
+  const engine = await bootstrappedEngine();
+  const { applied } = await readMeta(engine);
+  const tombstones = await RangeTombstones.load(engine, new WriteBuffer(engine, new Mutex(), applied));
+  begin(tombstones);
+  const scanned = Promise.withResolvers<[]>();
+  t.mock.method(engine, 'scan', () => scanned.promise);
+  const step = t.mock.method(tombstones, 'step');
+  const settled = Array.from({ length: 10 }, () => tombstones.settle());
+  await new Promise(setImmediate);
+  assert.equal(step.mock.callCount(), 1);
+  scanned.resolve([]);
+  await Promise.all([tombstones.splitAround(Buffer.from('b'), 1), ...settled]);
+  assert.equal(tombstones.isEmpty, true);
+});

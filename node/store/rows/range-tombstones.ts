@@ -68,6 +68,8 @@ export class RangeTombstones {
   readonly #engine: Engine;
   readonly #writeBuffer: WriteBuffer;
   readonly #steps = new Mutex();
+  /** Without this, a put into a deleted range would wait for one step of every pending snapshot or hash. */
+  readonly #settling = new Mutex();
   /** The unfinished tombstones, sorted by the position of their events. */
   #open: readonly RangeTombstone[];
   #openKeys: KeyRanges;
@@ -219,8 +221,10 @@ export class RangeTombstones {
   }
 
   /** Resolves when all tombstoned rows have been converted. */
-  async settle(): Promise<void> {
-    while (await this.step(PAGE_ROWS));
+  settle(): Promise<void> {
+    return this.#settling.run(async () => {
+      while (await this.step(PAGE_ROWS));
+    });
   }
 
   /** Resolves when `completeRevision` advances. */
