@@ -15,7 +15,7 @@ const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
 /** Starts a server on which each request takes a millisecond, and each new connection a quarter. */
 async function start(
   t: TestContext,
-  respond: RequestListener = (_, response) => response.end(),
+  respond: (...exchange: Parameters<RequestListener>) => unknown = (_, response) => response.end(),
   budgetBytes = 64 << 20,
 ) {
   const served = { paths: [] as string[], mostInIteration: 0, mostBytes: 0 };
