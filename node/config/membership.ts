@@ -1,5 +1,7 @@
 /** The bootstrap and membership settings that only etcd's command line sets. */
 
+export const DEFAULT_CLUSTER_TOKEN = 'etcd-cluster';
+
 /** One member of etcd's `--initial-cluster`. A name that is listed several times has several peer URLs. */
 export type InitialPeer = { readonly name: string; readonly peerUrls: readonly string[] };
 

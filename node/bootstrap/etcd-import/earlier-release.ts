@@ -2,7 +2,7 @@
  * Interprets the bootstrap status of a peer that takes no part in the import. Release 0.2.0 had no import election: it
  * bootstrapped the directories of `etcdutl snapshot restore` like a new cluster, and let absent members join later.
  */
-import type { PeerBootstrap } from '../../config/membership.ts';
+import { DEFAULT_CLUSTER_TOKEN, type PeerBootstrap } from '../../config/membership.ts';
 import type { ImportPlan } from '../../etcd/data-directory/plan.ts';
 import { hasEtcdIds } from '../../store/etcd-ids.ts';
 import type { Reply } from '../peer-messages.ts';
@@ -42,7 +42,7 @@ export function earlierReleaseStatus(
   // etcd ignores the --initial-cluster* flags of a restored member, so they are often left out.
   const likelySettings = [
     settings,
-    ...[settings.token, 'etcd-cluster'].map((token) => ({ ...settings, members: plan.members, token })),
+    ...[settings.token, DEFAULT_CLUSTER_TOKEN].map((token) => ({ ...settings, members: plan.members, token })),
   ];
   const hasStartedEmpty =
     reply.tokenHash !== undefined || likelySettings.some((one) => clusterId === clusterIdOf(one, founders));

@@ -2,6 +2,7 @@
  * Every flag of etcd 3.5, 3.6 and 3.7, and what Quorate does with it. The parser, `--help` and
  * docs/reference/etcd-flags.md are generated from this table. A flag that restricts access is never ignored.
  */
+import { DEFAULT_CLUSTER_TOKEN } from '../membership.ts';
 import type { FlagType } from './flag-types.ts';
 import { bool, duration, featureGates, file, int, list, obsolete, oneOf, text, uint, urls } from './flag-types.ts';
 
@@ -131,7 +132,7 @@ const current = {
   ),
   'initial-cluster-token': mapped(
     text('TOKEN'),
-    'etcd-cluster',
+    DEFAULT_CLUSTER_TOKEN,
     'Token that all initial members must share.',
     NOT_NEEDED,
   ),
