@@ -13,7 +13,7 @@ import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
 import { hasEtcdIds } from '../store/etcd-ids.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
-import { BACKUP_FORMAT, FORMAT, PRESCAN_FORMAT } from '../store/formats.ts';
+import { BACKUP_FORMAT } from '../store/formats.ts';
 import type { Lineage } from '../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
@@ -23,7 +23,6 @@ import { PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store, StoreStats } from '../store/store.ts';
 import type {
   Command,
-  DeleteRange,
   Failed,
   LaggingWatch,
   Lease,
@@ -61,13 +60,8 @@ import type {
   WatchOptions,
   WriteOptions,
 } from './types.ts';
-import { BackendQuota } from './writes/backend-quota.ts';
-import { withDefaults } from './writes/command-defaults.ts';
-import { LeaseLimit } from './writes/lease-limit.ts';
-import { putsLongKey, withIndexLimit } from './writes/long-keys.ts';
-import { prescanWrite } from './writes/prescan-write.ts';
-import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
-import { submitInTurn } from './writes/write-cost.ts';
+import type { PrefixStatus } from './writes/quota-guard.ts';
+import { WriteAdmission } from './writes/write-admission.ts';
 
 /** How long calls without their own timeout wait for a newly started member to catch up. */
 const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
@@ -101,9 +95,7 @@ export class LocalMember implements Member {
   readonly #lifecycle: Lifecycle;
   readonly #leaderCalls: LeaderCalls;
   readonly #renewals: LeaseRenewals;
-  readonly #guard = new QuotaGuard();
-  readonly #leaseLimit: LeaseLimit;
-  readonly #backendQuota: BackendQuota | null;
+  readonly #writes: WriteAdmission;
   #databaseBytes = 0;
 
   static async start(dependencies: LifecycleDependencies): Promise<LocalMember> {
@@ -115,16 +107,16 @@ export class LocalMember implements Member {
   private constructor(dependencies: LifecycleDependencies) {
     this.#deps = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
-    this.#leaseLimit = new LeaseLimit(dependencies.options.admission.budgetBytes);
     this.admission = new Admission(dependencies.options.admission, dependencies.clock, {
       batchAgeMs: () => this.replica?.state.batchAgeMs ?? 0,
       isLagging: () => this.replica?.backpressure.isLagging ?? false,
     });
-    const { backendQuotaBytes } = dependencies.options.limits;
-    this.#backendQuota =
-      backendQuotaBytes === null
-        ? null
-        : new BackendQuota(backendQuotaBytes, this, (...event) => dependencies.observer.log(...event));
+    this.#writes = new WriteAdmission(this, {
+      ...dependencies,
+      serving: () => this.#serving(),
+      engine: () => this.#lifecycle.directory?.engine ?? null,
+      readStore: (replica, options, read) => this.#readStore(replica, options, read),
+    });
     this.#conditions = new Conditions(dependencies.clock);
     this.#leaderCalls = new LeaderCalls({
       serving: () => this.#serving(),
@@ -233,86 +225,12 @@ export class LocalMember implements Member {
   }
 
   propose(command: Command, options: WriteOptions): Promise<Result> {
-    try {
-      const replica = this.#serving();
-      if (command.kind === 'Txn' && firstFormatOf(command) > Math.max(FORMAT, replica.state.clusterFormat)) {
-        return this.#proposeAfterRaisingFormat(command, options);
-      }
-      const { options: settings, random } = this.#deps;
-      const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
-      const { store } = replica.state;
-      const { request, scanCost, idempotency } = options;
-      if (request !== undefined && scanCost === undefined && (whole.kind === 'Txn' || whole.kind === 'DeleteRange')) {
-        if (store?.mayScanLong(whole, idempotency !== undefined))
-          return this.#proposeAfterPrescan(whole, request, options);
-      }
-      if (store !== null && whole.kind === 'LeaseGrant') {
-        this.#leaseLimit.admitGrant(options.request?.client ?? this.admission.clients.internal, store.leaseCount);
-      }
-      if (store !== null && this.#backendQuota?.isExceededBy(whole, store.retainedBytes)) {
-        return this.#backendQuota.refuse(store.retainedBytes, options);
-      }
-      const isLimited = store !== null && store.usage.prefixes.length > 0;
-      return isLimited ? this.#proposeWithin(store, replica, whole, options) : this.#submit(replica, whole, options);
-    } catch (error) {
-      return Promise.reject(error);
-    }
-  }
-
-  /**
-   * Upgrades the cluster's data format for a large transaction, then proposes it. Any user may trigger this, because
-   * the administrator has already agreed to it by raising `--max-txn-operations`.
-   */
-  async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
-    await this.raiseFormat(firstFormatOf(command), options);
-    return this.propose(command, options);
-  }
-
-  async #proposeAfterPrescan(
-    command: Txn | DeleteRange,
-    request: ClientRequest,
-    options: WriteOptions,
-  ): Promise<Result> {
-    const replica = this.#serving();
-    const txn: Txn = command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
-    // A result that is too large must have been too large at some point during the request.
-    await replica.reads.barrier(options);
-    const scanned = await prescanWrite(txn, options.idempotency !== undefined, {
-      request,
-      dryRun: (read) => this.#readStore(replica, options, (store) => store.reads.dryRun(txn, { request }, read)),
-      raiseFormat: () => this.raiseFormat(PRESCAN_FORMAT, options),
-    });
-    return this.propose(command, { ...options, ...scanned });
-  }
-
-  /**
-   * Proposes a command subject to quotas. This is a separate function, so that other writes do not allocate its
-   * closures.
-   */
-  #proposeWithin(store: Store, replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
-    const newestVersions = (keys: readonly Buffer[]) =>
-      this.#readStore(replica, options, (present) => present.newestVersions(keys));
-    // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
-    const timeMs = store.timeMs + this.#deps.clock.nowMs() - replica.writes.lastAppliedMs;
-    return this.#guard.submit(command, { usage: store.usage, newestVersions }, timeMs, () =>
-      this.#submit(replica, command, options),
-    );
-  }
-
-  #submit(replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
-    const writes = putsLongKey(command)
-      ? withIndexLimit(
-          replica.writes,
-          () => this.#lifecycle.directory?.engine ?? null,
-          this.#deps.options.admission.budgetBytes,
-        )
-      : replica.writes;
-    return submitInTurn(this.admission.writes, writes, command, options, replica.backpressure.delayTurn);
+    return this.#writes.propose(command, options);
   }
 
   limits(): readonly PrefixStatus[] {
     const store = this.replica?.state.store ?? null;
-    return store === null ? [] : this.#guard.status(store.usage);
+    return store === null ? [] : this.#writes.quotas.status(store.usage);
   }
 
   async raiseFormat(format: number, options: RequestOptions): Promise<void> {
