@@ -57,7 +57,7 @@ export type RequestOptions = {
 
 export type WriteOptions = RequestOptions & {
   readonly prescan?: Prescan;
-  /** The measured cost of the scans that remain for applying the write (writes/prescan-write.ts). */
+  /** The cost (writes/write-cost.ts) of the scans that applying the write needs. */
   readonly scanCost?: number;
   /** See `Proposal.authRevision`. */
   readonly authRevision?: number;

@@ -27,6 +27,7 @@ import {
   type UnreadResponse,
   type WaitingClients,
 } from './execute/responses.ts';
+import { writesOf } from './execute/write-set.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { Mutex } from './mutex.ts';
@@ -365,6 +366,12 @@ export class Store {
   /** Whether applying the command may need a long scan (execute/prescan.ts). */
   mayScanLong(command: Command, isResultStored: boolean): boolean {
     return namesRange(command) && mayScanLong(this.#newDraft(), command, isResultStored);
+  }
+
+  /** How many times applying the command may have to split a range tombstone. */
+  countSplits(command: Command): number {
+    if (this.#tombstones.isEmpty) return 0;
+    return [...writesOf(command)].filter(({ kind, key }) => kind === 'Put' && this.#tombstones.includes(key)).length;
   }
 
   #newDraft(): Draft {

@@ -3,8 +3,9 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../admission/client.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
+import { del, put as putKey, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
-import { submitInTurn } from './write-cost.ts';
+import { submitInTurn, withSplitCost } from './write-cost.ts';
 
 function put(bytes: number): Put {
   return { kind: 'Put', key: Buffer.from('k'), value: Buffer.alloc(bytes), lease: 0n, returnPrevious: false };
@@ -49,4 +50,22 @@ test('small writes of a busy connection pass a full queue only while few writes 
     void submitInTurn(admission.writes, writes, put(10), { timeoutMs: 1, request: admission.begin(client, 'Put') });
   }
   assert.deepEqual([writes.pendingCount, admission.writes.waitingCount], [64, 36]);
+});
+
+test('small puts take turns while their range is being deleted', async () => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 10 });
+  await subject.applyAll([...Array.from({ length: 100 }, (_, n) => putKey(`k${n}`, '')), del('k', 'l')]);
+  const countAdmitted = (prefix: string): number => {
+    const admission = testAdmission();
+    const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
+    for (let n = 0; n < 50; n += 1) {
+      const command = putKey(`${prefix}${n}`, '');
+      const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Put') };
+      void submitInTurn(admission.writes, writes, command, withSplitCost(options, command, subject.store));
+    }
+    return writes.pendingCount;
+  };
+  assert.deepEqual([countAdmitted('k'), countAdmitted('m')], [16, 50]);
+  await subject.store.settle();
+  assert.equal(countAdmitted('k'), 50);
 });

@@ -2,8 +2,10 @@
  * Makes expensive writes take turns by client. The log is applied in order, so a write waits for everything that has
  * entered the log before it.
  */
+
 import type { FairQueue } from '../../admission/fair-queue.ts';
 import { payloadBytes } from '../../store/commands.ts';
+import type { Store } from '../../store/store.ts';
 import type { Command, Keys, Result } from '../../store/types.ts';
 import type { WriteOptions } from '../types.ts';
 
@@ -44,6 +46,12 @@ export function submitInTurn(
     };
     request.runIn(queue, () => new Promise<void>(submit).then(delayTurn), cost).catch(reject);
   });
+}
+
+/** A put into a large range that was just deleted first converts hundreds of its keys (rows/range-tombstones.ts). */
+export function withSplitCost(options: WriteOptions, command: Command, store: Store | null): WriteOptions {
+  const splits = store?.countSplits(command) ?? 0;
+  return splits === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + splits * RANGE_COST };
 }
 
 function skipsQueue(cost: number, requestCount: number, pendingCount: number): boolean {
