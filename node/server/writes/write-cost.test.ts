@@ -69,3 +69,16 @@ test('small puts take turns while their range is being deleted', async () => {
   await subject.store.settle();
   assert.equal(countAdmitted('k'), 50);
 });
+
+test("a standby's replays keep their order when the queue is full", () => {
+  const admission = testAdmission();
+  admission.writes.tryAcquire(1 << 30);
+  const request = admission.begin(testClient(admission), 'Replay');
+  const log: Command[] = [];
+  const writes = { pendingCount: 0, submit: (command: Command) => new Promise<Result>(() => void log.push(command)) };
+  const empty = { kind: 'Replay', source: 'c', compactedRevision: 0, events: [], leases: [], endedLeases: [] } as const;
+  const replays = [2, 3].map((revision) => ({ ...empty, previous: revision - 1, revision }));
+  void submitInTurn(admission.writes, writes, replays[0]!, { timeoutMs: 1, request, scanCost: 1 << 20 });
+  void submitInTurn(admission.writes, writes, replays[1]!, { timeoutMs: 1, request });
+  assert.deepEqual(log, replays);
+});

@@ -32,7 +32,12 @@ export function submitInTurn(
 ): Promise<Result> {
   const { request } = options;
   const cost = payloadBytes(command) + operationsCost(command) + (options.scanCost ?? 0);
-  if (request === undefined || skipsQueue(cost, request.client.requestCount, writes.pendingCount)) {
+  // A standby's replays form a chain of revisions, so a small one must not overtake a queued one.
+  if (
+    request === undefined ||
+    command.kind === 'Replay' ||
+    skipsQueue(cost, request.client.requestCount, writes.pendingCount)
+  ) {
     return writes.submit(command, options);
   }
   return new Promise((resolve, reject) => {
