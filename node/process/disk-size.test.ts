@@ -28,10 +28,15 @@ test('the disk size is reported for an existing directory, but not for a missing
   assert.equal(disk(), null);
 });
 
-test('only the first scrape waits for a hung disk', async (t) => {
+test('only the first scrape waits for a hung disk, and a late measurement is kept', async (t) => {
   const keepAlive = setInterval(() => {}, 1000);
   t.after(() => clearInterval(keepAlive));
-  const disk = freshUnlessHung(() => new Promise<DiskSize>(() => {}));
+  let measured = Promise.withResolvers<DiskSize>();
+  const disk = freshUnlessHung(() => measured.promise);
   const unknown = await disk();
   assert.equal(await Promise.race([disk(), turn('still waiting')]), unknown);
+  measured.resolve({ freeBytes: 1, sizeBytes: 4 });
+  measured = Promise.withResolvers();
+  await turn();
+  assert.equal((await disk()).freeBytes, 1);
 });

@@ -34,16 +34,20 @@ export function lastMeasured(measure: () => Promise<DiskSize>): () => DiskSize |
 /** Returns a function that waits briefly for a new measurement, so that a hung disk cannot block a metrics scrape. */
 export function freshUnlessHung(measure: () => Promise<DiskSize>): () => Promise<DiskSize> {
   let last: DiskSize = { freeBytes: Number.NaN, sizeBytes: Number.NaN };
-  let measuring: Promise<DiskSize> | null = null;
+  let measuring: Promise<void> | null = null;
   return async () => {
     // Scrapes run one at a time, so they share the wait for a hung measurement instead of each starting its own.
     measuring ??= Promise.race([
-      measure().finally(() => {
-        measuring = null;
-      }),
-      sleep(MAX_WAIT_MS, last, { ref: false }),
+      measure()
+        .then((size) => {
+          last = size;
+        })
+        .finally(() => {
+          measuring = null;
+        }),
+      sleep(MAX_WAIT_MS, undefined, { ref: false }),
     ]);
-    last = await measuring;
+    await measuring;
     return last;
   };
 }
