@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../test/harness/until.ts';
 import { Drain } from './drain.ts';
@@ -107,4 +109,18 @@ test('scrapes of both ports run one at a time, and probes do not wait for them',
   assert.equal(exposition.mock.callCount(), 1);
   collected.resolve();
   for (const scrape of scrapes) assert.equal(await (await scrape).text(), 'quorate_up 1\n');
+});
+
+test('only the first request of a connection skips its turn', async (t) => {
+  const { server } = await start(t);
+  const { member } = await startTestApi(t);
+  server.watch({ member, metrics });
+  const admits = t.mock.method(member.admission.input, 'admits', () => false);
+  const socket = connect(server.address.port, '127.0.0.1');
+  for (const turns of [0, 1]) {
+    socket.write('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n');
+    await once(socket, 'data');
+    assert.equal(admits.mock.callCount(), turns);
+  }
+  socket.destroy();
 });

@@ -10,6 +10,8 @@ import type { InputScheduler } from '../admission/input-scheduler.ts';
 import type { Reservation } from '../admission/memory-budget.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../http2/port-sharing.ts';
 
+const HEALTH_CHECK_URL = /^\/(?:health|livez|readyz|version|$)/;
+
 export function serveInTurns(admission: Admission, serve: RequestListener): RequestListener {
   const queues = new WeakMap<Socket, ConnectionQueue>();
   return (request, response) => {
@@ -53,8 +55,6 @@ class ConnectionQueue {
     socket.on('resume', () => {
       if (this.#isPaused) socket.pause();
     });
-    // Node closes a half-closed connection, so this is the last chance to respond to a health check by netcat.
-    socket.prependOnceListener('end', () => this.#waiting.shift()?.());
     socket.once('close', () => {
       this.#waiting = [];
       this.#reservation.close();
@@ -65,7 +65,10 @@ class ConnectionQueue {
     const bytes = waitingBytes(request);
     // A request cannot wait without memory. Its handler rejects it in the format of its API, unless it is a probe.
     if (!this.#reservation.tryAdd(bytes)) return this.#serve(request, response);
+    // Node closes a half-closed connection, so 'end' is the last chance to respond to a health check by netcat.
+    if (HEALTH_CHECK_URL.test(request.url!)) this.#socket.prependOnceListener('end', this.#startNext);
     this.#wait(() => {
+      this.#socket.off('end', this.#startNext);
       this.#reservation.add(-bytes);
       this.#serve(request, response);
     });
@@ -85,6 +88,8 @@ class ConnectionQueue {
   #wait(start: () => void): void {
     if (this.#waiting.push(start) === 1) this.#input.defer(this.#client, this.#takeTurn);
   }
+
+  readonly #startNext = (): void => this.#waiting.shift()?.();
 
   readonly #takeTurn = (): void => {
     const start = this.#waiting.shift();
