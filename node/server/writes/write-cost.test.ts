@@ -3,6 +3,7 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../admission/client.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
+import { replayOf } from '../../store/testing/replays.ts';
 import { del, put as putKey, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
 import { submitInTurn, withSplitCost } from './write-cost.ts';
@@ -76,8 +77,7 @@ test("a standby's replays keep their order when the queue is full", () => {
   const request = admission.begin(testClient(admission), 'Replay');
   const log: Command[] = [];
   const writes = { pendingCount: 0, submit: (command: Command) => new Promise<Result>(() => void log.push(command)) };
-  const empty = { kind: 'Replay', source: 'c', compactedRevision: 0, events: [], leases: [], endedLeases: [] } as const;
-  const replays = [2, 3].map((revision) => ({ ...empty, previous: revision - 1, revision }));
+  const replays = [replayOf('c', 1, 2), replayOf('c', 2, 3)];
   void submitInTurn(admission.writes, writes, replays[0]!, { timeoutMs: 1, request, scanCost: 1 << 20 });
   void submitInTurn(admission.writes, writes, replays[1]!, { timeoutMs: 1, request });
   assert.deepEqual(log, replays);
