@@ -20,8 +20,8 @@ import { Code, codeName, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
 import { httpStatusOf } from './http-status.ts';
 import { parseDocuments } from './json-documents.ts';
-import { decodeToJson, encodeJson } from './json-messages.ts';
-import { responseToJson } from './json-response.ts';
+import { encodeJson } from './json-messages.ts';
+import { messageToJson, responseToJson } from './json-response.ts';
 import { type GatewayRoute, gatewayRoutes } from './routes.ts';
 
 export type GatewayOptions = {
@@ -164,7 +164,6 @@ export class Gateway {
     const [first = Buffer.alloc(0)] = messages;
     // Converting a message to JSON blocks the event loop, so limit its size.
     call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, this.#options.etcd.limits.maxRequestBytes * 2);
-    const toJson = (frame: Buffer): object => decodeToJson(route.response, frame.subarray(FRAME_HEAD_BYTES));
     const output = new Http1Output(response, this.#options.etcd.member.admission.memory, call.request.client);
     if (method.kind === 'Unary') {
       const chunks = await method.run(first, call);
@@ -185,7 +184,7 @@ export class Gateway {
       // compress.
       const headers = { 'content-type': 'application/json', 'cache-control': 'no-transform' };
       if (!response.headersSent) response.writeHead(200, headers);
-      const text = line({ result: toJson(more.length === 0 ? frame : Buffer.concat([frame, ...more])) });
+      const text = `{"result":${messageToJson(route.response, [frame.subarray(FRAME_HEAD_BYTES), ...more])}}\n`;
       call.request.responseBytes += text.length;
       return output.write(text);
     };

@@ -1,5 +1,5 @@
 /**
- * Converts between protobuf and proto3 JSON: bytes as base64, 64-bit integers as strings, enums as names. Requests may
+ * Converts requests from proto3 JSON to protobuf: bytes as base64, 64-bit integers as strings, enums as names. They may
  * also use camelCase field names, numeric enums and integers, and unknown fields.
  */
 
@@ -9,18 +9,11 @@ import { Code, GrpcError } from '../grpc/status.ts';
 import { protoRoot } from '../proto/reflected.ts';
 
 const MAX_DEPTH = 64;
-const toText: protobuf.IConversionOptions = { longs: String, bytes: String, enums: String };
 
 /** @throws GrpcError */
 export function encodeJson(typeName: string, json: unknown): Buffer {
   const type = protoRoot().lookupType(typeName);
   return Buffer.from(type.encode(type.fromObject(objectOf(type, json, typeName, 0))).finish());
-}
-
-/** Converts a message to JSON, omitting zero and empty fields. */
-export function decodeToJson(typeName: string, message: Buffer): object {
-  const type = protoRoot().lookupType(typeName);
-  return type.toObject(type.decode(message), toText);
 }
 
 function objectOf(type: protobuf.Type, json: unknown, at: string, depth: number): Record<string, unknown> {

@@ -1,19 +1,33 @@
-/** Converts a unary response to JSON. A large one is converted in slices, without building its objects. */
+/**
+ * Converts responses to proto3 JSON without building their objects. protobufjs can do it only in one piece, and encodes
+ * base64 in JavaScript, which takes tens of milliseconds per MiB.
+ */
 import protobuf from 'protobufjs';
 import type { Pacer } from '../../admission/pacer.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { protoRoot } from '../proto/reflected.ts';
-import { decodeToJson } from './json-messages.ts';
 
 /** The protobuf bytes that one slice converts. A single value is never split. */
 const SLICE_BYTES = 64 << 10;
 
-/** @param chunks the message, as split by `ProtoWriter.finishChunks`. It is emptied, to free each converted chunk. */
+/** @param chunks the message, as split by `ProtoWriter.finishChunks` */
+export function messageToJson(typeName: string, chunks: readonly Buffer[]): string {
+  const messageBytes = totalBytes(chunks);
+  if (messageBytes === 0) return '{}';
+  const converter = new JsonConverter(protoRoot().lookupType(typeName), messageBytes);
+  let text = '{';
+  for (const chunk of chunks) {
+    const reader = protobuf.Reader.create(chunk);
+    while (reader.pos < reader.len) text += converter.nextField(reader);
+  }
+  return text;
+}
+
+/** Like `messageToJson`, but converts a large message in slices. Empties `chunks`, to free each converted chunk. */
 export async function responseToJson(typeName: string, chunks: Buffer[], pacer: Pacer): Promise<Buffer[]> {
   const messageBytes = totalBytes(chunks);
-  if (messageBytes <= LARGE_RESPONSE_BYTES)
-    return [Buffer.from(JSON.stringify(decodeToJson(typeName, Buffer.concat(chunks))))];
+  if (messageBytes <= LARGE_RESPONSE_BYTES) return [Buffer.from(messageToJson(typeName, chunks))];
   const converter = new JsonConverter(protoRoot().lookupType(typeName), messageBytes);
   const json = [Buffer.from('{')];
   let addedBytes = 0;
@@ -75,7 +89,10 @@ function separator(previous: protobuf.Field | null, field: protobuf.Field): stri
 }
 
 function scalarToJson({ type, resolvedType, name }: protobuf.Field, reader: protobuf.Reader): string {
-  if (resolvedType instanceof protobuf.Enum) return `"${resolvedType.valuesById[reader.int32()]}"`;
+  if (resolvedType instanceof protobuf.Enum) {
+    const number = reader.int32();
+    return JSON.stringify(resolvedType.valuesById[number] ?? number);
+  }
   switch (type) {
     case 'bytes':
       return `"${(reader.bytes() as Buffer).toString('base64')}"`;

@@ -10,7 +10,7 @@ import type { AuthChange, PermissionType } from '../../../store/auth/state.ts';
 import { encodeReplays } from '../../../store/codec/replays-codec.ts';
 import { replayOf } from '../../../store/testing/replays.ts';
 import type { Command } from '../../../store/types.ts';
-import { decodeToJson } from '../../gateway/json-messages.ts';
+import { messageToJson } from '../../gateway/json-response.ts';
 import { gatewayRoutes } from '../../gateway/routes.ts';
 import { Code } from '../../grpc/status.ts';
 import { allMethods } from '../../methods.ts';
@@ -182,8 +182,8 @@ for (const [path, [who, request, given]] of Object.entries(methods)) {
       const verdict = await askGrpc(etcd, path, types, request, token);
       assert.equal(verdict, expected(who, caller), `${caller}, by gRPC`);
       for (const name of gateway) {
-        const json = decodeToJson(`${types}Request`, frame(`${types}Request`, request).subarray(5));
-        const init = { method: 'POST', body: JSON.stringify(json), headers: token === null ? {} : bearer(token) };
+        const body = messageToJson(`${types}Request`, [frame(`${types}Request`, request).subarray(5)]);
+        const init = { method: 'POST', body, headers: token === null ? {} : bearer(token) };
         assert.equal(await askGateway(etcd, `/v3/${name}`, init), expected(who, caller), `${caller}, by /v3/${name}`);
       }
     }
