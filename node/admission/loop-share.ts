@@ -1,6 +1,7 @@
 /**
  * Limits the synchronous work of one kind in each iteration of the event loop. Within the allowance, jobs run at once.
- * The rest run in later iterations, in turns by client.
+ * The rest run in later iterations, in turns by client. A job that exceeds the allowance also spends that of later
+ * iterations, because replication needs several iterations for each entry.
  */
 import type { Clock } from '../server/clock.ts';
 import type { Client } from './client.ts';
@@ -8,6 +9,9 @@ import { RoundRobin } from './round-robin.ts';
 
 /** Does a small piece of work, and returns its cost. It must not throw. */
 type Job = () => number;
+
+/** A job can appear very expensive only because the process was paused. */
+const MAX_ITERATIONS_PER_JOB = 8;
 
 export class LoopShare {
   readonly #allowance: number;
@@ -29,15 +33,18 @@ export class LoopShare {
   #runFrom(first: Job | undefined): void {
     this.#isRunning = true;
     for (let job = first; job !== undefined; job = this.#waiting.size > 0 ? this.#waiting.shift()?.job : undefined) {
-      this.#spent += job();
+      this.#spent += Math.min(job(), MAX_ITERATIONS_PER_JOB * this.#allowance);
       if (this.#spent < this.#allowance) continue;
       // The allowance is renewed only when it is spent, so that light use schedules nothing.
-      this.#clock.soon(() => {
-        this.#spent = 0;
-        this.#runFrom(this.#waiting.shift()?.job);
-      });
+      this.#clock.soon(this.#renew);
       break;
     }
     this.#isRunning = false;
   }
+
+  readonly #renew = (): void => {
+    this.#spent -= this.#allowance;
+    if (this.#spent >= this.#allowance) this.#clock.soon(this.#renew);
+    else this.#runFrom(this.#waiting.shift()?.job);
+  };
 }

@@ -9,10 +9,10 @@ import { LoopShare } from './loop-share.ts';
 import type { MemoryBudget, Reservation } from './memory-budget.ts';
 import { SharedLimit } from './shared-limit.ts';
 
-/** Work is measured in events. These allowances are for one iteration of the event loop. */
-const DELIVERED_EVENTS = 8192;
+/** The allowances for one iteration of the event loop. */
+const DELIVERY_MS = 25;
 const CATCH_UP_EVENTS = 4096;
-export const EVENTS_PER_TURN = 256;
+const EVENTS_PER_TURN = 256;
 /** Leaves a thread of libuv's pool for other work. */
 const CONCURRENT_LOOKUPS = 3;
 /** No watch starts to catch up while its stream has this much queued. */
@@ -39,7 +39,7 @@ export class WatchResources {
   constructor(memory: MemoryBudget) {
     this.memory = memory;
     this.open = new SharedLimit('watches', memory.limitBytes);
-    this.deliveries = new LoopShare(DELIVERED_EVENTS, memory.clock);
+    this.deliveries = new LoopShare(DELIVERY_MS, memory.clock);
     this.catchUps = new LoopShare(CATCH_UP_EVENTS, memory.clock);
     this.lookups = new FairQueue('watch lookups', CONCURRENT_LOOKUPS, memory.clock);
   }
@@ -129,9 +129,13 @@ export class WatchAccount {
     this.#requestTurn();
   }
 
-  /** Runs a job that sends events in the client's turn. The job returns its cost in events. */
-  deliver(job: () => number): void {
-    this.#runLater(this.#resources.deliveries, job);
+  /** Sends events in the client's turn. The time is measured, because it depends on the API and on the values. */
+  deliver(send: () => void): void {
+    this.#runLater(this.#resources.deliveries, () => {
+      const startedMs = this.nowMs();
+      send();
+      return this.nowMs() - startedMs;
+    });
   }
 
   /** Runs a read of previous values in the client's turn. */

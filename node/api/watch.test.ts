@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import test from 'node:test';
 import type { ApiWatchEvents } from '../../client/types.ts';
+import { MappedWatch } from '../server/mapped-watch.ts';
 import { RequestError } from '../server/request-error.ts';
 import { readEvents } from './testing/read-events.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
@@ -101,16 +102,15 @@ test('a revision that spans several batches is one event, and is resent after a 
   const { watch } = member;
   member.watch = async (options) => {
     const source = await watch.call(member, options);
-    const { next } = source;
     let isWithinEvent = false;
-    source.next = async () => {
+    const poll = async () => {
       if (isWithinEvent) await rest.promise;
-      const batch = await next.call(source);
+      const batch = await source.next();
       isWithinEvent = batch?.isContinued === true;
       if (isWithinEvent) begun.shift()?.resolve();
       return batch;
     };
-    return source;
+    return Object.assign(new MappedWatch(source, {}), { poll });
   };
   const broken = await readEvents(t, `${url}/v1/watch?prefix=a/&start_revision=12`);
   const { id } = await broken.next();
@@ -154,7 +154,7 @@ test('a failed watch sends the reason and ends', async (t) => {
   });
   member.watch = async (options) => {
     const source = await watch.call(member, options);
-    source.next = () => failing;
+    source.poll = () => failing;
     return source;
   };
   const events = await readEvents(t, `${url}/v1/watch?key=a`);

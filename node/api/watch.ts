@@ -1,9 +1,7 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
-import { setImmediate } from 'node:timers/promises';
-import type { WatchAccount } from '../admission/watch-account.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { WatchBatch } from '../server/types.ts';
-import { deliveryCostOf } from '../store/watch/watch-batches.ts';
+import { DeliveryLoop } from '../store/watch/delivery-loop.ts';
 import { invalid } from './errors.ts';
 import { EventStream, eventFrame } from './event-stream.ts';
 import type { Exchange } from './exchange.ts';
@@ -35,18 +33,17 @@ export async function watch(exchange: Exchange): Promise<void> {
   };
   exchange.member.assertHasLeader();
   const source = await exchange.member.watch(options);
-  const batches = source[Symbol.asyncIterator]();
-  let next = batches.next();
-  // Avoid an unhandled rejection if the promise rejects before it is awaited below.
-  next.catch(() => undefined);
+  const end = Promise.withResolvers<void>();
   let stream: EventStream;
   try {
-    // If the start revision is compacted, the first read fails at once, without I/O. Wait briefly for that read before
-    // sending headers, so that the error becomes an HTTP status instead of an event.
-    if (startRevision <= source.revision) await Promise.race([next, setImmediate()]);
+    // This read fails. Before the headers are sent, its error becomes an HTTP status instead of an event.
+    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision) await source.next();
     stream = new EventStream(exchange, {
       needsLeader: true,
-      ended: () => source.close(),
+      ended: () => {
+        source.close();
+        end.resolve();
+      },
       // Prefer a progress event to a plain heartbeat, because it advances the client's resume revision. Without a
       // leader, skip it: this member cannot be sure that nothing has changed.
       quiet: () => {
@@ -57,29 +54,15 @@ export async function watch(exchange: Exchange): Promise<void> {
     source.close();
     throw error;
   }
-  try {
-    // Send the revision immediately, so that a client can resume even if it reconnects before the first event.
-    const delivered = startRevision === 0 ? source.revision : startRevision - 1;
-    await stream.send(eventFrame('progress', { revision: delivered }, delivered));
-    for (let result = await next; result.done !== true && stream.isOpen; result = await next) {
-      await turnFor(result.value, account);
-      await stream.send(batchFrame(result.value, stream.isWithinEvent));
-      next = batches.next();
-    }
-  } catch (error) {
-    stream.fail(failureOf(exchange, error));
-  } finally {
-    stream.end();
-  }
-}
-
-function turnFor(batch: WatchBatch, account: WatchAccount): Promise<void> {
-  return new Promise((resolve) => {
-    account.deliver(() => {
-      resolve();
-      return deliveryCostOf(batch);
-    });
-  });
+  // Send the revision immediately, so that a client can resume even if it reconnects before the first event.
+  const delivered = startRevision === 0 ? source.revision : startRevision - 1;
+  await stream.send(eventFrame('progress', { revision: delivered }, delivered));
+  new DeliveryLoop(account, {
+    send: (_watching, batch) =>
+      batch === null ? void stream.end() : stream.send(batchFrame(batch, stream.isWithinEvent)),
+    fail: async (_watching, error) => stream.fail(failureOf(exchange, error)),
+  }).add({ watch: source });
+  await end.promise;
 }
 
 /**

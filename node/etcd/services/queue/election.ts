@@ -1,8 +1,11 @@
 /**
  * `v3electionpb.Election`: the client at the head of the queue is the leader, and its key holds the proclaimed value.
  */
+
+import type { WatchAccount } from '../../../admission/watch-account.ts';
 import { RequestError } from '../../../server/request-error.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult, Watch } from '../../../store/types.ts';
+import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
@@ -128,12 +131,13 @@ async function observe(
   onLeader: (revision: number, leader: KeyValue) => Promise<void> | undefined,
 ): Promise<void> {
   const { signal } = call;
+  const account = etcd.member.admission.watches.newAccount(call.request.client);
   while (!signal.aborted) {
     const { items, revision } = await head(etcd, prefix, call);
     const [leader] = items;
     if (leader !== undefined) await onLeader(revision, leader);
     const watch = await etcd.memberOf(call).watch({
-      account: etcd.member.admission.watches.newAccount(call.request.client),
+      account,
       ...(leader === undefined ? underPrefix(prefix) : { key: leader.key, rangeEnd: null }),
       startRevision: revision + 1,
       returnPrevious: false,
@@ -141,7 +145,7 @@ async function observe(
     const stop = (): void => watch.close();
     signal.addEventListener('abort', stop, { once: true });
     try {
-      if (!signal.aborted) await follow(watch, leader !== undefined, onLeader);
+      if (!signal.aborted) await follow(watch, account, leader !== undefined, onLeader);
     } finally {
       signal.removeEventListener('abort', stop);
       watch.close();
@@ -153,21 +157,25 @@ async function observe(
  * Follows the current leader. Resolves when leadership may have changed: the leader left, or a candidate joined an
  * empty queue.
  */
-async function follow(
+function follow(
   watch: Watch,
+  account: WatchAccount,
   hasLeader: boolean,
   onLeader: (revision: number, leader: KeyValue) => Promise<void> | undefined,
 ): Promise<void> {
-  try {
-    for await (const { events, revision } of watch) {
-      for (const { kind, item } of events) {
-        if (!hasLeader || kind === 'Delete') return;
-        await onLeader(revision, item);
-      }
-    }
-  } catch (error) {
-    if (!(error instanceof RequestError) || error.code !== 'compacted') throw error;
-  }
+  return new Promise((resolve, reject) => {
+    new DeliveryLoop(account, {
+      send: async (_watching, batch) => {
+        if (batch === null) return resolve();
+        for (const { kind, item } of batch.events) {
+          if (!hasLeader || kind === 'Delete') return watch.close();
+          await onLeader(batch.revision, item);
+        }
+      },
+      fail: async (_watching, error) =>
+        error instanceof RequestError && error.code === 'compacted' ? resolve() : reject(error),
+    }).add({ watch });
+  });
 }
 
 function messageOf({ key, value, createRevision, modRevision, version, lease }: KeyValue): KeyValueMessage {

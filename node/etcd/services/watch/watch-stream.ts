@@ -3,6 +3,7 @@ import type { WatchAccount } from '../../../admission/watch-account.ts';
 import { RequestError } from '../../../server/request-error.ts';
 import type { Member } from '../../../server/types.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
+import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError, etcdText, requestErrorOf } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
@@ -10,7 +11,6 @@ import type { Send } from '../../grpc/method.ts';
 import { Code, codeName, GrpcError } from '../../grpc/status.ts';
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../../proto/watch-codec.ts';
 import { toWatchOptions } from './create.ts';
-import { DeliveryLoop } from './delivery-loop.ts';
 import { fragmentsOf } from './fragments.ts';
 import { JoinedEvents, RevisionTooLarge } from './joined-events.ts';
 import { WatchReplies } from './replies.ts';
@@ -249,15 +249,15 @@ export class WatchStream {
     return this.#send({ header: this.#etcd.header(revision), watchId: watching.id }, joined);
   }
 
-  async #sendFragments(watching: Watching, { revision, events, isContinued }: WatchBatch): Promise<void> {
-    const { id: watchId } = watching;
+  /** Sends all fragments at once, so that they count toward the client's turn and the memory budget. */
+  async #sendFragments({ id: watchId }: Watching, { revision, events, isContinued }: WatchBatch): Promise<void> {
     const header = this.#etcd.header(revision);
     const parts = fragmentsOf(events, this.#etcd.limits.maxRequestBytes);
-    for (const [n, part] of parts.entries()) {
-      await this.#send({ header, watchId, events: part, fragment: isContinued === true || n < parts.length - 1 });
-      // A canceled watch must not start a fragment sequence that it will never finish.
-      if (!this.#isOpen(watching)) return;
-    }
+    await Promise.all(
+      parts.map((part, n) =>
+        this.#send({ header, watchId, events: part, fragment: isContinued === true || n < parts.length - 1 }),
+      ),
+    );
   }
 
   /** Requests a progress mark from every watch. Each mark arrives after that watch's pending events. */

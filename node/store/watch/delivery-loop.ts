@@ -3,9 +3,10 @@
  * events stay in the watches' queues, where they can be evicted. However many watches a stream has, it therefore holds
  * only one response, one lookup of previous values and one large revision.
  */
-import { EVENTS_PER_TURN, type WatchAccount } from '../../../admission/watch-account.ts';
-import type { Watch, WatchBatch } from '../../../store/types.ts';
-import { deliveryCostOf } from '../../../store/watch/watch-batches.ts';
+import type { WatchAccount } from '../../admission/watch-account.ts';
+import type { Watch, WatchBatch } from '../types.ts';
+
+const TURN_MS = 1;
 
 type Receiver<W> = {
   /** Sends a batch, where null means that the watch has ended. Under backpressure, returns a promise. */
@@ -23,8 +24,6 @@ export class DeliveryLoop<W extends { readonly watch: Watch }> {
   /** The watch that is in the middle of a revision. No other watch is polled until that revision ends. */
   #exclusive: { readonly watching: W; isReady: boolean } | null = null;
   #isRunning = false;
-  /** The work that has not been charged to a turn yet. */
-  #cost = 0;
 
   constructor(account: WatchAccount, receiver: Receiver<W>) {
     this.#account = account;
@@ -41,16 +40,12 @@ export class DeliveryLoop<W extends { readonly watch: Watch }> {
   }
 
   #requestTurn(): void {
-    this.#account.deliver(() => {
-      this.#runTurn();
-      const cost = this.#cost;
-      this.#cost = 0;
-      return cost;
-    });
+    this.#account.deliver(() => this.#runTurn());
   }
 
   #runTurn(): void {
-    while (this.#cost < EVENTS_PER_TURN) {
+    const endMs = this.#account.nowMs() + TURN_MS;
+    do {
       const watching = this.#takeReady();
       if (watching === undefined) {
         this.#isRunning = false;
@@ -60,7 +55,7 @@ export class DeliveryLoop<W extends { readonly watch: Watch }> {
       if (sending === undefined) continue;
       void sending.catch((error: unknown) => this.#fail(watching, error)).then(() => this.#requestTurn());
       return;
-    }
+    } while (this.#account.nowMs() < endMs);
     this.#requestTurn();
   }
 
@@ -86,10 +81,7 @@ export class DeliveryLoop<W extends { readonly watch: Watch }> {
 
   #send(watching: W, batch: WatchBatch | null): Promise<void> | undefined {
     this.#exclusive = batch?.isContinued ? { watching, isReady: false } : null;
-    if (batch !== null) {
-      this.#cost += deliveryCostOf(batch);
-      this.add(watching);
-    }
+    if (batch !== null) this.add(watching);
     return this.#receiver.send(watching, batch);
   }
 
