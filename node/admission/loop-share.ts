@@ -1,6 +1,6 @@
 /**
  * Limits the synchronous work of one kind in each iteration of the event loop. Within the allowance, jobs run at once.
- * The rest run in later iterations, in turns by client. A job that exceeds the allowance also spends that of later
+ * The rest run in later iterations, in turns by client. An expensive job also spends the allowance of later
  * iterations, because replication needs several iterations for each entry.
  */
 import type { Clock } from '../server/clock.ts';
@@ -10,7 +10,7 @@ import { RoundRobin } from './round-robin.ts';
 /** Does a small piece of work, and returns its cost. It must not throw. */
 type Job = () => number;
 
-/** A job can appear very expensive only because the process was paused. */
+/** Limits the delay for other clients, such as after the process was paused in the middle of a timed job. */
 const MAX_ITERATIONS_PER_JOB = 8;
 
 export class LoopShare {

@@ -129,13 +129,28 @@ export class WatchAccount {
     this.#requestTurn();
   }
 
-  /** Sends events in the client's turn. The time is measured, because it depends on the API and on the values. */
-  deliver(send: () => void): void {
-    this.#runLater(this.#resources.deliveries, () => {
+  /**
+   * Sends events in the client's turns. The time is measured, because it depends on the API and on the values.
+   *
+   * @param send returns whether it needs another turn
+   */
+  deliver(send: () => boolean): void {
+    const { deliveries } = this.#resources;
+    const job = (): number => {
       const startedMs = this.nowMs();
-      send();
+      if (send()) deliveries.run(this.client, job);
       return this.nowMs() - startedMs;
-    });
+    };
+    this.#runLater(deliveries, job);
+  }
+
+  /** Sends events that cannot wait because they have left the budget, and charges the time to a later turn. */
+  deliverNow<T>(send: () => T): T {
+    const startedMs = this.nowMs();
+    const result = send();
+    const spentMs = this.nowMs() - startedMs;
+    this.#resources.deliveries.run(this.client, () => spentMs);
+    return result;
   }
 
   /** Runs a read of previous values in the client's turn. */

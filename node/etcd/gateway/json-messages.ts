@@ -1,6 +1,6 @@
 /**
- * Converts requests from proto3 JSON to protobuf: bytes as base64, 64-bit integers as strings, enums as names. They may
- * also use camelCase field names, numeric enums and integers, and unknown fields.
+ * Converts requests from proto3 JSON to protobuf: bytes as base64, 64-bit integers as strings, enums as names. A request
+ * may also use camelCase field names, numeric enums and integers, and unknown fields.
  */
 
 import protobuf from 'protobufjs';

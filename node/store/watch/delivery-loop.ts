@@ -43,20 +43,21 @@ export class DeliveryLoop<W extends { readonly watch: Watch }> {
     this.#account.deliver(() => this.#runTurn());
   }
 
-  #runTurn(): void {
+  /** Returns true if the time has run out. */
+  #runTurn(): boolean {
     const endMs = this.#account.nowMs() + TURN_MS;
     do {
       const watching = this.#takeReady();
       if (watching === undefined) {
         this.#isRunning = false;
-        return;
+        return false;
       }
       const sending = this.#poll(watching);
       if (sending === undefined) continue;
       void sending.catch((error: unknown) => this.#fail(watching, error)).then(() => this.#requestTurn());
-      return;
+      return false;
     } while (this.#account.nowMs() < endMs);
-    this.#requestTurn();
+    return true;
   }
 
   #takeReady(): W | undefined {
@@ -73,7 +74,8 @@ export class DeliveryLoop<W extends { readonly watch: Watch }> {
     try {
       const next = watching.watch.poll(() => this.add(watching));
       if (next === undefined) return undefined;
-      return next instanceof Promise ? next.then((batch) => this.#send(watching, batch)) : this.#send(watching, next);
+      if (!(next instanceof Promise)) return this.#send(watching, next);
+      return next.then((batch) => this.#account.deliverNow(() => this.#send(watching, batch)));
     } catch (error) {
       return Promise.reject(error);
     }

@@ -250,10 +250,10 @@ export class WatchStream {
   }
 
   /** Sends all fragments at once, so that they count toward the client's turn and the memory budget. */
-  async #sendFragments({ id: watchId }: Watching, { revision, events, isContinued }: WatchBatch): Promise<void> {
+  #sendFragments({ id: watchId }: Watching, { revision, events, isContinued }: WatchBatch): Promise<void> | undefined {
     const header = this.#etcd.header(revision);
     const parts = fragmentsOf(events, this.#etcd.limits.maxRequestBytes);
-    await Promise.all(
+    return allSent(
       parts.map((part, n) =>
         this.#send({ header, watchId, events: part, fragment: isContinued === true || n < parts.length - 1 }),
       ),
@@ -269,17 +269,14 @@ export class WatchStream {
   }
 
   /** Handles a progress mark: the watch has delivered all events through `revision`. */
-  async #marked(watching: Watching, { revision }: WatchBatch): Promise<void> {
-    if (watching.isNotified) {
-      watching.isNotified = false;
-      // As in etcd, a watch that starts at a future revision gets no notification.
-      if (revision >= watching.startRevision) {
-        await this.#send({ header: this.#etcd.header(revision), watchId: watching.id });
-      }
-    }
-    if (this.#unmarked === null || !this.#unmarked.delete(watching)) return;
+  #marked(watching: Watching, { revision }: WatchBatch): Promise<void> | undefined {
+    // As in etcd, a watch that starts at a future revision gets no notification.
+    const isNotified = watching.isNotified && revision >= watching.startRevision;
+    watching.isNotified = false;
+    const sending = isNotified ? this.#send({ header: this.#etcd.header(revision), watchId: watching.id }) : undefined;
+    if (this.#unmarked === null || !this.#unmarked.delete(watching)) return sending;
     this.#lowestMark = Math.min(this.#lowestMark, revision);
-    await this.#reportProgress();
+    return this.#unmarked.size > 0 ? sending : allSent([sending, this.#reportProgress()]);
   }
 
   /**
@@ -318,6 +315,11 @@ export class WatchStream {
     watching.joined?.take();
     if (this.#unmarked?.delete(watching)) this.#reportProgress()?.catch(this.#failed.reject);
   }
+}
+
+/** Returns a promise only under backpressure, because a promise ends the stream's turn. */
+function allSent(sends: readonly (Promise<void> | undefined)[]): Promise<void> | undefined {
+  return sends.some(Boolean) ? Promise.all(sends).then(() => undefined) : undefined;
 }
 
 /**
