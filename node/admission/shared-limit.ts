@@ -52,7 +52,14 @@ export class SharedLimit {
   /** Counts an amount unconditionally. A negative amount is returned. */
   add(client: Client, amount: number): void {
     this.#used += amount;
-    client.usage[this.#resource] += amount;
-    client.host.usage[this.#resource] += amount;
+    addTo(client.usage, this.#resource, amount);
+    addTo(client.host.usage, this.#resource, amount);
   }
+}
+
+/** Every gRPC call changes two resources, and V8 is slow to look up a property whose name varies. */
+function addTo(usage: Client['usage'], resource: Resource, amount: number): void {
+  if (resource === 'memory') usage.memory += amount;
+  else if (resource === 'calls') usage.calls += amount;
+  else usage[resource] += amount;
 }

@@ -264,14 +264,14 @@ export type Proposal = {
    * The auth revision at which the command was authorized. The command is rejected if that revision has changed by the
    * time it is applied. Absent if no user requested the command.
    */
-  readonly authRevision?: number;
+  readonly authRevision?: number | undefined;
   /**
    * The requesting user or, if authentication is disabled, the name in the client certificate. Absent if unknown, or if
    * the cluster format is below `AUTHORS_FORMAT`.
    */
-  readonly user?: string;
+  readonly user?: string | undefined;
   /** Requires `PRESCAN_FORMAT`. */
-  readonly prescan?: Prescan;
+  readonly prescan?: Prescan | undefined;
   readonly command: Command;
 };
 

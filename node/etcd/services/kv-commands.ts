@@ -28,9 +28,12 @@ const DESCEND = 2;
 
 export function toRange(request: RangeRequest): Range {
   if (request.key.length === 0) throw etcdError('emptyKey');
+  // After a spread, V8 adds each field in a separate call.
+  const { key, rangeEnd } = keysOf(request);
   return {
     kind: 'Range',
-    ...keysOf(request),
+    key,
+    rangeEnd,
     revision: atLeastZero(request.revision),
     limit: atLeastZero(request.limit) || null,
     sort: sortOf(request),

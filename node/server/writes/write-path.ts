@@ -262,13 +262,13 @@ export class WritePath {
     const { origin } = this.#own;
     const sequence = this.#own.nextSequence();
     const idempotency = options.idempotency ?? null;
-    const auth = options.authRevision === undefined ? null : { authRevision: options.authRevision };
-    const user = options.user === undefined || format < AUTHORS_FORMAT ? null : { user: options.user };
-    const prescan = options.prescan === undefined || format < PRESCAN_FORMAT ? null : { prescan: options.prescan };
+    const { authRevision } = options;
+    const user = format < AUTHORS_FORMAT ? undefined : options.user;
+    const prescan = format < PRESCAN_FORMAT ? undefined : options.prescan;
     const nowMs = this.#deps.clock.nowMs();
     return {
       sequence,
-      data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, ...auth, ...user, ...prescan, command }),
+      data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, authRevision, user, prescan, command }),
       deadlineMs: nowMs + (options.maxWaitMs ?? options.timeoutMs),
       timeoutMs: options.timeoutMs,
       sinceMs: nowMs,

@@ -57,7 +57,7 @@ export function refusePut(draft: Draft, put: Put): Failed | null {
 }
 
 function putKey(draft: Draft, put: Put): PutResult {
-  const previous = draft.version(put.key);
+  const previous = needsValue(put) || put.lease === 'Keep' ? draft.version(put.key) : null;
   const value = put.value === 'Keep' ? loadedValue(previous) : put.value;
   const lease = put.lease === 'Keep' ? (previous?.lease ?? 0n) : put.lease;
   const returned = put.returnPrevious && previous !== null ? toKeyValue(previous, loadedValue(previous)) : null;
