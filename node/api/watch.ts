@@ -58,8 +58,11 @@ export async function watch(exchange: Exchange): Promise<void> {
   const delivered = startRevision === 0 ? source.revision : startRevision - 1;
   await stream.send(eventFrame('progress', { revision: delivered }, delivered));
   new DeliveryLoop(account, {
-    send: (_watching, batch) =>
-      batch === null ? void stream.end() : stream.send(batchFrame(batch, stream.isWithinEvent)),
+    send: (_watching, batch) => {
+      if (batch !== null) return stream.send(batchFrame(batch, stream.isWithinEvent));
+      stream.end();
+      return undefined;
+    },
     fail: async (_watching, error) => stream.fail(failureOf(exchange, error)),
   }).add({ watch: source });
   await end.promise;

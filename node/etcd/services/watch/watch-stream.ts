@@ -319,7 +319,8 @@ export class WatchStream {
 
 /** Returns a promise only under backpressure, because a promise ends the stream's turn. */
 function allSent(sends: readonly (Promise<void> | undefined)[]): Promise<void> | undefined {
-  return sends.some(Boolean) ? Promise.all(sends).then(() => undefined) : undefined;
+  const blocked = sends.filter((sending) => sending !== undefined);
+  return blocked.length > 0 ? Promise.all(blocked).then(() => undefined) : undefined;
 }
 
 /**
