@@ -3,22 +3,22 @@ import { randomBytes } from 'node:crypto';
 import { VERSION } from '../node/process/version.ts';
 import { NEWEST_FORMAT } from '../node/store/formats.ts';
 import type { RaftCluster } from './api/types.ts';
+import { BackupController } from './backups/controller/backup-controller.ts';
 import { type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';
-import { BackupController } from './controllers/backup-controller.ts';
-import { LeaderPoller } from './controllers/leader-poller.ts';
-import { MemberAccess } from './controllers/member-access.ts';
-import { UserController } from './controllers/user-controller.ts';
 import { decide } from './decide/decide.ts';
 import type { Events } from './kube/events.ts';
 import type { Clock, KubeApi, Leadership, Random } from './kube/types.ts';
 import { WorkQueue } from './kube/work-queue.ts';
 import { ClusterMemories } from './reconcile/cluster-memory.ts';
+import { LeaderPoller } from './reconcile/leader-poller.ts';
+import { MemberAccess } from './reconcile/member-access.ts';
 import { Reconciler } from './reconcile/reconciler.ts';
 import { templateHash } from './resources/pod-template.ts';
 import { statusOf } from './status/status-of.ts';
 import { queueObserver } from './telemetry/instrumentation.ts';
 import type { Log } from './telemetry/logging.ts';
 import type { OperatorMetrics } from './telemetry/metrics.ts';
+import { UserController } from './users/controller/user-controller.ts';
 import { clusterKeyOf } from './users/raft-user.ts';
 
 export type OperatorParts = {

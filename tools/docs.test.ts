@@ -143,7 +143,7 @@ test('every label and annotation of the operator is explained', () => {
 
 test('every reason of a condition is explained', () => {
   const page = readFileSync(path.join(root, 'docs/reference/conditions.md'), 'utf8');
-  const sources = globSync(['operator/status/conditions/*.ts', 'operator/decide/begin-upgrade.ts'], {
+  const sources = globSync(['operator/status/conditions/*.ts', 'operator/decide/rollout/begin-upgrade.ts'], {
     cwd: root,
     exclude: ['**/*.test.ts'],
   });

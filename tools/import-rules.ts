@@ -134,6 +134,10 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'operator/members/': { allowed: ['operator/api/', 'client/'] },
   'operator/observe/': { allowed: ['operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'] },
   'operator/decide/': {
+    allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/types.ts'],
+    packages: pureNode,
+  },
+  'operator/decide/view/': {
     allowed: ['operator/api/', 'operator/observe/types.ts', 'client/types.ts'],
     packages: pureNode,
   },
@@ -141,6 +145,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: ['operator/api/', 'operator/observe/types.ts', 'operator/decide/types.ts'],
     packages: pureNode,
   },
+  'operator/backups/controller/': { allowed: ['operator/'] },
+  'operator/users/controller/': { allowed: ['operator/', 'client/'] },
   'operator/users/': { allowed: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
   'operator/status/': {
     allowed: [
@@ -149,17 +155,13 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/decide/types.ts',
       // The status reports the same facts that the operator acts on, such as the leader, lost members and rejected
       // versions.
-      'operator/decide/cluster-view.ts',
-      'operator/decide/authentication.ts',
-      'operator/decide/begin-upgrade.ts',
+      'operator/decide/view/',
+      'operator/decide/lifecycle/authentication.ts',
+      'operator/decide/rollout/begin-upgrade.ts',
       'operator/decide/blocked-actions.ts',
-      'operator/decide/foreign-volumes.ts',
-      'operator/decide/lost-members.ts',
-      'operator/decide/moved-cluster.ts',
-      'operator/decide/restore-conflict.ts',
-      'operator/decide/upgrade-path.ts',
-      'operator/decide/volume-size.ts',
-      'operator/decide/pod-diagnosis.ts',
+      'operator/decide/volumes/foreign-volumes.ts',
+      'operator/decide/recovery/moved-cluster.ts',
+      'operator/decide/recovery/restore-conflict.ts',
       'client/types.ts',
     ],
     packages: pureNode,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { decide } from '../../operator/decide/decide.ts';
+import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { settledOf } from '../../operator/status/testing/healthy.ts';

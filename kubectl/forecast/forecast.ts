@@ -4,9 +4,9 @@
  */
 
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import type { Action, Plan } from '../../operator/decide/types.ts';
+import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { afterAction } from './after-action.ts';
 import { settle } from './settle.ts';

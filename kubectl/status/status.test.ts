@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../client/types.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
-import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { decide } from '../../operator/decide/decide.ts';
+import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import type { Observed, Slot } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import {

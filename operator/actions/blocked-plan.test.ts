@@ -1,7 +1,7 @@
 /** A failed write is reported as waiting, and eventually as a lack of progress. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../decide/cluster-view.ts';
+import { viewOf } from '../decide/view/cluster-view.ts';
 import { statusOf } from '../status/status-of.ts';
 import { decisionOf, observedOf, startMs } from '../status/testing/healthy.ts';
 import { blockedPlan } from './blocked-plan.ts';

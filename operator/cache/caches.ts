@@ -26,10 +26,10 @@ import type { Cache, Change, Clock, Kind, KubeApi, KubeObject, Random, Scope, St
 import { type RaftBackupObject, raftBackupKind } from '../observe/backup-runs.ts';
 import { type RaftClusterObject, raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Caches } from '../observe/source.ts';
-import { type RaftUserObject, raftUserKind } from '../observe/user-kind.ts';
 import { grafanaDashboardKind } from '../resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../resources/prometheus-rule.ts';
+import { type RaftUserObject, raftUserKind } from '../users/controller/user-kind.ts';
 import { clusterKeyOf } from '../users/raft-user.ts';
 import { trimmingApi, trimNode, trimPersistentVolume, trimPod } from './trim-objects.ts';
 

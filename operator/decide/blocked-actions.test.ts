@@ -16,9 +16,9 @@ import {
   votersSet,
 } from '../status/testing/healthy.ts';
 import { actionKey } from './blocked-actions.ts';
-import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import type { Action } from './types.ts';
+import { viewOf } from './view/cluster-view.ts';
 
 const GIB = 2 ** 30;
 const problem = 'exceeded quota: team, requested: requests.storage=2Gi';

@@ -4,9 +4,9 @@
  * returning them again.
  */
 import type { BlockedAction } from '../observe/types.ts';
-import type { ClusterView } from './cluster-view.ts';
 import { firstOf, type Outcome, type Rule } from './rule.ts';
 import type { Action } from './types.ts';
+import type { ClusterView } from './view/cluster-view.ts';
 
 /**
  * Identifies an action across reconciliations. The key omits values that vary between attempts: resourceVersions, and

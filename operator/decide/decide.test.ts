@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { raftClusterSpec } from '../api/spec.ts';
 import type { RaftClusterSpec, RaftClusterSpecInput } from '../api/types.ts';
-import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import { bugs } from './testing/injected-bugs.ts';
 import { isRecovering } from './testing/invariants.ts';
@@ -10,6 +9,7 @@ import { type Decide, explore, reconcileOnce, seeded, untilQuiet, Violation, wal
 import { observeWorld } from './testing/observe-world.ts';
 import { faultMoves, isWhole, loseStatus, type Move, progressMoves } from './testing/transitions.ts';
 import { newWorld, type World } from './testing/world.ts';
+import { viewOf } from './view/cluster-view.ts';
 
 const specOf = (spec: RaftClusterSpecInput): RaftClusterSpec => raftClusterSpec.parse({ image: 'a', ...spec });
 

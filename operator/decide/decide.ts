@@ -2,12 +2,13 @@
  * Computes the decision of one reconciliation. The rules run in order, and the first one that acts or waits wins. Pure:
  * the decision depends only on the observed state, so a restarted operator resumes its work after a crash.
  */
-import { type ClusterView, isConfigured } from './cluster-view.ts';
+
 import { desiredStateOf } from './desired-state.ts';
-import { refusedWrites } from './refused-writes.ts';
 import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
 import type { Decision, Plan, PlannedAction } from './types.ts';
+import { type ClusterView, isConfigured } from './view/cluster-view.ts';
+import { refusedWrites } from './view/refused-writes.ts';
 
 /** The polling interval for an idle cluster. Members can fail without any change in Kubernetes. */
 const QUIET_MS = 30_000;

@@ -11,8 +11,8 @@ import {
   reportedStatusOf,
   slotOf,
 } from '../status/testing/healthy.ts';
-import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
+import { viewOf } from './view/cluster-view.ts';
 
 const target = { replicas: 3, readReplicas: 0, generation: 1 };
 const bare = clusterOf({}, { image, target, hasFormed: true });

@@ -4,9 +4,9 @@
  */
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
-import { type ClusterView, endOfData, endOfMembers, quorumOf } from './cluster-view.ts';
-import { usableSize } from './foreign-volumes.ts';
 import type { DesiredState } from './types.ts';
+import { type ClusterView, endOfData, endOfMembers, quorumOf } from './view/cluster-view.ts';
+import { usableSize } from './volumes/foreign-volumes.ts';
 
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;

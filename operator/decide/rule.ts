@@ -3,8 +3,8 @@
  * order of rules.ts.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
-import type { ClusterView } from './cluster-view.ts';
 import type { Action, ActionEvent, PlannedAction } from './types.ts';
+import type { ClusterView } from './view/cluster-view.ts';
 
 export type Outcome =
   /** `alternatives` are the rule's other outcomes, which apply if this action is blocked. */

@@ -1,8 +1,8 @@
 /** Derived facts that several conditions share: members, voters, and desired and outdated pods. */
 import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.ts';
-import { type ClosedWindow, closedWindow } from '../decide/begin-upgrade.ts';
-import { type ClusterView, quorumOf } from '../decide/cluster-view.ts';
+import { type ClosedWindow, closedWindow } from '../decide/rollout/begin-upgrade.ts';
 import type { Decision, Plan } from '../decide/types.ts';
+import { type ClusterView, quorumOf } from '../decide/view/cluster-view.ts';
 import type { Observed, Slot } from '../observe/types.ts';
 
 export type Facts = {

@@ -5,8 +5,8 @@
  */
 import type { ApiMember } from '../../client/types.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
-import type { ClusterView, Instance } from '../decide/cluster-view.ts';
-import { isLost } from '../decide/lost-members.ts';
+import type { ClusterView, Instance } from '../decide/view/cluster-view.ts';
+import { isLost } from '../decide/view/lost-members.ts';
 
 export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): readonly MemberStatus[] {
   return view.instances

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import type { ParkedReason } from '../../client/types.ts';
 import { raftClusterStatus } from '../api/status.ts';
 import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.ts';
-import { viewOf } from '../decide/cluster-view.ts';
 import { decide } from '../decide/decide.ts';
 import type { Decision } from '../decide/types.ts';
+import { viewOf } from '../decide/view/cluster-view.ts';
 import type { Observed, Slot } from '../observe/types.ts';
 import { statusOf } from './status-of.ts';
 import {

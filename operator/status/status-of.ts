@@ -12,9 +12,9 @@ import {
   type MemberStatus,
   type RaftClusterStatus,
 } from '../api/types.ts';
-import type { ClusterView } from '../decide/cluster-view.ts';
 import type { Decision } from '../decide/types.ts';
-import { dataFormatOf } from '../decide/upgrade-path.ts';
+import type { ClusterView } from '../decide/view/cluster-view.ts';
+import { dataFormatOf } from '../decide/view/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { available } from './conditions/available.ts';
 import { backedUp } from './conditions/backed-up.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
-import { viewOf } from '../../operator/decide/cluster-view.ts';
+import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing/healthy.ts';

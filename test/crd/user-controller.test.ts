@@ -9,8 +9,7 @@ import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
 import { raftUserSpec } from '../../operator/api/user.ts';
 import { startCaches } from '../../operator/cache/caches.ts';
-import { UserController } from '../../operator/controllers/user-controller.ts';
-import { viewOf } from '../../operator/decide/cluster-view.ts';
+import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { systemClock } from '../../operator/kube/clock.ts';
 import {
   type CustomResourceDefinition,
@@ -21,11 +20,12 @@ import {
 import { httpUsers } from '../../operator/members/http-users.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
-import { raftUserKind } from '../../operator/observe/user-kind.ts';
-import { decodeSecretData } from '../../operator/resources/user-secret.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing/healthy.ts';
 import { createLog } from '../../operator/telemetry/logging.ts';
+import { UserController } from '../../operator/users/controller/user-controller.ts';
+import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
+import { decodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';
 import { until } from '../harness/until.ts';

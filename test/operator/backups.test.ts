@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BackupController } from '../../operator/controllers/backup-controller.ts';
+import { BackupController } from '../../operator/backups/controller/backup-controller.ts';
 import { jobKind, podKind } from '../../operator/kube/kinds.ts';
 import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';

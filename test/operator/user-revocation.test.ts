@@ -1,7 +1,7 @@
 /** A revoked credential stops working in every state of the cluster, and a valid one keeps working. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeSecretData } from '../../operator/resources/user-secret.ts';
+import { encodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { passwordTexts } from '../../operator/users/secret-data.ts';
 import { NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 import { available, UserWorld } from './user-world.ts';

@@ -7,8 +7,8 @@ import { type OperatorCaches, onUserChange } from '../../operator/cache/caches.t
 import { issueCa, type KeyPair } from '../../operator/certificates/issue.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
-import { raftUserKind } from '../../operator/observe/user-kind.ts';
-import { encodeSecretData } from '../../operator/resources/user-secret.ts';
+import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
+import { encodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 import { available, START_MS, UserWorld } from './user-world.ts';
 

@@ -1,7 +1,7 @@
 /** Drives the model world: until it converges, by a random walk, or by a bounded exhaustive search. */
 import type { RaftClusterSpec } from '../../api/types.ts';
-import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Decision } from '../types.ts';
+import { type ClusterView, viewOf } from '../view/cluster-view.ts';
 import { applyDecision } from './apply-decision.ts';
 import { observeWorld } from './observe-world.ts';
 import { faultMoves, liftMarks, loseStatus, type Move, progressMoves } from './transitions.ts';

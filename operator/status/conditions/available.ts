@@ -1,7 +1,7 @@
 /** Available: whether a quorum of voters is serving. */
 
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
-import { problemsOf } from '../../decide/pod-diagnosis.ts';
+import { problemsOf } from '../../decide/view/pod-diagnosis.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {

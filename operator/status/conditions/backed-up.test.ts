@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BackupStatus, Condition, RaftClusterStatus } from '../../api/types.ts';
-import { viewOf } from '../../decide/cluster-view.ts';
 import { decide } from '../../decide/decide.ts';
+import { viewOf } from '../../decide/view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
 import { settledOf, startMs } from '../testing/healthy.ts';
 

@@ -1,8 +1,8 @@
 /** Finds changes that the spec requires but that are blocked, each with the reason from Kubernetes or the members. */
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
-import { authenticationDelay } from '../../decide/authentication.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
+import { authenticationDelay } from '../../decide/lifecycle/authentication.ts';
 import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, yes } from './finding.ts';

@@ -1,9 +1,9 @@
 /** ClusterIDConsistent: whether all members and volumes hold the data of this cluster. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
-import { foreignVolumeProblems } from '../../decide/foreign-volumes.ts';
-import { movedClusterAdvice, movedClusterReason, originalLocation } from '../../decide/moved-cluster.ts';
-import { conflictingVolumes, restoreConflictAdvice } from '../../decide/restore-conflict.ts';
+import { movedClusterAdvice, movedClusterReason, originalLocation } from '../../decide/recovery/moved-cluster.ts';
+import { conflictingVolumes, restoreConflictAdvice } from '../../decide/recovery/restore-conflict.ts';
+import { foreignVolumeProblems } from '../../decide/volumes/foreign-volumes.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../../decide/cluster-view.ts';
 import { decide } from '../../decide/decide.ts';
+import { viewOf } from '../../decide/view/cluster-view.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
 import { podView } from '../../observe/pod-view.ts';

@@ -3,7 +3,7 @@ import type { ApiMember } from '../../../client/types.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import { parsePodName } from '../../api/names.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
-import { isAuthenticationPending } from '../../decide/authentication.ts';
+import { isAuthenticationPending } from '../../decide/lifecycle/authentication.ts';
 import { type Facts, reasonOf } from '../facts.ts';
 import { available } from './available.ts';
 import { clusterIdConsistent } from './cluster-id.ts';

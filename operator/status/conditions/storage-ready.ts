@@ -3,7 +3,7 @@
 import { quantityValue } from '../../api/quantity.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
-import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/volume-size.ts';
+import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/view/volume-size.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 

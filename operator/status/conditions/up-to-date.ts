@@ -1,7 +1,7 @@
 /** MembersUpToDate: whether all pods match the spec and run the current image. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
-import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/upgrade-path.ts';
+import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/view/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 /** The reasons that block the rollout until the user changes `spec.version` or `spec.image`. */

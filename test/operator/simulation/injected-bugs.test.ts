@@ -1,10 +1,10 @@
 /** Checks that the operator simulation finds injected bugs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../../../operator/decide/cluster-view.ts';
 import { decide } from '../../../operator/decide/decide.ts';
 import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
+import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
 import { SimulationFailure, simulate } from './run.ts';
 
 /** The injected bugs that no safeguard between a decision and its effect can stop. */

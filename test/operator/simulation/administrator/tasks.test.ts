@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations } from '../../../../operator/api/names.ts';
-import { viewOf } from '../../../../operator/decide/cluster-view.ts';
 import { decide } from '../../../../operator/decide/decide.ts';
+import { viewOf } from '../../../../operator/decide/view/cluster-view.ts';
 import type { ObjectMeta } from '../../../../operator/kube/types.ts';
 import type { Observed } from '../../../../operator/observe/types.ts';
 import { statusOf } from '../../../../operator/status/status-of.ts';

@@ -1,0 +1,262 @@
+/**
+ * Carries out the steps that `decideBackups` returns for each RaftCluster. This controller has its own work queue, so
+ * an unavailable bucket never delays work on the members.
+ */
+import { type Fence, fenceOf } from '../../actions/fence.ts';
+import { isRefusal } from '../../actions/refusal.ts';
+import { writeStatus } from '../../actions/write-status.ts';
+import { encodeBackupResult } from '../../api/backup-result.ts';
+import { annotations, labels } from '../../api/names.ts';
+import { sentence } from '../../api/sentence.ts';
+import { stableMessage } from '../../api/stable-message.ts';
+import type { BackupStatus, RaftCluster, RaftClusterStatus } from '../../api/types.ts';
+import type { BackupCaches } from '../../cache/caches.ts';
+import type { ActionEvent } from '../../decide/types.ts';
+import { controllerOf } from '../../kube/controller-of.ts';
+import { isKubeError, isStaleView } from '../../kube/errors.ts';
+import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from '../../kube/kinds.ts';
+import type { Cache, Clock, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
+import type { Work } from '../../kube/work-queue.ts';
+import { backupRun, hasEnded, raftBackupKind } from '../../observe/backup-runs.ts';
+import {
+  clusterEventSubject,
+  isOfAnother,
+  type RaftClusterObject,
+  readCluster,
+  SpecNotUnderstood,
+} from '../../observe/cluster-kind.ts';
+import type { BackupJob, BackupRun, RefusedJob } from '../../observe/types.ts';
+import { Warnings } from '../../observe/warning-events.ts';
+import { backupJob, scheduledBackup } from '../../resources/backup-job.ts';
+import { backupAccount } from '../../resources/backup-pod.ts';
+import { childMeta } from '../../resources/child-meta.ts';
+import type { Log } from '../../telemetry/logging.ts';
+import type { OperatorMetrics } from '../../telemetry/metrics.ts';
+import { timelineEvent, withArchive } from '../archive-summary.ts';
+import { type BackupEvent, type BackupStep, decideBackups, decideOrphans } from '../decide-backups.ts';
+import { isOver } from '../run-status.ts';
+import { logArchiveStatus } from './log-archive-status.ts';
+import { RefusedJobs } from './refused-jobs.ts';
+
+export type BackupControllerParts = {
+  readonly api: KubeApi;
+  readonly clusters: Cache<RaftClusterObject>;
+  /** Null if the CRD is not installed or the operator lacks permission for it. */
+  readonly backups: BackupCaches | null;
+  readonly deployments: Cache<Deployment> | null;
+  readonly leadership: Leadership;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly events: EventRecorder;
+  readonly image: string;
+  readonly operatorName: string;
+  readonly metrics: Pick<OperatorMetrics, 'backupRuns'>;
+  /** Sends HTTP requests to pods. */
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+};
+
+const KIND_MISSING =
+  'the RaftBackup CRD is not installed, or the operator lacks permission to use it: apply the CRDs and RBAC ' +
+  'roles of this version, then restart the operator';
+/** The requeue delay after a concurrent change. */
+const STALE_VIEW_MS = 1000;
+/** The polling interval while log archiving is not working. No watch event reports that the archiver has recovered. */
+const LOG_AGAIN_MS = 10_000;
+
+export class BackupController {
+  readonly #parts: BackupControllerParts;
+  readonly #refused = new RefusedJobs();
+  readonly #warnings: Warnings;
+
+  constructor(parts: BackupControllerParts) {
+    this.#parts = parts;
+    this.#warnings = new Warnings(parts.api, parts.clock);
+  }
+
+  /** @param key the RaftCluster, as `NAMESPACE/NAME`; it need not exist */
+  async reconcile(key: string): Promise<Work> {
+    const { leadership, clock } = this.#parts;
+    if (!leadership.isLeader) return {};
+    const [namespace = '', name = ''] = key.split('/');
+    try {
+      return await this.#reconcile({ namespace, name }, fenceOf(leadership, clock));
+    } catch (error) {
+      if (isStaleView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: STALE_VIEW_MS };
+      // The main reconciler reports an unparsable spec.
+      if (error instanceof SpecNotUnderstood) return {};
+      throw error;
+    }
+  }
+
+  async #reconcile({ namespace, name }: ObjectName, fence: Fence): Promise<Work> {
+    const { clusters, backups, clock, operatorName } = this.#parts;
+    const object = clusters.get(namespace, name);
+    if (isOfAnother(object, operatorName)) return {};
+    const cluster = object === null ? null : readCluster(object);
+    if (backups === null) {
+      if (cluster?.spec.backup === undefined) return {};
+      await writeStatus(
+        cluster,
+        withBackup(cluster, { failure: { name: '', message: KIND_MISSING } }),
+        this.#parts.api,
+        fence,
+      );
+      return {};
+    }
+    const runs = await this.#runsOf({ namespace, name }, backups);
+    if (cluster === null) {
+      for (const event of decideOrphans(name, runs, clock.wallMs())) await this.#updateStatus(namespace, event, fence);
+      return {};
+    }
+    if (cluster.spec.backup === undefined && cluster.status.backup === undefined && runs.length === 0) return {};
+    const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
+    for (const step of steps) await this.#run(step, cluster, fence);
+    const backupStatus =
+      summary === undefined
+        ? undefined
+        : withArchive(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
+    await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, fence);
+    const forked = timelineEvent(cluster.status.backup, backupStatus);
+    if (forked !== null) this.#record(cluster, forked);
+    const isRefused = ({ uid, refused }: BackupRun): boolean =>
+      refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
+    if (runs.some(isRefused)) return { againAfterMs: STALE_VIEW_MS };
+    return {
+      againAfterMs: backupStatus?.log?.archived === false ? Math.min(againAfterMs, LOG_AGAIN_MS) : againAfterMs,
+    };
+  }
+
+  async #runsOf({ namespace, name }: ObjectName, { runs, jobs }: BackupCaches): Promise<readonly BackupRun[]> {
+    const ofCluster = runs.list(namespace).filter(({ spec }) => spec?.clusterName === name);
+    const key = `${namespace}/${name}`;
+    const uids = ofCluster.map(({ metadata }) => metadata.uid);
+    this.#refused.keepOnly(
+      key,
+      uids.filter((uid) => jobs.ownedBy(uid).length === 0),
+    );
+    return Promise.all(
+      ofCluster.map(async (object) => {
+        const [job = null] = jobs.ownedBy(object.metadata.uid);
+        const isDone = job === null || (isOver(object.status ?? {}) && hasEnded(job));
+        const pods = isDone ? [] : await this.#podsOf(namespace, object.metadata.name);
+        const run = backupRun(object, job, pods, this.#refused.of(key, object.metadata.uid));
+        return isDone || run.job === null ? run : { ...run, job: await this.#explained(namespace, run.job) };
+      }),
+    );
+  }
+
+  /**
+   * Looks up the events that explain why the Job's pod is rejected or is waiting for a Secret or volume. The status of
+   * the Job and the pod does not include the reason.
+   */
+  async #explained(namespace: string, job: BackupJob): Promise<BackupJob> {
+    if (job.hasStarted || job.waitingFor !== null || job.outcome !== null) return job;
+    const [warning = null] = await this.#warnings.of({ namespace, by: { uid: job.newestUid } });
+    return { ...job, waitingFor: warning };
+  }
+
+  async #podsOf(namespace: string, run: string): Promise<readonly Pod[]> {
+    return (await this.#parts.api.list(podKind, { namespace, labelSelector: `${labels.backup}=${run}` })).items;
+  }
+
+  async #run(step: BackupStep, cluster: RaftCluster, fence: Fence): Promise<void> {
+    const { api, log } = this.#parts;
+    const { namespace } = cluster.metadata;
+    const name = step.kind === 'Schedule' ? step.name : step.run.name;
+    log.write('info', 'backup_step', { cluster: `${namespace}/${cluster.metadata.name}`, kind: step.kind, name });
+    switch (step.kind) {
+      case 'Schedule':
+        await api.create(raftBackupKind, scheduledBackup(cluster, name, step.dueMs), fence.options);
+        return;
+      case 'Start':
+        return this.#start(step.run, cluster, fence);
+      case 'UpdateStatus': {
+        await this.#updateStatus(namespace, step, fence);
+        const { event } = step;
+        if (event === null) return;
+        this.#record(cluster, event);
+        this.#parts.metrics.backupRuns.inc({
+          namespace,
+          name: cluster.metadata.name,
+          outcome: step.status.id === undefined ? 'Failed' : 'Proved',
+        });
+        return;
+      }
+      case 'RecordResult': {
+        const { uid, resourceVersion } = step.run;
+        const metadata = { annotations: { [annotations.backupResult]: encodeBackupResult(step.run) } };
+        await api.patch(raftBackupKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
+        return;
+      }
+      case 'GiveUp':
+        await api.delete(jobKind, { namespace, name }, { uid: step.run.job!.uid, ...fence.options });
+        return;
+      case 'Forget':
+        await api.delete(raftBackupKind, { namespace, name }, { uid: step.run.uid, ...fence.options });
+    }
+  }
+
+  /**
+   * Creates the Job. If a user created the RaftBackup, first makes the RaftCluster its owner, so that the RaftBackup is
+   * deleted with the RaftCluster.
+   */
+  async #start(run: BackupRun, cluster: RaftCluster, fence: Fence): Promise<void> {
+    const { api, image } = this.#parts;
+    const { name, uid, resourceVersion } = run;
+    const { namespace } = cluster.metadata;
+    if (!run.isOwned) {
+      const { ownerReferences } = childMeta(cluster, name);
+      const version = { uid, resourceVersion, ...fence.options };
+      await api.patch(raftBackupKind, { namespace, name }, { metadata: { ownerReferences } }, version);
+    }
+    const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
+    try {
+      await api.apply(serviceAccountKind, backupAccount(cluster), fence.options);
+      await api.create(jobKind, backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }), fence.options);
+    } catch (error) {
+      const refusal = isKubeError(error, 'AlreadyExists')
+        ? await this.#whyTaken({ namespace, name }, uid)
+        : isRefusal(error)
+          ? { words: stableMessage(error), isNameTaken: false }
+          : null;
+      if (refusal === null) throw error;
+      this.#refused.note(`${namespace}/${cluster.metadata.name}`, uid, refusal, this.#parts.clock.wallMs());
+      const message = sentence(`Backup ${name} cannot start: ${refusal.words}`);
+      this.#record(cluster, { type: 'Warning', reason: 'BackupFailed', message });
+      return;
+    }
+    this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
+  }
+
+  /** Explains a Job name conflict; null if the Job belongs to this RaftBackup but is not in the cache yet. */
+  async #whyTaken(
+    { namespace, name }: ObjectName,
+    run: string,
+  ): Promise<Pick<RefusedJob, 'words' | 'isNameTaken'> | null> {
+    const fieldSelector = `metadata.name=${name}`;
+    const jobs = (await this.#parts.api.list(jobKind, { namespace, fieldSelector })).items;
+    const present = jobs.find(({ metadata }) => metadata.name === name);
+    const owner = present === undefined ? undefined : controllerOf(present.metadata);
+    if (present === undefined || owner?.uid === run) return null;
+    if (owner?.kind === raftBackupKind.kind || present.metadata.deletionTimestamp !== undefined) {
+      return { words: `an earlier Job ${name} is still being deleted`, isNameTaken: false };
+    }
+    const words = `Job ${name} exists but does not belong to this RaftBackup: delete it, or use another name for the RaftBackup`;
+    return { words, isNameTaken: true };
+  }
+
+  async #updateStatus(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {
+    const { name, uid, resourceVersion } = run;
+    const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
+    await this.#parts.api.patch(raftBackupKind, { namespace, name }, { status }, options);
+  }
+
+  #record(cluster: RaftCluster, event: ActionEvent): void {
+    this.#parts.events.record(clusterEventSubject(cluster.metadata), { ...event, action: 'Backup' });
+  }
+}
+
+function withBackup({ status }: RaftCluster, backup: BackupStatus | undefined): RaftClusterStatus {
+  const { backup: _, ...others } = status;
+  return backup === undefined ? others : { ...others, backup };
+}

@@ -1,0 +1,31 @@
+/** Tests which members resume from hibernation: all that may have data, because the membership is not known yet. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { VolumeView } from '../../observe/types.ts';
+import { settledOf, slotOf, volumeOf, votersSet } from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { viewOf } from '../view/cluster-view.ts';
+
+const unknown = { configuration: null, configurationError: 'nobody answers' };
+const asleep = (ordinal: number, change: Partial<VolumeView> = {}) =>
+  slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, change) });
+
+test('members also resume for volumes that the user restores during the resume', () => {
+  const status = { hibernation: { replicas: 1, readReplicas: 0 } };
+  const slots = [slotOf(0, { report: null }), asleep(1), asleep(2)];
+  const sizeAfter = (replicas: number): number => {
+    const sets = { Voters: { ...votersSet, replicas }, Readers: null };
+    const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+    return action?.kind === 'ScaleSet' ? action.replicas : replicas;
+  };
+  assert.deepEqual([sizeAfter(1), sizeAfter(3)], [3, 3]);
+});
+
+test('an initial member resumes even if its volume was never marked with the cluster ID', () => {
+  const unmarked = { clusterId: null, memberId: null };
+  const slots = [asleep(0), asleep(1, unmarked), asleep(2, { ...unmarked, incarnation: null })];
+  const status = { hasFormed: false, clusterID: undefined };
+  const sets = { Voters: null, Readers: null };
+  const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+  assert.deepEqual(action?.kind === 'Record' && action.status.hibernation, { replicas: 3, readReplicas: 0 });
+});

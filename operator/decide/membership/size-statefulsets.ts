@@ -1,0 +1,57 @@
+/**
+ * Scales each StatefulSet so that it runs the desired number of pods and also the pod of every current member, which
+ * ensures that no voter stops. This rule also reverts external scaling.
+ */
+import type { SetName } from '../../api/names.ts';
+import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  endOfMembers,
+  instancesOf,
+  isForeign,
+  setNames,
+} from '../view/cluster-view.ts';
+import { foreignVolumeProblem } from '../volumes/foreign-volumes.ts';
+
+export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
+
+function size(view: ClusterView, set: SetName): Outcome {
+  const live = view.sets[set];
+  const wanted = Math.max(view.target[set], endOfMembers(view, set));
+  if (live === null) {
+    return wanted === 0 ? skip : note('a StatefulSet is being created', SOON_MS);
+  }
+  const obstacle = firstObstacle(view, set, live.start + live.replicas, wanted);
+  const replicas = obstacle?.ordinal ?? wanted;
+  const { resourceVersion } = live;
+  if (live.replicas !== replicas || live.start !== 0) {
+    return action(
+      { kind: 'ScaleSet', set, replicas, start: 0, resourceVersion },
+      view.cluster.metadata.name,
+      replicas > live.replicas || live.start !== 0 ? 'the members need pods' : 'the removed pods hold no members',
+    );
+  }
+  return obstacle === null ? skip : note(obstacle.why, obstacle.requeueAfterMs);
+}
+
+/** The first ordinal that must not start yet, because its pod would mount a leftover volume. */
+function firstObstacle(
+  view: ClusterView,
+  set: SetName,
+  from: number,
+  to: number,
+): { readonly ordinal: number; readonly why: string; readonly requeueAfterMs: number | null } | null {
+  for (const { ordinal, volume, member, name } of instancesOf(view, set)) {
+    if (ordinal < from || ordinal >= to || volume === null || member !== null) continue;
+    if (volume.isTerminating) {
+      return { ordinal, why: `${name} starts after volume ${volume.name} is deleted`, requeueAfterMs: SOON_MS };
+    }
+    if (isForeign(volume)) return { ordinal, why: foreignVolumeProblem(view, volume), requeueAfterMs: null };
+    if (volume.isReleased) {
+      const why = `volume ${volume.name} was retained after a scale-down: delete it to let ${name} start`;
+      return { ordinal, why, requeueAfterMs: null };
+    }
+  }
+  return null;
+}

@@ -1,0 +1,37 @@
+/** Transfers leadership to another voter before the leader restarts or is removed. */
+
+import { canBeUpdated } from '../rollout/replace-broken-pods.ts';
+import { action, note, type Outcome } from '../rule.ts';
+import { type ClusterView, type Instance, reportOfLeader } from '../view/cluster-view.ts';
+
+/** @param reason the reason why the leader must step down */
+export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {
+  const successor = successorOf(view, leader);
+  if (successor === null) return note(`${leader.name} is the leader, and no other voter can take over`);
+  return action(
+    { kind: 'TransferLeader', to: successor.member!.id, toName: successor.name },
+    leader.name,
+    `${reason}; leadership is transferred to ${successor.name} first`,
+  );
+}
+
+/**
+ * Chooses a healthy voter as the next leader. It prefers a voter that is not being removed and has an up-to-date pod,
+ * so that leadership moves only once. Among those, it picks the one with the longest log.
+ */
+function successorOf(view: ClusterView, leader: Instance): Instance | null {
+  const peers = reportOfLeader(leader)?.peers ?? [];
+  const matchOf = ({ member }: Instance): number => peers.find(({ id }) => id === member?.id)?.match ?? 0;
+  const score = (instance: Instance): number =>
+    (instance.isWanted ? 4 : 0) +
+    (canBeUpdated(view, instance) ? 0 : 2) +
+    (instance.pod?.node?.isCordoned === true ? 0 : 1);
+  const candidates = view.instances.filter(
+    (instance) =>
+      instance.isHealthy &&
+      instance.member?.role === 'Voter' &&
+      instance.name !== leader.name &&
+      instance.pod?.deletionDueMs === null,
+  );
+  return candidates.sort((a, b) => score(b) - score(a) || matchOf(b) - matchOf(a))[0] ?? null;
+}

@@ -1,0 +1,170 @@
+/** Tests when a lost member is replaced. decide.test.ts checks that replacement preserves the invariants. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
+import {
+  ledSlots,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  startMs,
+  volumeOf,
+} from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { viewOf } from '../view/cluster-view.ts';
+
+const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_000).toISOString();
+
+/** Three members, of which db-2 has been lost for this many minutes and has the given slot changes. */
+function losing(
+  instance: Partial<Slot>,
+  sinceMinutes: number,
+  status: RaftClusterStatus = {},
+  spec: RaftClusterSpecInput = {},
+): Observed {
+  const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: minutesAgo(sinceMinutes) }];
+  const silent = { ...peerOf(3), match: 2, state: 'Probe' as const, last_contact_ms: null };
+  const leader = reportedStatusOf(0, { peers: [peerOf(2), silent], last_index: 9 });
+  const slots = ledSlots(
+    [0, { report: { kind: 'Answered', status: leader } }],
+    [2, { pod: podOf(2, { isReady: false, createdMs: 0 }), report: null, ...instance }],
+  );
+  return settledOf(spec, { members, ...status }, { slots });
+}
+
+const replaced = (observed: Observed): string | null => {
+  const { action } = decide(viewOf(observed));
+  return action?.kind === 'Record' ? (action.status.replacing?.name ?? null) : null;
+};
+const whyNot = (observed: Observed): string => {
+  const { action, plan } = decide(viewOf(observed));
+  assert.equal(action, null, plan.reason);
+  return plan.blockers.join('; ');
+};
+
+const crashing: Partial<Slot> = {
+  pod: podOf(2, { isReady: false, createdMs: 0, waitingReason: 'CrashLoopBackOff' }),
+};
+
+test('a crashing member is replaced after the timeout if others with the same template are healthy', () => {
+  assert.match(whyNot(losing(crashing, 4)), /^pod db-2 cannot start: CrashLoopBackOff; it has 300 s to recover/);
+  assert.equal(replaced(losing(crashing, 6)), 'db-2');
+  assert.equal(replaced(losing(crashing, 4, {}, { healing: { notReadyAfterSeconds: 60 } })), 'db-2');
+});
+
+test('a member that is opening its data gets a longer timeout, unless it crashes', () => {
+  const opening: Partial<Slot> = {
+    pod: podOf(2, { isReady: false, createdMs: 0 }),
+    report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
+  };
+  assert.match(whyNot(losing(opening, 59)), /db-2 is not replaced: .* it is running and still opening its data/);
+  assert.equal(replaced(losing(opening, 61)), 'db-2');
+  assert.equal(replaced(losing({ ...opening, report: { kind: 'Unreachable', error: 'refused' } }, 6)), 'db-2');
+  assert.equal(replaced(losing(crashing, 6)), 'db-2');
+});
+
+test('a new pod restarts the replacement timer', () => {
+  const young = { pod: podOf(2, { isReady: false, createdMs: startMs - 60_000, waitingReason: 'CrashLoopBackOff' }) };
+  assert.match(whyNot(losing(young, 60)), /has 300 s to recover/);
+});
+
+test('replacements are limited per hour, and older ones do not count', () => {
+  const before = (...minutes: number[]): RaftClusterStatus => ({
+    replacements: minutes.map((ago) => ({ name: 'db-1', at: minutesAgo(ago) })),
+  });
+  const why = whyNot(losing(crashing, 6, before(10, 50)));
+  assert.match(why, /db-2 is not replaced yet: 2 replacements in the last hour, and .*maxReplacementsPerHour is 2/);
+  assert.equal(replaced(losing(crashing, 6, before(10, 61))), 'db-2');
+  const { action } = decide(viewOf(losing(crashing, 6, before(10, 61))));
+  assert.ok(action?.kind === 'Record');
+  assert.deepEqual(
+    action.status.replacements?.map(({ name, at }) => [name, at]),
+    [
+      ['db-1', minutesAgo(10)],
+      ['db-2', minutesAgo(0)],
+    ],
+  );
+});
+
+test('a member is not replaced if a new volume would not help, and the plan says why', () => {
+  const instances: readonly (readonly [Partial<Slot>, RegExp])[] = [
+    [{ pod: null }, /because it has no pod \(if this persists, check the events of StatefulSet db\)/],
+    [
+      { pod: null, volume: volumeOf(2, { isLabelled: false, incarnation: null }) },
+      /restore the label quorate\.dev\/cluster: db on its PersistentVolumeClaim data-db-2/,
+    ],
+    [
+      { pod: podOf(2, { isReady: false, createdMs: 0, waitingReason: 'ImagePullBackOff' }) },
+      /^pod db-2 cannot pull image quorate:1\.0\.0: ImagePullBackOff/,
+    ],
+    [
+      { pod: podOf(2, { isReady: false, createdMs: 0, node: null, unschedulable: '0/3 nodes have memory' }) },
+      /^pod db-2 cannot be scheduled: 0\/3 nodes have memory/,
+    ],
+    [
+      {
+        pod: podOf(2, { isReady: false, createdMs: 0, node: { ...podOf(2).node!, isReady: false } }),
+      },
+      /may still be running on node node-2: bring node node-2 back, taint it/,
+    ],
+  ];
+  for (const [instance, why] of instances) assert.match(whyNot(losing(instance, 60)), why);
+});
+
+test('a member is not replaced while no other member runs its new template', () => {
+  const observed = losing(crashing, 60);
+  const slots = observed.slots.map((slot): Slot => {
+    const { pod, name } = slot;
+    return name === 'db-2' || pod === null ? slot : { ...slot, pod: { ...pod, templateHash: 'before' } };
+  });
+  assert.match(whyNot({ ...observed, slots }), /no other member is healthy with the same pod template/);
+});
+
+test('a member with a lost volume is replaced, or only reported if healing is disabled', () => {
+  const pending = podOf(2, { isReady: false, createdMs: 0, node: null, phase: 'Pending' });
+  assert.equal(replaced(losing({ pod: pending, volume: volumeOf(2, { phase: 'Lost' }) }, 6)), 'db-2');
+  const why = whyNot(losing(crashing, 6, {}, { healing: { mode: 'Disabled' } }));
+  assert.match(why, /spec\.healing\.mode is Disabled/);
+});
+
+const homeless = podOf(2, {
+  isReady: false,
+  createdMs: 0,
+  node: null,
+  unschedulable: '0/3 nodes: volume node affinity',
+});
+const withDisk = (disk: VolumeView['disk'], diskLostSince?: string): Observed => {
+  const lost = { name: 'db-2', role: 'Follower' as const, ready: false, lostSince: minutesAgo(60) };
+  const members = [{ ...lost, ...(diskLostSince === undefined ? {} : { diskLostSince }) }];
+  return losing({ pod: homeless, volume: volumeOf(2, { disk }) }, 60, { members });
+};
+
+test('a network disk or an unknown disk is kept, however long its pod is unschedulable', () => {
+  assert.match(
+    whyNot(withDisk({ kind: 'OnNetwork' })),
+    /^pod db-2 cannot be scheduled: 0\/3 nodes: volume node affinity$/,
+  );
+  assert.match(
+    whyNot(withDisk({ kind: 'NotKnown' })),
+    /if its disk is lost, delete its PersistentVolumeClaim data-db-2 and its pod/,
+  );
+});
+
+test('a local disk is abandoned once its node has been gone for the unavailability threshold', () => {
+  const inNode = (isNodeGone: boolean) => ({ kind: 'InNode', node: 'n2', isNodeGone }) as const;
+  assert.match(whyNot(withDisk(inNode(false))), /its disk is local to node n2$/);
+  assert.match(whyNot(withDisk(inNode(true))), /node n2, which has its disk, may still return/);
+  assert.match(whyNot(withDisk(inNode(true), minutesAgo(4))), /may still return/);
+  assert.equal(replaced(withDisk(inNode(true), minutesAgo(6))), 'db-2');
+});
+
+test('a member that is parked as ForeignCluster keeps its volume, even if the cluster no longer lists it', () => {
+  const status = reportedStatusOf(2, { state: 'Parked', reason: 'ForeignCluster', message: 'diverged', leader: 0 });
+  const listed = losing({ report: { kind: 'Answered', status } }, 600, {}, { storage: { scaleDownPolicy: 'Delete' } });
+  assert.match(whyNot(listed), /db-2 is not replaced: .*diverged; .*delete its PersistentVolumeClaim and its pod/);
+  const configuration = listed.configuration!;
+  const members = configuration.members.filter(({ name }) => name !== 'db-2');
+  assert.match(whyNot({ ...listed, configuration: { ...configuration, members } }), /is retained: delete it/);
+});

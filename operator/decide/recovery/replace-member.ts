@@ -1,0 +1,71 @@
+/**
+ * Performs a recorded replacement: removes the old member ID from the configuration, deletes its volume, and then
+ * deletes its pod. The new pod starts empty and joins like any other member.
+ */
+
+import { action, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  holds,
+  instanceNamed,
+  ref,
+  removalBlocker,
+} from '../view/cluster-view.ts';
+
+export const continueReplacement: Rule<ConfiguredView> = (view) => {
+  const { configuration, status } = view;
+  const { replacing } = status;
+  if (replacing === undefined) return skip;
+  const { name, incarnation } = replacing;
+  // All members that missed an import from etcd have the same empty incarnation.
+  const member = configuration.members.find(
+    (one) => one.incarnation === incarnation && (incarnation !== '' || one.name === name),
+  );
+  if (member !== undefined) {
+    const instance = instanceNamed(view, name);
+    if (instance?.isThere === true) return finish(view, 'Recovered', `${name} recovered before it was replaced`);
+    const blocker = removalBlocker(view, member);
+    if (blocker !== null) return note(`${name} is not replaced yet: ${blocker}`);
+    return action(
+      {
+        kind: 'RemoveMember',
+        memberId: member.id,
+        name,
+        incarnation,
+        expectedConfigIndex: configuration.config_index,
+      },
+      name,
+      `member ${member.id} is being replaced`,
+    );
+  }
+  return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
+};
+
+/** Deletes the volume that holds this incarnation (data directory ID), and its pod. Returns null once both are gone. */
+function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome | null {
+  const { configuration, status, cluster } = view;
+  const { volume = null, pod = null, status: reported = null } = instanceNamed(view, name) ?? {};
+  if (volume === null || volume.incarnation !== incarnation || volume.isReleased) return null;
+  if (!volume.isTerminating) {
+    if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
+    if (holds(configuration, incarnation)) return null;
+    // Keep the volume if its member reports another incarnation. The volume then holds new data, and the operator has
+    // not been able to update the annotation.
+    if (reported !== null && reported.incarnation !== '' && reported.incarnation !== incarnation) return null;
+    return action(
+      { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },
+      volume.name,
+      `its member is no longer in the configuration`,
+    );
+  }
+  if (pod !== null && pod.deletionDueMs === null) {
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod needs a new volume');
+  }
+  return note(`volume ${volume.name} is being deleted`, SOON_MS);
+}
+
+function finish(view: ClusterView, reason: string, message: string): Outcome {
+  const subject = view.status.replacing?.name ?? view.cluster.metadata.name;
+  return record({ replacing: undefined }, 'Normal', reason, message, subject);
+}

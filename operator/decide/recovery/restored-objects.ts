@@ -1,0 +1,61 @@
+/**
+ * Lets a tool such as Velero restore a cluster's objects in any order. Such a tool skips objects that exist, so anything
+ * that the operator created too early would displace the original: an empty volume, a new CA, or a pod without the init
+ * container that restores its files.
+ */
+import { annotations, podName, volumeName } from '../../api/names.ts';
+import { action, type Rule, skip, wait } from '../rule.ts';
+import { type ClusterView, type ConfiguredView, type Instance, instanceNamed, setNames } from '../view/cluster-view.ts';
+
+/** The wait is limited, because a backup need not include every object. */
+const RESTORE_TIMEOUT_MS = 300_000;
+
+export const markCluster: Rule<ConfiguredView> = ({ observed, cluster }) =>
+  observed.origin.kind === 'Marked'
+    ? skip
+    : action({ kind: 'MarkCluster' }, cluster.metadata.name, 'a restored copy of it will wait for its data');
+
+export const awaitRestoredObjects: Rule = (view) => {
+  const { origin } = view.observed;
+  const ageMs = view.nowMs - Date.parse(view.cluster.metadata.creationTimestamp);
+  if (origin.kind !== 'Restored' || ageMs >= RESTORE_TIMEOUT_MS) return skip;
+  const missing = [...origin.missingSecrets.map((name) => `Secret ${name}`), ...missingMemberObjects(view)];
+  if (missing.length === 0) return skip;
+  const blocker =
+    `waiting up to ${RESTORE_TIMEOUT_MS / 60_000} minutes for ${missing.join(', ')}; to continue without them, ` +
+    `remove the annotation ${annotations.bootstrapped}`;
+  return wait('the RaftCluster was restored before its other objects', [blocker], { mayApply: false });
+};
+
+function missingMemberObjects(view: ClusterView): readonly string[] {
+  const { replicas, readReplicas } = view.spec;
+  if (replicas === 0) return [];
+  const size = { Voters: replicas, Readers: readReplicas };
+  return setNames
+    .flatMap((set) =>
+      Array.from({ length: size[set] }, (_, ordinal) => podName(view.cluster.metadata.name, set, ordinal)),
+    )
+    .flatMap((name) => {
+      const { pod = null, volume = null } = instanceNamed(view, name) ?? {};
+      return [...(volume === null ? [`volume ${volumeName(name)}`] : []), ...(pod === null ? [`pod ${name}`] : [])];
+    });
+}
+
+/** Keeps a restored RaftCluster from bootstrapping an empty cluster. It runs after `adopt` has found no data. */
+export const awaitRestoredData: Rule = ({ observed, instances }) => {
+  if (observed.origin.kind !== 'Restored') return skip;
+  const advice = `restore its volumes, or remove the annotation ${annotations.bootstrapped} to bootstrap a new cluster`;
+  // Only a running member can tell what a volume without annotations holds.
+  const mayApply = instances.some(({ volume }) => volume !== null);
+  return wait('the RaftCluster was restored without its data', [advice], { mayApply });
+};
+
+/**
+ * Why a pod must be left alone; null if it need not be. If a volume's member has never responded to this RaftCluster, an
+ * added init container may be restoring its files. A new pod would start on incomplete data.
+ */
+export function fileRestoreBlocker({ cluster }: ClusterView, { pod, volume }: Instance): string | null {
+  if (pod?.foreignInitContainer === undefined || volume === null) return null;
+  if (volume.clusterId === null || volume.ownerUid === cluster.metadata.uid) return null;
+  return `init container ${pod.foreignInitContainer} may be restoring the files of ${pod.name}; if not, delete the pod`;
+}

@@ -1,0 +1,48 @@
+/**
+ * Handles pods that Kubernetes leaves stuck, either on an unresponsive node or waiting for a missing claim. The
+ * operator never force-deletes a pod, because a node that is only unresponsive, or tainted by mistake, may still be
+ * running its pods. The Kubernetes pod garbage collector force-deletes the pod in two cases:
+ * - The Node has been missing for a while.
+ * - The Node is both not ready and tainted out-of-service.
+ */
+import type { NodeView } from '../../observe/types.ts';
+import { action, firstOf, note, type Rule, skip } from '../rule.ts';
+import { ref } from '../view/cluster-view.ts';
+
+/**
+ * How long a pod must exist before its claim counts as missing. A claim is created before its pod, but the list of
+ * claims may be older than the list of pods.
+ */
+const CLAIM_SEEN_MS = 5_000;
+
+export const stuckPods: Rule = ({ instances, nowMs }) =>
+  firstOf(
+    instances.map(({ pod, volume }) => {
+      if (pod === null) return skip;
+      if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
+        // A StatefulSet creates a claim along with the pod. For an existing pod, it recreates a missing claim only at
+        // the next scheduling attempt, minutes later. Deleting the pod avoids that delay.
+        return action(
+          { kind: 'DeletePod', pod: ref(pod) },
+          pod.name,
+          'its volume no longer exists, and a new pod gets a new volume',
+        );
+      }
+      if (pod.node === null || pod.node.isReady) return skip;
+      if (pod.deletionDueMs === null) {
+        // The garbage collector removes only terminating pods. A pod that tolerates the out-of-service taint never
+        // starts terminating, so the operator deletes it.
+        if (!pod.node.isOutOfService) return skip;
+        return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
+      }
+      if (nowMs < pod.deletionDueMs) return skip;
+      return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
+    }),
+  );
+
+/** Advises how to fence a node that is not ready, to guarantee that nothing runs on it. */
+export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
+  return exists && !isOutOfService
+    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`
+    : `Kubernetes will remove the pod soon because node ${name} is gone`;
+}

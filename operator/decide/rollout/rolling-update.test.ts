@@ -1,0 +1,65 @@
+/** Tests the order and pacing of pod restarts. decide.test.ts checks that they never break quorum. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput } from '../../api/types.ts';
+import type { Observed, PodView } from '../../observe/types.ts';
+import { ledSlots, podOf, settledOf, startMs, votersSet } from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { viewOf } from '../view/cluster-view.ts';
+
+const before: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
+const done: Partial<PodView> = { readyChangedMs: 0 };
+
+function rolling(pods: readonly Partial<PodView>[], spec: RaftClusterSpecInput = {}, change: Partial<Observed> = {}) {
+  const slots = ledSlots(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
+  return decide(viewOf(settledOf(spec, {}, { slots, ...change })));
+}
+
+test('followers are evicted from the highest ordinal down, and the leader last after a transfer', () => {
+  const first = rolling([before, before, before]).action;
+  assert.ok(first?.kind === 'EvictPod' && first.pod.name === 'db-2');
+  const second = rolling([before, before, done]).action;
+  assert.ok(second?.kind === 'EvictPod' && second.pod.name === 'db-1');
+  const third = rolling([before, done, done]).action;
+  assert.ok(third?.kind === 'TransferLeader' && third.toName !== 'db-0');
+});
+
+test('the next restart waits until the previous pod has been ready long enough', () => {
+  const young: Partial<PodView> = { readyChangedMs: startMs - 2000 };
+  const { action, plan, requeueAfterMs } = rolling([before, before, young]);
+  assert.equal(action, null);
+  assert.deepEqual(plan.blockers, ['the rollout is waiting until db-2 has been ready for 5 s']);
+  assert.equal(requeueAfterMs, 3000);
+  assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
+});
+
+test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {
+  const spent = rolling([before, before, before], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
+  assert.equal(spent.action, null);
+  assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget does not currently allow evicting db-2']);
+  const missing = rolling([before, before, before], {}, { pdb: null });
+  assert.equal(missing.action, null);
+  assert.deepEqual(missing.plan.blockers, ['db-2 is not restarted yet: the PodDisruptionBudget does not exist yet']);
+  const unwanted = rolling([before, before, before], { disruption: { mode: 'Disabled' } }, { pdb: null });
+  assert.equal(unwanted.action?.kind, 'DeletePod');
+  const manual = rolling([before, done, done], { updateStrategy: { type: 'Manual' } });
+  assert.equal(manual.action, null);
+  assert.match(
+    manual.plan.blockers.join(),
+    /^spec\.updateStrategy\.type is Manual: to update the outdated pods, delete pod db-0$/,
+  );
+});
+
+test('kubectl rollout restart of the StatefulSet restarts its pods in order, each once', () => {
+  const restartedAt = '2026-01-02T03:00:00Z';
+  const sets = { Voters: { ...votersSet, restartedAt }, Readers: null };
+  const restarted = { ...done, restartedAt };
+  const { action } = rolling([done, done, restarted], {}, { sets });
+  assert.ok(action?.kind === 'EvictPod' && action.pod.name === 'db-1');
+  assert.equal(rolling([restarted, restarted, restarted], {}, { sets }).plan.action, 'Steady');
+  assert.equal(
+    rolling([restarted, restarted, restarted]).plan.action,
+    'Steady',
+    'a StatefulSet made anew has not heard of it',
+  );
+});

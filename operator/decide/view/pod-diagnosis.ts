@@ -1,0 +1,74 @@
+/**
+ * Explains why a pod's member does not respond, based on the pod's status and Kubernetes warning events (a quota, a
+ * limit, a missing Secret). If the operator lacks permission to read events, the explanation tells the user which
+ * events to check.
+ */
+
+import { isImagePullFailure } from '../../api/image-pull.ts';
+import { listed } from '../../api/sentence.ts';
+import type { PodView } from '../../observe/types.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
+
+export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'error' | 'warning'>): string {
+  const { name, pod, error, warning } = instance;
+  if (pod === null)
+    return `pod ${name} does not exist yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
+  const problem = problemOf(pod);
+  if (problem !== null) return problem;
+  if (warning !== null) return `pod ${name} cannot start: ${warning}`;
+  if (pod.phase === 'Pending' && pod.node?.isReady === false) {
+    return `pod ${name} cannot start: its node ${pod.node.name} is not ready`;
+  }
+  if (pod.phase === 'Pending') return `pod ${name} has not started yet (if this persists, check its events)`;
+  return `${name} is not responding yet${error === null ? '' : `: ${error}`}`;
+}
+
+/** Whether the pod is waiting for a missing Secret or ConfigMap. A new volume would not fix that. */
+export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
+  return /\b(?:secret|configmap) "[^"]+" not found|non-existent config key/i.test(warning ?? '');
+}
+
+/** The reason that Kubernetes gives for a pod not running, with the relevant spec fields; null if it gives none. */
+export function problemOf(pod: PodView): string | null {
+  const { name, unschedulable, waitingReason } = pod;
+  if (unschedulable !== null) return `pod ${name} cannot be scheduled${fieldsIn(unschedulable)}: ${unschedulable}`;
+  if (waitingReason === null) return null;
+  if (isImagePullFailure(waitingReason)) return `pod ${name} cannot pull ${imageText(pod)}: ${waitingReason}`;
+  if (waitingReason === 'CrashLoopBackOff' && pod.oomKilledMs !== undefined)
+    return `pod ${name} keeps exceeding its memory limit (OOMKilled): raise spec.resources.limits.memory`;
+  return `pod ${name} cannot start: ${waitingReason}`;
+}
+
+function imageText({ image, rewrittenImage }: PodView): string {
+  if (rewrittenImage === undefined) return `image ${image}`;
+  return `image ${rewrittenImage} (rewritten from ${image} by an admission webhook)`;
+}
+
+/** The known reasons why the pods of these members are not running. */
+export function problemsOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
+  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (problemOf(pod) ?? []) : []));
+}
+
+/**
+ * Whether the pod is unschedulable because other pods are in the way. False for other causes, such as a local disk on a
+ * drained node.
+ */
+export function lacksCapacity({ unschedulable }: PodView): boolean {
+  return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
+}
+
+const deciding: readonly (readonly [words: RegExp, field: string])[] = [
+  [/Insufficient (cpu|memory|ephemeral-storage)/, 'spec.resources'],
+  [/Pod's node affinity|anti-affinity|topology spread/, 'spec.scheduling'],
+  [/PersistentVolumeClaim|persistent volumes to bind/, 'spec.storage'],
+];
+
+function fieldsIn(words: string): string {
+  const fields = deciding.flatMap(([pattern, field]) => (pattern.test(words) ? [field] : []));
+  return fields.length === 0 ? '' : ` (check ${listed(fields)})`;
+}
+
+/** @param pod the pod name, which ends in its ordinal */
+export function eventsOfSet(pod: string): string {
+  return `if this persists, check the events of StatefulSet ${pod.slice(0, pod.lastIndexOf('-'))}`;
+}

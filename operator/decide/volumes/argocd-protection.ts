@@ -1,0 +1,23 @@
+/**
+ * Protects data volumes from Argo CD, which would delete them once their StatefulSet is gone. A volume normally gets
+ * the protective annotations together with its identity annotations (`markVolumes`). This rule covers volumes that an
+ * older operator annotated, and volumes whose protective annotations were removed.
+ */
+import type { VolumeView } from '../../observe/types.ts';
+import { action, type Outcome, skip } from '../rule.ts';
+import { type ClusterView, ref } from '../view/cluster-view.ts';
+
+export function shieldVolumes(view: ClusterView): Outcome {
+  const volumes = unshieldedVolumes(view);
+  if (volumes.length === 0) return skip;
+  const names = volumes.map(({ name }) => name).join(', ');
+  return action({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could prune the volumes');
+}
+
+export function unshieldedVolumes({ instances }: ClusterView): readonly VolumeView[] {
+  return instances.flatMap(({ volume }) =>
+    volume !== null && volume.incarnation !== null && !volume.hasArgoCdProtection && !volume.isTerminating
+      ? [volume]
+      : [],
+  );
+}

@@ -1,0 +1,83 @@
+/** Provides access to the members of each RaftCluster, using addresses, certificates and the token from the caches. */
+import { adminTokenSecret, labels, peerService, tlsSecret } from '../api/names.ts';
+import type { RaftCluster } from '../api/types.ts';
+import type { OperatorCaches } from '../cache/caches.ts';
+import { secretKind } from '../kube/kinds.ts';
+import type { Clock, KubeApi } from '../kube/types.ts';
+import { MemberConnections, type MemberTls } from '../members/connections.ts';
+import { adminTokenIn, memberTlsIn } from '../members/credentials.ts';
+import { httpMembers } from '../members/http-members.ts';
+import type { Members } from '../members/types.ts';
+import { clientScheme, prestopKey } from '../resources/member-arguments.ts';
+import type { ClusterMemories } from './cluster-memory.ts';
+
+/** How long a user-provided Secret is cached. It lacks the operator's label, so no watch cache contains it. */
+const USER_SECRET_MS = 60_000;
+
+export class MemberAccess {
+  readonly #api: KubeApi;
+  readonly #caches: OperatorCaches;
+  readonly #clock: Pick<Clock, 'nowMs'>;
+  readonly #memories: Pick<ClusterMemories, 'of'>;
+  readonly #connections: MemberConnections;
+
+  constructor(
+    api: KubeApi,
+    caches: OperatorCaches,
+    clock: Pick<Clock, 'nowMs'>,
+    memories: Pick<ClusterMemories, 'of'>,
+  ) {
+    this.#api = api;
+    this.#caches = caches;
+    this.#clock = clock;
+    this.#memories = memories;
+    this.#connections = new MemberConnections((host) => this.#addressOf(host));
+  }
+
+  async membersOf(cluster: RaftCluster): Promise<Members> {
+    const { namespace, name } = cluster.metadata;
+    const scheme = clientScheme(cluster);
+    const tls = scheme === 'https' ? await this.#tlsOf(cluster) : null;
+    return httpMembers({
+      peerServiceName: peerService(cluster),
+      namespace,
+      scheme,
+      token: adminTokenIn(this.#caches.secrets.get(namespace, adminTokenSecret(name))),
+      prestopKey: prestopKey(cluster),
+      fetch: this.#connections.fetchFor(`${namespace}/${name}`, tls),
+    });
+  }
+
+  /** The CA of the members' client-facing certificates as PEM; null if it is unknown or TLS is disabled. */
+  async caOf(cluster: RaftCluster): Promise<string | null> {
+    return clientScheme(cluster) === 'https' ? ((await this.#tlsOf(cluster))?.ca ?? null) : null;
+  }
+
+  /** Closes the connections to the members of a deleted RaftCluster. */
+  disconnect(key: string): void {
+    this.#connections.forget(key);
+  }
+
+  close(): Promise<void> {
+    return this.#connections.close();
+  }
+
+  async #tlsOf(cluster: RaftCluster): Promise<MemberTls | null> {
+    const { namespace, name } = cluster.metadata;
+    const { mode, secretName } = cluster.spec.tls.client;
+    if (mode === 'OperatorManaged') return memberTlsIn(this.#caches.secrets.get(namespace, tlsSecret(name, 'client')));
+    if (secretName === undefined) return null;
+    const memory = this.#memories.of(`${namespace}/${name}`);
+    if (memory.userTls !== null && this.#clock.nowMs() < memory.userTls.untilMs) return memory.userTls.tls;
+    const tls = memberTlsIn(await this.#api.get(secretKind, { namespace, name: secretName }));
+    memory.userTls = { tls, untilMs: this.#clock.nowMs() + USER_SECRET_MS };
+    return tls;
+  }
+
+  /** Looks up a pod's address from a host name in the `podHost` format: POD.PEERS.NAMESPACE.svc. */
+  #addressOf(host: string): string | null {
+    const [pod = '', , namespace = ''] = host.split('.');
+    const found = this.#caches.pods.get(namespace, pod);
+    return found?.metadata.labels?.[labels.cluster] === undefined ? null : (found.status?.podIP ?? null);
+  }
+}
