@@ -15,6 +15,7 @@ export const releases: readonly Release[] = [
   { version: '0.1.0', commit: '8e9b50e6a26b216eb79a591b647d82939bc41b0d', newestFormat: 4 },
   { version: '0.1.0', commit: '7def5b59d539e2be642fed11c2e703a1c138ffbe', newestFormat: 5 },
   { version: '0.2.0', commit: 'fb6c97ef29c00255042c3f3b6048f9028e6a033c', newestFormat: 6 },
+  { version: '0.3.0', commit: '9341fdb45e8342fee5ad6f80dc81e935852dd589', newestFormat: 7 },
 ];
 
 export const lastRelease: Release = releases.at(-1)!;
