@@ -131,7 +131,8 @@ export class RevisionSource implements RowSource {
     }
     // One scan serves all parts. Each new scan would make RocksDB skip the same deleted rows again.
     const newest = this.#fromNewest(new CurrentSource(this.reader, 0, []).pages(keys, { descending: false, pageRows }));
-    let page: Trail[] = [];
+    // Open the current rows before the index. Otherwise a range tombstone that is converted in between is in neither.
+    let page: Trail[] = (await newest.next()).value ?? [];
     async function* through(last: Buffer | null): AsyncGenerator<Trail[]> {
       for (;;) {
         const end = last === null ? -1 : page.findIndex(({ key }) => key.compare(last) > 0);

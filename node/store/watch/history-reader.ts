@@ -36,6 +36,8 @@ export class HistoryReader {
   readonly #waiting = new Set<Watcher>();
   #group = new WatchGroup(startOf(0));
   #isReading = false;
+  /** Whether the current scan began while a large delete still lacked events, which it will never see. */
+  #mayLackEvents = false;
   /** The number of the current scan, and of the last scan that each client has started. */
   #turn = 0;
   readonly #lastTurns = new WeakMap<Client, number>();
@@ -47,7 +49,8 @@ export class HistoryReader {
   /** Reads history for this watch until the watch has caught up, is closed, or has a full queue. */
   add(watcher: Watcher): void {
     // A scan ends when its last watch leaves, so a watch must not join an empty group.
-    if (!isBefore(watcher.position, this.#group.position) && this.#group.size > 0) this.#group.add(watcher);
+    const canJoin = !this.#mayLackEvents && !isBefore(watcher.position, this.#group.position) && this.#group.size > 0;
+    if (canJoin) this.#group.add(watcher);
     else this.#waiting.add(watcher);
     if (!this.#isReading) void this.#read();
   }
@@ -115,6 +118,7 @@ export class HistoryReader {
     const hasSmallValues = group.position.revision > store.largeValueRevision;
     const firstRevision = group.position.revision;
     let slices = 0;
+    this.#mayLackEvents = store.history.completeness.lacks({ key: Buffer.of(0), rangeEnd: Buffer.of(0) }, 0);
     for await (const events of store.history.slices(group.position, last, hasSmallValues)) {
       if (store.isHeld) return;
       // A compaction may have removed these events while they were read.
