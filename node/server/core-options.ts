@@ -45,15 +45,7 @@ export function raftOptions(
   };
 }
 
-export function storeOptions({ limits }: MemberOptions): StoreOptions {
-  const { watcherQueueBytes, watchBatch, recentVersions, blockSizes, maxHeldEvents } = limits;
+export function storeOptions({ limits, thresholds }: MemberOptions): StoreOptions {
   const tracksSize = limits.backendQuotaBytes !== null;
-  return {
-    maxQueuedBytesPerWatch: watcherQueueBytes,
-    watchBatch,
-    recentVersions,
-    blockSizes,
-    maxHeldEvents,
-    tracksSize,
-  };
+  return { ...thresholds, maxQueuedBytesPerWatch: limits.watcherQueueBytes, tracksSize };
 }

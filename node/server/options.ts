@@ -1,9 +1,7 @@
 /** The options of a member, which `node/config` derives from the user's settings. */
 
 import type { AdmissionLimits } from '../admission/admission-limits.ts';
-import type { BlockSizes } from '../store/rows/key-blocks.ts';
-import type { CacheLimits } from '../store/rows/version-cache.ts';
-import type { BatchLimits } from '../store/watch/queued-batch.ts';
+import type { Thresholds } from '../store/thresholds.ts';
 import type { CompactionPolicy } from './leader/auto-compaction.ts';
 import type { SeenClientUrls } from './peers/seen-client-urls.ts';
 
@@ -43,22 +41,13 @@ export type MemberOptions = {
     readonly maxInflightMessages: number;
     readonly maxInflightBytes: number;
     readonly watcherQueueBytes: number;
-    /** The limits of one watch batch. Defaults to the store's value. */
-    readonly watchBatch?: BatchLimits | undefined;
-    /** The limits of the cache of newest versions. Defaults to the store's value. */
-    readonly recentVersions?: CacheLimits | undefined;
-    /**
-     * The sizes of the key ranges for which the store keeps a key count (store/rows/key-blocks.ts). Defaults to the
-     * store's value.
-     */
-    readonly blockSizes?: BlockSizes | undefined;
-    /** The number of keys above which a delete runs in steps. Defaults to the store's value. */
-    readonly maxHeldEvents?: number | undefined;
     readonly minFreeBytes: number;
     readonly resumeFreeBytes: number;
     /** The size at which this member raises the NOSPACE alarm (writes/backend-quota.ts), or null for no quota. */
     readonly backendQuotaBytes: number | null;
   };
+  /** Only tests override the store's thresholds. */
+  readonly thresholds?: Partial<Thresholds>;
   readonly admission: AdmissionLimits;
   readonly autoCompaction: CompactionPolicy;
   readonly forks: {

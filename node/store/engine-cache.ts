@@ -18,7 +18,6 @@ import type { CacheLimits } from './rows/version-cache.ts';
 import type { NewestVersion } from './rows/write-buffer.ts';
 import type { LeaseId } from './types.ts';
 
-const CACHE_LIMITS: CacheLimits = { keysPerGeneration: 1 << 16, valueBytes: 4 << 20 };
 const RANGE_CACHE_BYTES = 4 << 20;
 
 export class EngineCache {
@@ -32,7 +31,7 @@ export class EngineCache {
   constructor(
     absent: AbsentRows,
     revision: number,
-    limits: CacheLimits = CACHE_LIMITS,
+    limits: CacheLimits,
     readLeaseKeys: (id: LeaseId) => Promise<KnownKeys>,
   ) {
     this.absent = absent;

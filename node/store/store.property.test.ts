@@ -46,7 +46,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
 );
 
 /** The number of events that a batch holds in memory. With so few, most range deletes are large deletes. */
-const heldEvents = fc.constantFrom(undefined, 1, 2, 4);
+const heldEvents = fc.constantFrom(5000, 1, 2, 4);
 
 /** Strips the message from a result, so that only the code of a failure is compared. */
 function withoutMessages(result: Result | null): unknown {

@@ -40,7 +40,6 @@ import { AbsentRows } from './rows/absent-rows.ts';
 import { BlockSplitter } from './rows/block-splitter.ts';
 import { Compaction, type CompactionChecksum, readCompactionProgress } from './rows/compaction.ts';
 import { History } from './rows/history.ts';
-import type { BlockSizes } from './rows/key-blocks.ts';
 import { LINEAGE_ROW, lineageInRow, putLineage } from './rows/lineage-row.ts';
 import { type Applied, type Meta, readMeta } from './rows/meta.ts';
 import { prefetch } from './rows/prefetch.ts';
@@ -51,8 +50,8 @@ import { RECORD_BYTES, RetainedSize } from './rows/retained-size.ts';
 import { attachmentRange } from './rows/row-keys.ts';
 import type { Version } from './rows/row-values.ts';
 import { StoredBlocks } from './rows/stored-blocks.ts';
-import type { CacheLimits } from './rows/version-cache.ts';
 import { WriteBuffer } from './rows/write-buffer.ts';
+import { THRESHOLDS, type Thresholds } from './thresholds.ts';
 import type {
   Command,
   CommittedEntry,
@@ -70,7 +69,6 @@ import type {
   Watch,
   WatchOptions,
 } from './types.ts';
-import type { BatchLimits } from './watch/queued-batch.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 
 /**
@@ -86,35 +84,24 @@ export type StoreStats = {
   readonly unsyncedWatcherCount: number;
 };
 
-/** Options that can differ between members, because no replicated state depends on them. */
-export type StoreOptions = {
+export type StoreOptions = Partial<Thresholds> & {
   /** The maximum size of the events that one watch queues for its consumer. */
   readonly maxQueuedBytesPerWatch: number;
-  /** A revision's events are delivered in one batch unless they exceed these limits. */
-  readonly watchBatch?: BatchLimits | undefined;
-  /** The limits of the cache of newest versions. */
-  readonly recentVersions?: CacheLimits | undefined;
-  /** The sizes of the blocks of consecutive keys for which the store keeps counts. See rows/key-blocks.ts. */
-  readonly blockSizes?: BlockSizes | undefined;
-  /** A delete of more keys than this creates its events later, in small steps. */
-  readonly maxHeldEvents?: number | undefined;
   /** Whether to track `retainedBytes`, which takes a scan of history at startup. */
   readonly tracksSize?: boolean | undefined;
 };
 
-/** The default of `maxHeldEvents`. Each event takes a few kilobytes of memory until its batch completes. */
-const MAX_HELD_EVENTS = 5000;
 /**
  * The number of tombstoned keys that are converted to delete events before one of them is put again. Each key takes
  * tens of microseconds.
  */
 const KEYS_PER_SPLIT = 200;
-const WATCH_BATCH: BatchLimits = { events: 1000, bytes: 1 << 20 };
 
 export class Store {
   /** The usage of the prefixes that have quotas. */
   readonly usage: PrefixUsage;
   readonly reads: StoreReads;
+  readonly thresholds: Thresholds;
   readonly #engine: Engine;
   readonly #leases: Map<LeaseId, Lease>;
   readonly #writeBuffer: WriteBuffer;
@@ -126,7 +113,6 @@ export class Store {
   readonly #tombstones: RangeTombstones;
   readonly #recentDeletes: RecentDeletes;
   readonly #hub: WatchHub;
-  readonly #options: StoreOptions;
   readonly #lineage: LineageRecorder;
   #meta: Meta;
   #isApplying = false;
@@ -142,9 +128,9 @@ export class Store {
     tombstones: RangeTombstones,
     compaction: Compaction,
     size: RetainedSize | null,
-    options: StoreOptions,
+    options: StoreOptions & Thresholds,
   ) {
-    this.#options = options;
+    this.thresholds = options;
     this.#engine = engine;
     this.#meta = meta;
     this.#lineage = lineage;
@@ -153,7 +139,7 @@ export class Store {
     this.#writeBuffer = writeBuffer;
     this.#compaction = compaction;
     this.#size = size;
-    this.#recentDeletes = new RecentDeletes(meta.applied.revision);
+    this.#recentDeletes = new RecentDeletes(meta.applied.revision, options.recentDeletes);
     const snapshotReads = new SnapshotReads(engine, writeBuffer, storedBlocks, tombstones, this.#recentDeletes);
     const absent = new AbsentRows(engine, writeBuffer, meta.applied);
     this.#memory = new EngineCache(absent, meta.applied.revision, options.recentVersions, (id) =>
@@ -170,16 +156,15 @@ export class Store {
       snapshotReads,
       memory: this.#memory,
       keysPerSplit: this.#keysPerSplit,
+      thresholds: { ...options, maxHeldEvents: 0 },
     });
     const history = new History(writeBuffer.reader, tombstones);
-    this.#hub = new WatchHub(history, meta.applied, {
-      queuedBytes: options.maxQueuedBytesPerWatch,
-      batch: options.watchBatch ?? WATCH_BATCH,
-    });
+    this.#hub = new WatchHub(history, meta.applied, options);
   }
 
   /** @throws DamagedRecord if the engine was never initialized or its metadata is unreadable */
-  static async open(engine: Engine, options: StoreOptions): Promise<Store> {
+  static async open(engine: Engine, given: StoreOptions): Promise<Store> {
+    const options = { ...THRESHOLDS, ...given };
     await undoPrewrittenRows(engine);
     const meta = await readMeta(engine);
     const leases = await loadLeases(engine);
@@ -383,7 +368,7 @@ export class Store {
       largestItem: this.#memory.absent.largestItem,
       prewrite: (rows: readonly EngineOperation[]) => this.#writeBuffer.prewrite(rows),
     };
-    return new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.#maxHeldEvents);
+    return new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.thresholds);
   }
 
   async #responseTo({ command }: Proposal, result: Plan | StoredResult, draft: Draft): Promise<UnreadResponse> {
@@ -425,11 +410,7 @@ export class Store {
   }
 
   get #keysPerSplit(): number {
-    return Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents);
-  }
-
-  get #maxHeldEvents(): number {
-    return this.#options.maxHeldEvents ?? MAX_HELD_EVENTS;
+    return Math.min(KEYS_PER_SPLIT, this.thresholds.maxHeldEvents);
   }
 
   get isWrittenBack(): boolean {
@@ -538,7 +519,7 @@ export class Store {
    * repeatedly in the background, because watches on these keys wait for the events.
    */
   settleStep(maxKeys: number): Promise<boolean> {
-    return this.#tombstones.step(Math.min(maxKeys, this.#maxHeldEvents));
+    return this.#tombstones.step(Math.min(maxKeys, this.thresholds.maxHeldEvents));
   }
 
   /** Resolves when all range tombstones created before the call are fully converted. */

@@ -13,21 +13,20 @@ export type HousekeepingDependencies = SpaceReclaimerDependencies & {
 /** One kind of background work. Its runs do not overlap. */
 type Work = { readonly step: (store: Store) => Promise<boolean>; underWay: Promise<void> | null };
 
-const ROWS_PER_STEP = 1000;
 /** Each key blocks the event loop for tens of microseconds. */
 const KEYS_PER_SETTLE_STEP = 250;
 
 export class Housekeeping {
   readonly #deps: HousekeepingDependencies;
   readonly #reclaimer: SpaceReclaimer;
-  readonly #learning: Work = { step: (store) => store.learnKeysStep(ROWS_PER_STEP), underWay: null };
+  readonly #learning: Work = { step: (store) => store.learnKeysStep(store.thresholds.rowsPerStep), underWay: null };
   readonly #settling: Work = { step: (store) => store.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
   readonly #erasing: Work = {
     step: async (store) => {
       const { erasedEvents, erasedRevision } = store;
       const { clock, observer } = this.#deps;
       const compaction = this.#compaction ?? { startedMs: clock.nowMs(), erasedEvents: 0 };
-      const hasMore = await store.compactStep(ROWS_PER_STEP);
+      const hasMore = await store.compactStep(store.thresholds.rowsPerStep);
       const erased = store.erasedEvents - erasedEvents;
       if (erased > 0) this.#reclaimer.erased(erased / Math.max(1, store.keyCount));
       compaction.erasedEvents += erased;

@@ -78,6 +78,7 @@ test('applying a prescanned write reads only a few rows of a large range', async
     assert.ok(store.mayScanLong(txn, isResultStored));
     return prescanWrite(txn, isResultStored, {
       request,
+      thresholds: store.thresholds,
       dryRun: (read) => store.reads.dryRun(txn, { request }, read),
       raiseFormat,
     });

@@ -3,13 +3,11 @@
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { Draft } from '../../store/execute/draft.ts';
 import { mayMeasureLong, prescanComparisons, prescanResult, previousValuesFit } from '../../store/execute/prescan.ts';
-import { MAX_WRITE_RESULT_BYTES } from '../../store/reads/result-budget.ts';
+import type { Thresholds } from '../../store/thresholds.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 import type { WriteOptions } from '../types.ts';
 
-/** A scan of up to this many slices, or about 10,000 keys, is repeated when the entry is applied. It needs no new format. */
-const MAX_SHORT_SCAN_SLICES = 12;
 /** The cost (write-cost.ts) of scanning one slice while an entry is applied. */
 const SLICE_COST = 256 << 10;
 /** Each further round reads only the changes since the previous one. */
@@ -17,6 +15,7 @@ const MAX_ROUNDS = 5;
 
 export type PrescanDependencies = {
   readonly request: ClientRequest;
+  readonly thresholds: Thresholds;
   /** Runs a paced read on a snapshot of the store. */
   readonly dryRun: <T>(read: (draft: Draft) => Promise<T>) => Promise<T>;
   /** Adopts the data format for prescans. Rejects with `invalid_request` if a member does not support it. */
@@ -26,7 +25,7 @@ export type PrescanDependencies = {
 export async function prescanWrite(
   txn: Txn,
   isResultStored: boolean,
-  { request, dryRun, raiseFormat }: PrescanDependencies,
+  { request, thresholds: { maxShortScanSlices, maxResultBytes }, dryRun, raiseFormat }: PrescanDependencies,
 ): Promise<Pick<WriteOptions, 'prescan' | 'scanCost'>> {
   const counted = async <T>(read: () => Promise<T>): Promise<[result: T, slices: number]> => {
     const before = request.slices;
@@ -39,20 +38,20 @@ export async function prescanWrite(
       // A concurrent write can select another branch. A mere risk does not justify losing the stored result, though,
       // or deleting values that the response cannot return.
       const needsVerdict =
-        resultSlices > MAX_SHORT_SCAN_SLICES ||
+        resultSlices > maxShortScanSlices ||
         (!isResultStored && mayMeasureLong(draft, txn) && (await previousValuesFit(draft, txn)));
       return { compared, resultBytes, resultSlices, needsVerdict };
     }),
   );
   const storedBytes = isResultStored ? resultBytes : 0;
-  if ((allSlices <= MAX_SHORT_SCAN_SLICES && !needsVerdict) || !(await isSupported(raiseFormat()))) {
+  if ((allSlices <= maxShortScanSlices && !needsVerdict) || !(await isSupported(raiseFormat()))) {
     return { scanCost: allSlices * SLICE_COST + storedBytes };
   }
-  const verdict = resultBytes > MAX_WRITE_RESULT_BYTES ? 'TooLarge' : 'Fits';
+  const verdict = resultBytes > maxResultBytes ? 'TooLarge' : 'Fits';
   const result = needsVerdict ? verdict : 'Unmeasured';
   let prescan: Prescan = { ...compared, result };
   let slices = allSlices;
-  for (let round = 1; round < MAX_ROUNDS && slices > MAX_SHORT_SCAN_SLICES; round += 1) {
+  for (let round = 1; round < MAX_ROUNDS && slices > maxShortScanSlices; round += 1) {
     [prescan, slices] = await counted(() =>
       dryRun(async (draft): Promise<Prescan> => {
         draft.prescan = prescan;

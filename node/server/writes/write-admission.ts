@@ -53,7 +53,7 @@ export class WriteAdmission {
       const { request, scanCost, idempotency } = options;
       if (request !== undefined && scanCost === undefined && (whole.kind === 'Txn' || whole.kind === 'DeleteRange')) {
         if (store?.mayScanLong(whole, idempotency !== undefined))
-          return this.#proposeAfterPrescan(whole, request, options);
+          return this.#proposeAfterPrescan(whole, request, store, options);
       }
       if (store !== null && whole.kind === 'LeaseGrant') {
         this.#leaseLimit.admitGrant(
@@ -83,6 +83,7 @@ export class WriteAdmission {
   async #proposeAfterPrescan(
     command: Txn | DeleteRange,
     request: ClientRequest,
+    { thresholds }: Store,
     options: WriteOptions,
   ): Promise<Result> {
     const replica = this.#deps.serving();
@@ -91,6 +92,7 @@ export class WriteAdmission {
     await replica.reads.barrier(options);
     const scanned = await prescanWrite(txn, options.idempotency !== undefined, {
       request,
+      thresholds,
       dryRun: (read) => this.#deps.readStore(replica, options, (store) => store.reads.dryRun(txn, { request }, read)),
       raiseFormat: () => this.#member.raiseFormat(PRESCAN_FORMAT, options),
     });

@@ -41,6 +41,7 @@ import {
   type Version,
 } from '../rows/row-values.ts';
 import type { NewestVersion } from '../rows/write-buffer.ts';
+import type { Thresholds } from '../thresholds.ts';
 import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit, Prescan, Range } from '../types.ts';
 import type { ResultLimits } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
@@ -103,6 +104,7 @@ export type TombstonedRange = {
 };
 
 export class Draft {
+  readonly thresholds: Thresholds;
   readonly leases: LeaseDraft;
   readonly storedResults: IdempotentResults;
   readonly events: DraftEvent[] = [];
@@ -139,7 +141,6 @@ export class Draft {
   readonly #stored: Stored;
   /** Ranges whose keys are deleted although the engine still has their rows. */
   readonly #gone: KeyRanges;
-  readonly #maxHeldEvents: number;
   readonly #base: Meta;
   readonly #keys = new Map<string, DraftKey>();
   readonly #changed = new KeyIndex<DraftKey>();
@@ -151,18 +152,17 @@ export class Draft {
    */
   #sub = 0;
 
-  /** @param maxHeldEvents the maximum number of events held in memory for a command, and approximately for a batch */
   constructor(
     stored: Stored,
     base: Meta,
     leases: ReadonlyMap<LeaseId, Lease>,
     limits: ResultLimits,
-    maxHeldEvents: number,
+    thresholds: Thresholds,
   ) {
     const { applied, auth, cluster, corrupt, overQuota, replication, noted, limits: prefixLimits } = base;
     this.#stored = stored;
     this.#gone = stored.tombstonedAt(applied.revision);
-    this.#maxHeldEvents = maxHeldEvents;
+    this.thresholds = thresholds;
     this.leases = new LeaseDraft(stored.reader, leases);
     this.storedResults = new IdempotentResults(applied, limits);
     this.revision = applied.revision;
@@ -220,17 +220,17 @@ export class Draft {
 
   /** How many more events of the current command fit in memory. */
   get eventCapacity(): number {
-    return this.#maxHeldEvents - this.#sub;
+    return this.thresholds.maxHeldEvents - this.#sub;
   }
 
   /** How many keys a large delete holds at once. A key takes much less memory than its event. */
   get maxHeldKeys(): number {
-    return 4 * this.#maxHeldEvents;
+    return 4 * this.thresholds.maxHeldEvents;
   }
 
   /** Whether the batch must end after the last executed command. */
   get isFull(): boolean {
-    return this.lacksEvents || this.events.length >= this.#maxHeldEvents;
+    return this.lacksEvents || this.events.length >= this.thresholds.maxHeldEvents;
   }
 
   /** Whether the last command has changes that are not in `events`. */
@@ -299,7 +299,7 @@ export class Draft {
 
   /** Whether this many more events fit in memory along with those of the batch. */
   canHold(events: number): boolean {
-    return this.events.length + events <= this.#maxHeldEvents;
+    return this.events.length + events <= this.thresholds.maxHeldEvents;
   }
 
   /** Filters out the keys (latin1 strings) that are covered by a range tombstone of this batch or an earlier one. */
@@ -322,7 +322,7 @@ export class Draft {
 
   async isTooLarge(keys: Keys): Promise<boolean> {
     if (this.canHold(this.mostKeys(keys))) return false;
-    return this.#sub + (await this.source(0, keys).count(keys)) > this.#maxHeldEvents;
+    return this.#sub + (await this.source(0, keys).count(keys)) > this.thresholds.maxHeldEvents;
   }
 
   /** Ends a command. All of its writes share one revision, and a command without writes consumes none. */

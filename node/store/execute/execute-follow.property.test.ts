@@ -22,7 +22,7 @@ const plans = fc.record({
     minLength: 1,
     maxLength: 9,
   }),
-  maxHeldEvents: fc.constantFrom(undefined, 1, 2, 4),
+  maxHeldEvents: fc.constantFrom(5000, 1, 2, 4),
 });
 
 test('a standby matches its source at every revision and behaves the same afterwards', async () => {

@@ -5,7 +5,7 @@
  */
 import { rangeOf } from '../reads/range-of.ts';
 import { isStreamable } from '../reads/range-read.ts';
-import { MAX_WRITE_RESULT_BYTES, ResultBudget } from '../reads/result-budget.ts';
+import { ResultBudget } from '../reads/result-budget.ts';
 import type { Command, Prescan, Range, Txn } from '../types.ts';
 import { holdsForAnyKey } from './compare.ts';
 import type { Draft } from './draft.ts';
@@ -14,7 +14,6 @@ import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
 
 /** Scanning a row takes about as long as loading this many bytes of values. */
 const ROW_BYTES = 1 << 10;
-const MAX_SHORT_SCAN_BYTES = 2 << 20;
 const MAX_SHORT_MEASURE_KEYS = 10_000;
 
 export function namesRange(command: Command): boolean {
@@ -35,10 +34,10 @@ export function mayScanLong(draft: Draft, command: Command, isResultStored: bool
   const compares = rangeComparesOf(command).filter((compare) => !holdsForAnyKey(compare, draft.revision));
   let bytes = sum(compares.map((compare) => scanBytes(rangeOf(compare), compare.target === 'Value')));
   const reads = rangeReadsOf(command);
-  if (isResultStored || sum(reads.map((range) => draft.mostBytes(range))) > MAX_WRITE_RESULT_BYTES / 2) {
+  if (isResultStored || sum(reads.map((range) => draft.mostBytes(range))) > draft.thresholds.maxResultBytes / 2) {
     bytes += sum(reads.map((range) => scanBytes(range, isResultStored)));
   }
-  return bytes > MAX_SHORT_SCAN_BYTES;
+  return bytes > draft.thresholds.maxShortScanBytes;
 }
 
 /** Whether a change of branch may need a long scan to measure the result. Reads nothing. */
@@ -49,7 +48,7 @@ export function mayMeasureLong(draft: Draft, txn: Txn): boolean {
   const scannedKeys = (range: Range): number =>
     range.limit !== null && isStreamable(range) ? Math.min(range.limit, draft.mostKeys(range)) : draft.mostKeys(range);
   return (
-    sum(reads.map((range) => draft.mostBytes(range))) > MAX_WRITE_RESULT_BYTES &&
+    sum(reads.map((range) => draft.mostBytes(range))) > draft.thresholds.maxResultBytes &&
     sum(reads.map(scannedKeys)) > MAX_SHORT_MEASURE_KEYS
   );
 }
@@ -68,7 +67,7 @@ export async function prescanComparisons(
 export async function prescanResult(draft: Draft, path: Path, isResultStored: boolean): Promise<number> {
   const budget = new ResultBudget(draft);
   if ((await refuse(draft, path, budget)) === null && isResultStored) await countPastRanges(draft, path);
-  return MAX_WRITE_RESULT_BYTES - budget.left;
+  return draft.thresholds.maxResultBytes - budget.left;
 }
 
 /** Whether the previous values of the deletes in all branches fit in one result. */

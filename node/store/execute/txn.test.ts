@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { LARGE_TXN_FORMAT } from '../formats.ts';
-import { MAX_WRITE_RESULT_BYTES } from '../reads/result-budget.ts';
 import { keyCommands, txns } from '../testing/arbitraries.ts';
 import { del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { THRESHOLDS } from '../thresholds.ts';
 import { DEFAULT_TXN_OPERATIONS, MAX_TXN_DEPTH, MAX_TXN_OPERATIONS } from '../txn-size.ts';
 import type { Compare, Result, Txn, TxnOperation } from '../types.ts';
 import { validate } from './validate.ts';
@@ -133,7 +133,7 @@ test('validation rejects malformed commands', () => {
 
 test('a write whose result would be too large is rejected and changes nothing', async () => {
   const subject = await StoreUnderTest.create();
-  const value = 'x'.repeat(MAX_WRITE_RESULT_BYTES / 16);
+  const value = 'x'.repeat(THRESHOLDS.maxResultBytes / 16);
   await subject.applyAll(Array.from({ length: 8 }, (_, n) => put(`a${n}`, value)));
   const all = range('a', 'b');
   const { revision } = subject.store;

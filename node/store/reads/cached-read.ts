@@ -9,7 +9,6 @@ import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import type { CountCache } from './count-cache.ts';
 import { PageBudget } from './page-budget.ts';
 import { isStreamable, pointResult } from './range-read.ts';
-import { MAX_WRITE_RESULT_BYTES } from './result-budget.ts';
 import { ITEM_OVERHEAD_BYTES, responseBytes } from './result-bytes.ts';
 import { textSpan } from './text-span.ts';
 
@@ -43,7 +42,7 @@ export function cachedRange(recent: Recent, range: Range, maxBytes: number): Ran
  * the engine read path computes the exact size.
  */
 export function cachedTxn(recent: Recent, txn: Txn, maxBytes: number): TxnResult | null {
-  return runTxn(recent, txn, { leftBytes: Math.min(maxBytes, MAX_WRITE_RESULT_BYTES) });
+  return runTxn(recent, txn, { leftBytes: maxBytes });
 }
 
 function recentPage({ versions, counts, applied }: Recent, range: Range, maxBytes: number): RangeResult | null {

@@ -38,7 +38,7 @@ const batches = fc.array(fc.array(fc.tuple(keyProposals, users), { minLength: 1,
 const between = fc.constantFrom('Reopen', 'CompactSome', 'SettleSome', 'Nothing');
 
 test('history reports the author and time of each version across large deletes, compaction and restarts', async () => {
-  const heldEvents = fc.constantFrom(undefined, 1, 2, 4);
+  const heldEvents = fc.constantFrom(5000, 1, 2, 4);
   const asked = fc.array(keys, { minLength: 1, maxLength: 4 });
   await fc.assert(
     fc.asyncProperty(batches, fc.array(between), heldEvents, asked, async (planned, steps, maxHeldEvents, wanted) => {

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { THRESHOLDS } from '../thresholds.ts';
 import type { Range, RangeResult, Txn } from '../types.ts';
 import { chunksOf, type EncodeItems, type Recipient, totalBytes } from './encoded-pages.ts';
 
@@ -12,7 +13,7 @@ const KEYS = Array.from({ length: 3000 }, (_, n) => `k${1000 + n}`);
 const VALUE_BYTES = 2000;
 const LEASE = 7n;
 
-const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, blockSizes: undefined });
+const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, blockSizes: THRESHOLDS.blockSizes });
 await subject.apply({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 });
 await subject.applyAll(KEYS.map((key) => put(key, key.padEnd(VALUE_BYTES), { lease: LEASE })));
 await subject.applyAll([put('large', 'x'.repeat(MIB)), put('large', 'y'.repeat(MIB)), put('small/a', 'v')]);

@@ -13,12 +13,6 @@ import { resultBytes } from './result-bytes.ts';
 import { visitSelected } from './sorted-selection.ts';
 
 /**
- * The maximum size of the keys and values in one result. It must be the same on every member, because it decides
- * whether an entry takes effect.
- */
-export const MAX_WRITE_RESULT_BYTES: number = 16 << 20;
-
-/**
  * Checks the result size of a command's operations before any of them is executed. It reads a range only if an upper
  * bound on its size does not prove that the result fits, so the bounds never change the verdict.
  */
@@ -28,10 +22,11 @@ export class ResultBudget {
   readonly #puts = new KeyIndex<Put>();
   readonly #unmeasured: { readonly range: Range; readonly mostBytes: number }[] = [];
   #unmeasuredBytes = 0;
-  #left = MAX_WRITE_RESULT_BYTES;
+  #left: number;
 
   constructor(draft: Draft) {
     this.#draft = draft;
+    this.#left = draft.thresholds.maxResultBytes;
   }
 
   /** Adds an operation, and rejects it if the result becomes too large. */
@@ -67,7 +62,7 @@ export class ResultBudget {
     if (this.#left >= 0) return null;
     return failed(
       'too_large',
-      `a write may answer ${MAX_WRITE_RESULT_BYTES} bytes of keys and values: read them page by page, outside of it`,
+      `a write may answer ${this.#draft.thresholds.maxResultBytes} bytes of keys and values: read them page by page, outside of it`,
     );
   }
 

@@ -14,6 +14,7 @@ import { attachmentRange, attachmentTable, currentKey } from '../rows/row-keys.t
 import { decodeCurrent, type Version } from '../rows/row-values.ts';
 import { hashKeys } from '../rows/state-hash.ts';
 import type { WriteBuffer } from '../rows/write-buffer.ts';
+import type { Thresholds } from '../thresholds.ts';
 import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
 import { type EncodeKeys, type Recipient, type Sized, totalBytes } from './encoded-pages.ts';
@@ -45,6 +46,7 @@ type Dependencies = {
   readonly snapshotReads: SnapshotReads;
   readonly memory: EngineCache;
   readonly keysPerSplit: number;
+  readonly thresholds: Thresholds;
 };
 
 /** A cached result up to this size is returned without waiting for a turn. */
@@ -85,10 +87,11 @@ export class StoreReads {
    */
   txn(txn: Txn, { request, encode }: Recipient = {}): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
-    const recent = cachedTxn(this.#recent, txn, MAX_UNPACED_BYTES);
+    const { maxResultBytes } = this.#deps.thresholds;
+    const recent = cachedTxn(this.#recent, txn, Math.min(MAX_UNPACED_BYTES, maxResultBytes));
     if (recent !== null && tryHoldResult(request, responseBytes(recent))) return Promise.resolve(recent);
     const read = async (wrap: WrapReader): Promise<TxnResult | Failed> =>
-      cachedTxn(this.#recent, txn, MAX_CACHED_BYTES) ??
+      cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)) ??
       this.#deps.memory.filling((memory) =>
         this.#draftInSnapshot(txn, wrap, (draft) => readTxn(draft, txn, { ...memory, encode })),
       );
@@ -99,7 +102,8 @@ export class StoreReads {
     return this.#deps.snapshotReads.read(
       0,
       async (_source, applied, stored) => {
-        const draft = new Draft(stored, { ...this.#deps.meta(), applied }, this.#deps.leases, RESULT_LIMITS, 0);
+        const { meta, leases, thresholds } = this.#deps;
+        const draft = new Draft(stored, { ...meta(), applied }, leases, RESULT_LIMITS, thresholds);
         await prefetchCommand(draft, txn);
         return read(draft);
       },

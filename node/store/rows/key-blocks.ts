@@ -5,6 +5,7 @@
  * (block-splitter.ts).
  */
 import type { DraftEvent } from '../execute/draft.ts';
+import { THRESHOLDS } from '../thresholds.ts';
 import type { Keys } from '../types.ts';
 import { BlockCounts, blockAt, firstBlockFrom, type KeyBlock, wholeBlocks } from './block-counts.ts';
 import type { RemovalCounts } from './removal-counts.ts';
@@ -22,7 +23,6 @@ export type BlockSizes = {
   readonly max: number;
 };
 
-const SIZES: BlockSizes = { split: 128, full: 512, max: 2048 };
 /**
  * Limits the length of block boundaries, because a key can be as large as a request. Keys with a longer common prefix
  * stay in one block.
@@ -55,7 +55,7 @@ export class KeyBlocks {
   #split: Split | null = null;
 
   /** @param blocks the initial blocks in key order, at least one */
-  constructor(blocks: readonly KeyBlock[], sizes: BlockSizes = SIZES) {
+  constructor(blocks: readonly KeyBlock[], sizes: BlockSizes = THRESHOLDS.blockSizes) {
     this.#sizes = sizes;
     this.#blocks = [...blocks];
     this.#keyCount = blocks.reduce((sum, { count }) => sum + count, 0);

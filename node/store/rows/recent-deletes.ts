@@ -6,8 +6,6 @@ import type { Position, StoredEvent, Version } from './row-values.ts';
 
 /** A delete's revision, its position within the revision, and the key's create revision. */
 const FIELDS = 3;
-/** 6 MiB, which the operating system provides only as it is used. */
-const CAPACITY = 1 << 18;
 
 export class RecentDeletes {
   readonly #capacity: number;
@@ -17,7 +15,7 @@ export class RecentDeletes {
   /** All deletes after this revision are recorded. */
   #completeAfter: number;
 
-  constructor(revision: number, capacity: number = CAPACITY) {
+  constructor(revision: number, capacity: number) {
     this.#completeAfter = revision;
     this.#capacity = capacity;
   }

@@ -19,7 +19,7 @@ function positions(events: readonly DraftEvent[]): string[] {
 }
 
 test('recent events are found from any position', () => {
-  const recent = new RecentEvents(1);
+  const recent = new RecentEvents(1, 4096);
   for (let revision = 2; revision < 5000; revision += 1) recent.add(eventsAt(revision, [small, small]), revision);
   assert.ok(recent.firstRevision > 2000 && recent.firstRevision < 4000);
   assert.deepEqual(positions(recent.since({ revision: 4998, sub: 1 })), ['4998.1', '4999.0', '4999.1']);
@@ -28,7 +28,7 @@ test('recent events are found from any position', () => {
 });
 
 test('memory use counts each backing buffer once', () => {
-  const recent = new RecentEvents(1);
+  const recent = new RecentEvents(1, 4096);
   const shared = Buffer.alloc(1 << 20);
   for (let revision = 2; revision < 100; revision += 1)
     recent.add(eventsAt(revision, [shared.subarray(0, 1)]), revision);
@@ -40,7 +40,7 @@ test('memory use counts each backing buffer once', () => {
 });
 
 test('an oversized batch is not retained', () => {
-  const recent = new RecentEvents(1);
+  const recent = new RecentEvents(1, 4096);
   recent.add(
     eventsAt(
       2,
@@ -53,7 +53,7 @@ test('an oversized batch is not retained', () => {
 });
 
 test('thousands of reconnecting watches do not each scan all events', () => {
-  const recent = new RecentEvents(1);
+  const recent = new RecentEvents(1, 4096);
   const count = 6000;
   for (let n = 0; n < count; n += 1) {
     recent.add([{ ...eventsAt(n + 2, [small])[0]!, keyText: `k/${n}/x` }], n + 2);

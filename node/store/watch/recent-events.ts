@@ -8,7 +8,6 @@ import { EventsByKey } from './events-by-key.ts';
 import type { Bounds } from './watch-index.ts';
 
 /** Events are evicted by generation. At most one full generation and one partial generation exist. */
-const EVENTS_PER_GENERATION = 4096;
 const BYTES_PER_GENERATION = 4 << 20;
 /** The approximate memory overhead of an event, in addition to its key and value. */
 const OVERHEAD_BYTES = 400;
@@ -25,11 +24,13 @@ type Generation = {
 };
 
 export class RecentEvents {
+  readonly #eventsPerGeneration: number;
   #old: Generation;
   #young: Generation;
 
   /** @param revision the store's current revision; only later events are kept */
-  constructor(revision: number) {
+  constructor(revision: number, eventsPerGeneration: number) {
+    this.#eventsPerGeneration = eventsPerGeneration;
     this.#old = generationFrom(revision + 1);
     this.#young = generationFrom(revision + 1);
   }
@@ -49,7 +50,7 @@ export class RecentEvents {
       hold(young, event.item.key.buffer);
       hold(young, event.item.value.buffer);
     }
-    const fullness = Math.max(young.events.length / EVENTS_PER_GENERATION, young.bytes / BYTES_PER_GENERATION);
+    const fullness = Math.max(young.events.length / this.#eventsPerGeneration, young.bytes / BYTES_PER_GENERATION);
     if (fullness < 1) return;
     this.#young = generationFrom(revision + 1);
     // Drop the generation if one batch has made it far too large.

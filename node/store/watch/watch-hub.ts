@@ -15,12 +15,6 @@ import { WatchGroup } from './watch-group.ts';
 import { boundsOf } from './watch-index.ts';
 import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
 
-/**
- * A watch that lags by this many revisions gets a separate reader, so that watches that missed a few seconds do not
- * wait for those that missed an hour.
- */
-const FAR_REVISIONS = 50_000;
-
 /** If no value is larger than this, many events can be fetched at once, because they total only a few MiB. */
 const MAX_SMALL_VALUE_BYTES = 16 << 10;
 
@@ -56,7 +50,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.synced = new WatchGroup(startOf(revision + 1));
     this.compactedRevision = compactedRevision;
     this.largeValueRevision = revision;
-    this.#recent = new RecentEvents(revision);
+    this.#recent = new RecentEvents(revision, limits.recentEvents);
     this.#limits = limits;
   }
 
@@ -138,7 +132,7 @@ export class WatchHub implements WatchedStore, ReadStore {
       watcher.leave();
     }
     this.publish(events, { revision, compactedRevision });
-    this.#recent = new RecentEvents(revision);
+    this.#recent = new RecentEvents(revision, this.#limits.recentEvents);
     this.#tombstoneRevision = revision;
   }
 
@@ -177,7 +171,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   #isFar({ position }: Watcher): boolean {
-    return this.revision - position.revision >= FAR_REVISIONS;
+    return this.revision - position.revision >= this.#limits.farRevisions;
   }
 
   /** Resumes the waiting watches once history has more events. */

@@ -7,10 +7,11 @@
 import { Client, Host } from '../../admission/client.ts';
 import type { AccountedWatch, WatchAccount } from '../../admission/watch-account.ts';
 import type { Position, StoredEvent } from '../rows/row-values.ts';
+import type { Thresholds } from '../thresholds.ts';
 import type { Keys, Watch, WatchBatch, WatchOptions } from '../types.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
 import { needsLookup, type VersionSource, withPreviousVersions } from './previous-versions.ts';
-import { type BatchLimits, QueuedBatch, type SharedBatch } from './queued-batch.ts';
+import { QueuedBatch, type SharedBatch } from './queued-batch.ts';
 import { batchesOf, nextOf } from './watch-batches.ts';
 import { WatchQueue } from './watch-queue.ts';
 
@@ -41,10 +42,9 @@ export type WatchedStore = VersionSource & {
   forget(watcher: Watcher): void;
 };
 
-export type WatchLimits = {
+export type WatchLimits = Thresholds & {
   /** The maximum size of one watch's queue, which a single batch may exceed. */
-  readonly queuedBytes: number;
-  readonly batch: BatchLimits;
+  readonly maxQueuedBytesPerWatch: number;
 };
 
 export class Watcher implements Watch, AccountedWatch {
@@ -168,7 +168,7 @@ export class Watcher implements Watch, AccountedWatch {
   gather(shared: SharedBatch): boolean {
     if (!this.#wants(shared.source.event)) return false;
     // End a batch only when another event follows, so that the last batch of a revision is never flagged as continued.
-    if (this.#gathered?.isFull(this.#limits.batch)) {
+    if (this.#gathered?.isFull(this.#limits.watchBatch)) {
       this.#gathered.isContinued = true;
       this.take();
       if (this.group === null) return false;
@@ -250,7 +250,7 @@ export class Watcher implements Watch, AccountedWatch {
   /** The batch's memory is already reserved. */
   #queueOrLeave(batch: QueuedBatch): void {
     const { sizeBytes } = this.#queue;
-    if (sizeBytes === 0 || sizeBytes + batch.sizeBytes <= this.#limits.queuedBytes) {
+    if (sizeBytes === 0 || sizeBytes + batch.sizeBytes <= this.#limits.maxQueuedBytesPerWatch) {
       if (sizeBytes === 0) this.#drainedMs = this.#account?.nowMs() ?? 0;
       batch.isPast = !this.#isSynced;
       this.#enqueue(batch);
@@ -295,7 +295,7 @@ export class Watcher implements Watch, AccountedWatch {
 
   async #deliverWithPrevious(next: QueuedBatch): Promise<WatchBatch | null> {
     const read = async () =>
-      this.#isClosed ? null : withPreviousVersions(next, this.#store, this.#limits.batch.bytes);
+      this.#isClosed ? null : withPreviousVersions(next, this.#store, this.#limits.watchBatch.bytes);
     try {
       while (!this.#isClosed) {
         const found = await (this.#account?.lookUp(read) ?? read());
