@@ -7,6 +7,8 @@ import type { Send } from '../../grpc/method.ts';
 import type { WatchResponse } from '../../proto/watch-codec.ts';
 
 export class WatchReplies {
+  /** The highest revision of any response so far. */
+  highestRevision = 0;
   readonly #send: Send<WatchResponse>;
   /** The watch that is in the middle of sending fragments. */
   #fragmented: { readonly watchId: number; readonly end: PromiseWithResolvers<void> } | null = null;
@@ -17,6 +19,7 @@ export class WatchReplies {
 
   /** Under backpressure, returns a promise that resolves when more can be sent. */
   readonly send: Send<WatchResponse> = (response, more) => {
+    this.highestRevision = Math.max(this.highestRevision, response.header.revision);
     if (this.#mustWait(response)) return this.#sendLater(response, more);
     const isContinued = response.fragment === true;
     if (isContinued) {

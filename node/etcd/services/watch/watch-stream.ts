@@ -1,5 +1,6 @@
 /** One `Watch` call, which multiplexes many store watches on one stream. */
 import type { WatchAccount } from '../../../admission/watch-account.ts';
+import type { Timer } from '../../../server/clock.ts';
 import { RequestError } from '../../../server/request-error.ts';
 import type { Member } from '../../../server/types.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
@@ -13,6 +14,7 @@ import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../../prot
 import { toWatchOptions } from './create.ts';
 import { fragmentsOf } from './fragments.ts';
 import { JoinedEvents, RevisionTooLarge } from './joined-events.ts';
+import { ProgressRequest } from './progress-request.ts';
 import { WatchReplies } from './replies.ts';
 
 type Watching = {
@@ -48,17 +50,13 @@ export class WatchStream {
   readonly #call: Call;
   readonly #account: WatchAccount;
   readonly #deliveries: DeliveryLoop<Watching>;
-  readonly #send: Send<WatchResponse>;
+  readonly #replies: WatchReplies;
   readonly #watching = new Map<number, Watching>();
   /** IDs of watches ended by compaction. As in etcd, they remain in use until the client cancels them. */
   readonly #compacted = new Set<number>();
-  /**
-   * While a client's progress request is pending, the watches whose progress mark has not arrived yet. Otherwise null.
-   */
-  #unmarked: Set<Watching> | null = null;
-  #lowestMark = 0;
+  #progress: ProgressRequest | null = null;
   #nextId = 0;
-  #progressTimer: NodeJS.Timeout | null = null;
+  #progressTimer: Timer | null = null;
   readonly #failed = Promise.withResolvers<never>();
   /** Whether the call has ended. A watch can fail the call while requests are still queued. */
   #isOver = false;
@@ -75,7 +73,7 @@ export class WatchStream {
     this.#etcd = etcd;
     this.#member = member;
     this.#wasOpenedBeforeAuth = !member.auth().isEnabled;
-    this.#send = new WatchReplies(send).send;
+    this.#replies = new WatchReplies(send);
   }
 
   /**
@@ -90,8 +88,7 @@ export class WatchStream {
       ]);
     } finally {
       this.#isOver = true;
-      if (this.#progressTimer !== null) clearInterval(this.#progressTimer);
-      this.#unmarked = null;
+      this.#progressTimer?.cancel();
       for (const watching of this.#watching.values()) this.#forget(watching);
     }
   }
@@ -128,8 +125,9 @@ export class WatchStream {
       joined: null,
     };
     this.#watching.set(id, watching);
-    if (request.progressNotify) this.#startProgress();
-    await this.#send({ header: this.#etcd.header(watch.revision), watchId: id, created: true });
+    this.#progress?.add(watch);
+    if (request.progressNotify) this.#progressTimer ??= this.#scheduleNotifications();
+    await this.#replies.send({ header: this.#etcd.header(watch.revision), watchId: id, created: true });
     this.#deliveries.add(watching);
   }
 
@@ -171,17 +169,22 @@ export class WatchStream {
 
   async #refuse(cancelReason: string): Promise<void> {
     const refusal = { watchId: NO_WATCH, created: true, canceled: true, cancelReason };
-    await this.#send({ header: this.#etcd.header(), ...refusal });
+    await this.#replies.send({ header: this.#etcd.header(), ...refusal });
   }
 
   async #cancel(watchId: number): Promise<void> {
     const watching = this.#watching.get(watchId);
-    if (watching !== undefined) {
-      this.#forget(watching);
-    } else if (!this.#compacted.delete(watchId)) {
-      return;
-    }
-    await this.#send({ header: this.#etcd.header(), watchId, canceled: true });
+    if (watching !== undefined) await this.#close(watching, { header: this.#etcd.header() });
+    else if (this.#compacted.delete(watchId))
+      await this.#replies.send({ header: this.#etcd.header(), watchId, canceled: true });
+  }
+
+  /** Ends one watch. A progress response waits for this, because the client would apply it to the watch. */
+  async #close(watching: Watching, response: Omit<WatchResponse, 'watchId'>): Promise<void> {
+    this.#forget(watching);
+    await this.#replies.send({ ...response, watchId: watching.id, canceled: true });
+    this.#progress?.remove(watching.watch);
+    await this.#reportProgress();
   }
 
   #deliver(watching: Watching, batch: WatchBatch | null): Promise<void> | undefined {
@@ -195,21 +198,15 @@ export class WatchStream {
   async #end(watching: Watching, error: unknown): Promise<void> {
     if (!this.#isOpen(watching)) return;
     const cancelReason = this.#cancelReason(error);
-    if (cancelReason !== null) {
-      this.#forget(watching);
-      await this.#send({ header: this.#etcd.header(), watchId: watching.id, canceled: true, cancelReason });
-      return;
-    }
+    if (cancelReason !== null) return this.#close(watching, { header: this.#etcd.header(), cancelReason });
     const end = this.#endOfHistory(error);
     if (end === null) {
       // A later batch or progress report would hide the gap from the client.
-      this.#unmarked = null;
       this.#isOver = true;
       throw error;
     }
-    this.#forget(watching);
     if (this.#compacted.size < MAX_COMPACTED_IDS) this.#compacted.add(watching.id);
-    await this.#send({ header: this.#etcd.header(0), watchId: watching.id, canceled: true, ...end });
+    await this.#close(watching, { header: this.#etcd.header(0), ...end });
   }
 
   /**
@@ -231,7 +228,7 @@ export class WatchStream {
     if (watching.isFragmented) return this.#sendFragments(watching, batch);
     if (batch.isContinued === true || watching.joined !== null) return this.#join(watching, batch);
     const { revision, events } = batch;
-    return this.#send({ header: this.#etcd.header(revision), watchId: watching.id, events });
+    return this.#replies.send({ header: this.#etcd.header(revision), watchId: watching.id, events });
   }
 
   /**
@@ -246,7 +243,7 @@ export class WatchStream {
     if (isContinued === true) return undefined;
     const joined = watching.joined.take();
     watching.joined = null;
-    return this.#send({ header: this.#etcd.header(revision), watchId: watching.id }, joined);
+    return this.#replies.send({ header: this.#etcd.header(revision), watchId: watching.id }, joined);
   }
 
   /** Sends all fragments at once, so that they count toward the client's turn and the memory budget. */
@@ -255,17 +252,17 @@ export class WatchStream {
     const parts = fragmentsOf(events, this.#etcd.limits.maxRequestBytes);
     return allSent(
       parts.map((part, n) =>
-        this.#send({ header, watchId, events: part, fragment: isContinued === true || n < parts.length - 1 }),
+        this.#replies.send({ header, watchId, events: part, fragment: isContinued === true || n < parts.length - 1 }),
       ),
     );
   }
 
-  /** Requests a progress mark from every watch. Each mark arrives after that watch's pending events. */
   #askProgress(): void {
-    if (this.#unmarked !== null || this.#watching.size === 0) return;
-    this.#unmarked = new Set(this.#watching.values());
-    this.#lowestMark = Number.MAX_SAFE_INTEGER;
-    for (const { watch } of this.#unmarked) watch.requestProgress();
+    if (this.#progress !== null) this.#progress.isRepeated = true;
+    else if (this.#watching.size > 0) {
+      this.#progress = new ProgressRequest(this.#etcd.header().revision);
+      for (const { watch } of this.#watching.values()) this.#progress.add(watch);
+    }
   }
 
   /** Handles a progress mark: the watch has delivered all events through `revision`. */
@@ -273,29 +270,36 @@ export class WatchStream {
     // As in etcd, a watch that starts at a future revision gets no notification.
     const isNotified = watching.isNotified && revision >= watching.startRevision;
     watching.isNotified = false;
-    const sending = isNotified ? this.#send({ header: this.#etcd.header(revision), watchId: watching.id }) : undefined;
-    if (this.#unmarked === null || !this.#unmarked.delete(watching)) return sending;
-    this.#lowestMark = Math.min(this.#lowestMark, revision);
-    return this.#unmarked.size > 0 ? sending : allSent([sending, this.#reportProgress()]);
+    const sending = isNotified
+      ? this.#replies.send({ header: this.#etcd.header(revision), watchId: watching.id })
+      : undefined;
+    this.#progress?.marked(watching.watch, revision);
+    return allSent([sending, this.#reportProgress()]);
   }
 
   /**
    * Responds to a progress request for all watches. As in etcd, sends nothing while any watch waits for a future
    * revision.
    */
-  async #reportProgress(): Promise<void> {
-    if (this.#unmarked === null || this.#unmarked.size > 0) return;
-    this.#unmarked = null;
-    const revision = this.#lowestMark;
-    for (const { startRevision } of this.#watching.values()) if (startRevision > revision) return;
-    if (this.#watching.size > 0) await this.#send({ header: this.#etcd.header(revision), watchId: NO_WATCH });
+  #reportProgress(): Promise<void> | undefined {
+    const progress = this.#progress;
+    if (this.#isOver || progress?.revision == null) return undefined;
+    const { revision, isRepeated } = progress;
+    // While one watch was behind, another may have sent later events.
+    const isOutdated = revision < this.#replies.highestRevision;
+    this.#progress = null;
+    if (isOutdated || isRepeated) this.#askProgress();
+    if (isOutdated || this.#watching.size === 0) return undefined;
+    for (const { startRevision } of this.#watching.values()) if (startRevision > revision) return undefined;
+    return this.#replies.send({ header: this.#etcd.header(revision), watchId: NO_WATCH });
   }
 
-  #startProgress(): void {
-    this.#progressTimer ??= setInterval(() => this.#notify(), this.#etcd.limits.watchProgressIntervalMs).unref();
+  #scheduleNotifications(): Timer {
+    return this.#member.admission.clock.after(this.#etcd.limits.watchProgressIntervalMs, () => this.#notify());
   }
 
   #notify(): void {
+    this.#progressTimer = this.#scheduleNotifications();
     for (const watching of this.#watching.values()) {
       if (watching.wantsProgress && watching.isQuiet) {
         watching.isNotified = true;
@@ -313,7 +317,6 @@ export class WatchStream {
     this.#watching.delete(watching.id);
     watching.watch.close();
     watching.joined?.take();
-    if (this.#unmarked?.delete(watching)) this.#reportProgress()?.catch(this.#failed.reject);
   }
 }
 
