@@ -13,9 +13,11 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   const { from, previousIndex, previousTerm, entries } = request;
   if (contradictsCommitted(core, request)) return;
   recordLeaderCommit(core, request.commit);
-  // Committed entries never change, so a stale message adds nothing. Just report this log's commit index.
+  const lastNew = previousIndex + entries.length;
+  // Committed entries never change, so a stale message adds nothing. Its entries were compared above, unless this log
+  // has truncated them.
   if (previousIndex < log.committed) {
-    acknowledge(core, from, log.committed);
+    acknowledgeCommitted(core, from, Math.max(request.commit, lastNew >= log.base.index ? lastNew : 0));
     return;
   }
   if (!log.matches(previousIndex, previousTerm)) {
@@ -23,7 +25,6 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
     return;
   }
   log.overwrite(entries);
-  const lastNew = previousIndex + entries.length;
   // An empty append that only advances the commit index needs no immediate response, which would wake the leader
   // needlessly. Defer the acknowledgement until the next acknowledgement or tick. It cannot be dropped, because an
   // earlier acknowledgement may have been lost.
@@ -83,7 +84,7 @@ export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSna
   if (snapshot.index <= log.committed || !isMember(snapshot.configuration, core.id)) {
     // A snapshot that does not list this member was taken before the member was added. Installing it would look like a
     // removal.
-    acknowledge(core, from, log.committed);
+    acknowledgeCommitted(core, from, snapshot.index);
     return;
   }
   if (log.matches(snapshot.index, snapshot.term)) {
@@ -132,6 +133,14 @@ export function forgetLeader(core: Core, leader: MemberId): void {
 
 function deferAcknowledgement(state: FollowerState, index: number): void {
   state.deferredAcknowledgement = Math.max(state.deferredAcknowledgement, index);
+}
+
+/**
+ * Acknowledges the committed entries that the leader has proved to have too. It may lack the others: a vote message can
+ * report a commit of a later term without raising this member's term (election.ts).
+ */
+function acknowledgeCommitted(core: Core, to: MemberId, provedIndex: number): void {
+  acknowledge(core, to, Math.min(core.log.committed, provedIndex));
 }
 
 /**

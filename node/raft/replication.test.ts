@@ -339,7 +339,7 @@ test('a duplicated or reordered AppendRequest is harmless', () => {
   const newer = appendRequest({ entries: [entryOf(2, 2), entryOf(2, 3)], commit: 3 });
   responseTo(cluster, newer);
   const late = responseTo(cluster, older);
-  assert.deepEqual([late?.rejected, late?.index], [false, 3]);
+  assert.deepEqual([late?.rejected, late?.index], [false, 2]);
   assert.deepEqual(cluster.termsOf(1), [2, 2]);
 });
 
@@ -474,4 +474,51 @@ test('a probe omits large entries, because resending them on every heartbeat wou
   cluster.heal();
   cluster.tick(2);
   assert.equal(cluster.member(3).state.index, 3);
+});
+
+/**
+ * Member 2 follows the leader of term 4, whose log is `2,2,4`. From a pre-vote, it has learned that a later leader
+ * committed the entries `2,3,3,3`.
+ */
+function followerAheadOfItsLeader(): Cluster {
+  const cluster = new Cluster({ voters: [1, 2, 3, 4, 5, 6, 7] });
+  cluster.giveLog(2, [2, 3, 3, 3], { term: 4 });
+  const last = { lastIndex: 5, lastTerm: 3, committed: { index: 5, term: 3 } };
+  cluster.responsesTo({ kind: 'VoteRequest', from: 7, to: 2, term: 6, isPreVote: true, isTransfer: false, ...last });
+  assert.deepEqual([cluster.member(2).raft.term, cluster.member(2).raft.status().commit], [4, 5]);
+  return cluster;
+}
+
+const DEPOSED = { from: 5, to: 2, term: 4 };
+
+function acknowledgedBy(cluster: Cluster, message: Message): readonly number[] {
+  return cluster.responsesTo(message).flatMap((reply) => (reply.kind === 'AppendResponse' ? [reply.index] : []));
+}
+
+test('a follower that knows of a later commit acknowledges only what a deposed leader’s append proves', () => {
+  const cluster = followerAheadOfItsLeader();
+  const probe = {
+    kind: 'AppendRequest',
+    ...DEPOSED,
+    previousIndex: 2,
+    previousTerm: 2,
+    entries: [],
+    commit: 1,
+  } as const;
+  assert.deepEqual(acknowledgedBy(cluster, probe), [2]);
+});
+
+test('a follower does not acknowledge uncommitted entries that it cannot compare, because it truncated its own', () => {
+  const cluster = followerAheadOfItsLeader();
+  cluster.member(2).checkpoint();
+  cluster.member(2).truncatePrefix(5);
+  const entries = [entryOf(2, 3), entryOf(4, 4)];
+  const append = { kind: 'AppendRequest', ...DEPOSED, previousIndex: 2, previousTerm: 2, entries, commit: 2 } as const;
+  assert.deepEqual(acknowledgedBy(cluster, append), [2]);
+});
+
+test('a follower that knows of a later commit acknowledges no more than a deposed leader’s snapshot', () => {
+  const cluster = followerAheadOfItsLeader();
+  const snapshot = { index: 2, term: 2, configuration: cluster.configurationOf(2) };
+  assert.deepEqual(acknowledgedBy(cluster, { kind: 'InstallSnapshot', ...DEPOSED, snapshot }), [2]);
 });
