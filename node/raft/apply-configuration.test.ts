@@ -256,3 +256,33 @@ test('a no-op change stops being pending when the driver reports it', () => {
   raft.applyConfiguration(3, cluster.configurationOf(1));
   assert.equal(cluster.changeTo(1, { voters: [1, 3], learners: [] }).accepted, true);
 });
+
+/** The leader of two voters has committed its own removal, and has not yet announced the commit. */
+function leaderRemovingItself(): Cluster {
+  const cluster = new Cluster({ voters: [1, 2] });
+  cluster.elect(1);
+  cluster.changeTo(1, { voters: [2], learners: [] });
+  for (const request of cluster.outputOf(1)) for (const ack of cluster.responsesTo(request)) cluster.deliver(ack);
+  return cluster;
+}
+
+test('a follower confirms the commit of a configuration only when it is durable', () => {
+  const cluster = leaderRemovingItself();
+  cluster.member(2).isDiskHeld = true;
+  cluster.settle();
+  assert.deepEqual(cluster.configurationOf(1).voters, [1, 2]);
+  cluster.member(2).isDiskHeld = false;
+  cluster.settle();
+  assert.deepEqual(cluster.configurationOf(1).voters, [2]);
+});
+
+test('the response to an earlier heartbeat does not confirm the commit of a configuration', () => {
+  const cluster = leaderRemovingItself();
+  const { term } = cluster.member(1).raft;
+  const announcement = cluster.outputOf(1);
+  cluster.responsesTo({ kind: 'HeartbeatResponse', from: 2, to: 1, term, readCounter: 0 });
+  assert.deepEqual(cluster.configurationOf(1).voters, [1, 2]);
+  cluster.network.push(...announcement);
+  cluster.settle();
+  assert.deepEqual(cluster.configurationOf(1).voters, [2]);
+});

@@ -11,5 +11,6 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const run = new RandomRun(seed);
     for (let step = 0; step < STEPS; step++) run.step();
     run.recover();
+    for (let step = 0; step < STEPS; step++) run.stepWithPowerLoss();
   });
 }

@@ -4,7 +4,9 @@
  * every step. Then the faults stop, and the cluster must make progress.
  */
 import assert from 'node:assert/strict';
-import type { MemberId } from '../types.ts';
+import { votersOf } from '../configuration.ts';
+import { hasQuorum } from '../quorum.ts';
+import type { Configuration, MemberId } from '../types.ts';
 import { Cluster } from './cluster.ts';
 import type { TestMember } from './member.ts';
 import { pick, randomFrom } from './random.ts';
@@ -79,6 +81,38 @@ export class RandomRun {
       if (response !== undefined && this.#haveAllApplied(leader)) return;
     }
     assert.fail(`no progress after the faults: ${JSON.stringify(cluster.up().map(({ raft }) => raft.status()))}`);
+  }
+
+  /**
+   * Takes a step. If the leader applies a configuration in it, all members crash, and a bare quorum of that
+   * configuration must elect a leader, because the other members may never return (commit-notice.ts).
+   */
+  stepWithPowerLoss(): void {
+    const leader = this.cluster.leader();
+    const before = leader?.disk.configuration;
+    this.step();
+    if (leader === null || leader.disk.configuration === before) return;
+    // The leader may have been deposed in this step, and have applied its successor's entry.
+    const isOwnEntry = this.cluster.eventsOf(leader.id, 'ElectionWon').at(-1)?.term === leader.state.term;
+    if (isOwnEntry) this.#electWithBareQuorum(leader.disk.configuration.configuration);
+  }
+
+  #electWithBareQuorum(configuration: Configuration): void {
+    const cluster = this.cluster;
+    for (const member of cluster.up()) cluster.crash(member.id);
+    cluster.network = [];
+    // Leave out the members that know most, which is the hardest case.
+    const commitOf = (id: MemberId): number => cluster.member(id).disk.hardState.commit;
+    const quorum = new Set(votersOf(configuration));
+    for (const id of [...quorum].sort((a, b) => commitOf(b) - commitOf(a))) {
+      if (hasQuorum(configuration, (voter) => voter !== id && quorum.has(voter))) quorum.delete(id);
+    }
+    for (const id of quorum) cluster.member(id).start();
+    cluster.events.length = 0;
+    const hasElected = (): boolean => cluster.events.some(({ event }) => event.kind === 'ElectionWon');
+    for (let round = 0; round < 100 && !hasElected(); round++) cluster.tick(3);
+    assert.ok(hasElected(), `members ${[...quorum].join()} elect no leader in ${JSON.stringify(configuration)}`);
+    for (const member of cluster.members.values()) if (!member.isUp) member.start();
   }
 
   #haveAllApplied(leader: TestMember): boolean {
