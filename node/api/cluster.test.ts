@@ -92,9 +92,10 @@ test('membership changes carry the expected configuration index', async (t) => {
   await send('DELETE', '/v1/cluster/members/3', { expected_config_index: 6 });
   await send('PUT', '/v1/cluster/members', { voters: [1, 3] });
   const options = { timeoutMs: 5000, mayForward: true };
-  assert.equal(member.calls.length, 5);
+  const changes = member.calls.filter(([name]) => name === 'changeMembership');
+  assert.equal(changes.length, 5);
   assert.partialDeepStrictEqual(
-    member.calls.map(([, call]) => call),
+    changes.map(([, call]) => call),
     [
       {
         change: { kind: 'AddLearner', name: 'm3', peerAddress: 'h:3', incarnation },

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
 import { RequestError } from '../server/request-error.ts';
+import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
 import type { AuthChange } from '../store/auth/state.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
@@ -51,6 +52,21 @@ test('enabling authentication ends the log stream of an unauthorized reader', as
   }
   assert.equal((await reader.read()).done, true);
   assert.equal((await request('/v1/log?from=1')).status, 401);
+});
+
+test('the log stream sends no chunk after its reader has lost access', async (t) => {
+  const { request, member } = await startTestApi(t);
+  const enabled = Promise.withResolvers<void>();
+  member.readLog = async () =>
+    (async function* () {
+      yield Buffer.from('public');
+      await enabled.promise;
+      yield Buffer.from('secret');
+    })();
+  const response = await request('/v1/log?from=1');
+  await changeAuth(member, ...rootUser('root'), ENABLE);
+  enabled.resolve();
+  assert.equal(await response.text(), 'public');
 });
 
 test('truncated entries are rejected with the first available index, and from is required', async (t) => {

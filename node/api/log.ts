@@ -26,6 +26,12 @@ export async function log(exchange: Exchange): Promise<void> {
       end();
     }
   };
+  async function* checked(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const piece of pieces) {
+      endIfRefused();
+      yield piece;
+    }
+  }
   // If the leader is lost, end the stream without an error. All entries sent so far are committed and stay valid.
   const remove = api.streams.add({ end, leaderLost: end, heartbeat: endIfRefused });
   try {
@@ -42,7 +48,7 @@ export async function log(exchange: Exchange): Promise<void> {
       encodeLineage(exchange.member.lineage()),
     ]);
     if (request.method === 'HEAD') response.end();
-    else await sendBytes(response, pieces, ended.signal, api.limits.maxStallMs);
+    else await sendBytes(response, checked(pieces), ended.signal, api.limits.maxStallMs);
   } finally {
     remove();
     api.counts.leaveLog();

@@ -14,6 +14,7 @@ import type { ClientRequest } from '../../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
 import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
+import { isMemberCommand } from '../../store/commands.ts';
 import type { Lineage } from '../../store/lineage.ts';
 import { mainRangeOf } from '../../store/main-range.ts';
 import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
@@ -148,7 +149,9 @@ export class AuthorizedMember implements Member {
     if (state.isEnabled) return this.#proposeAuthorized(state, command, options);
     if (this.#awaitsAuth) return Promise.reject(authRequired());
     const user = this.#credentials.certificateName();
-    return this.#inner.propose(command, user === null ? options : { ...options, user });
+    // Without an auth revision, the store would take the command for a member's own.
+    const stamped = isMemberCommand(command) ? { ...options, authRevision: 0 } : options;
+    return this.#inner.propose(command, user === null ? stamped : { ...stamped, user });
   }
 
   async #proposeAuthorized(state: AuthState, command: Command, options: WriteOptions): Promise<Result> {
@@ -311,7 +314,14 @@ export class AuthorizedMember implements Member {
 
   async openSnapshot(): Promise<SnapshotSource> {
     this.#check(rootNeeds);
-    return this.#inner.openSnapshot();
+    const source = await this.#inner.openSnapshot();
+    try {
+      this.#check(rootNeeds);
+      return source;
+    } catch (error) {
+      await source.close();
+      throw error;
+    }
   }
 
   lineage(): Lineage {
@@ -337,7 +347,6 @@ export class AuthorizedMember implements Member {
    */
   async #checkRootNow(options: RequestOptions): Promise<void> {
     this.#check(rootNeeds);
-    if (!this.#inner.auth().isEnabled) return;
     await this.#inner.readBarrier(options);
     this.#check(rootNeeds);
   }

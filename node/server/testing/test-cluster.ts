@@ -1,0 +1,136 @@
+/** Real members in this process, with their disks, engines and network in memory. */
+import type { TestContext } from 'node:test';
+import { clearInterval, setInterval } from 'node:timers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseConfig } from '../../config/parse-config.ts';
+import { openDataDirectory } from '../../storage/data-directory.ts';
+import { MemoryDisk } from '../../storage/testing/memory-disk.ts';
+import type { DataDirectory } from '../../storage/types.ts';
+import { MemoryEngine } from '../../store/testing/memory-engine.ts';
+import { type Clock, systemClock } from '../clock.ts';
+import { LocalMember } from '../member.ts';
+import { silentObserver } from '../observer.ts';
+import type { MemberOptions } from '../options.ts';
+import { describeState, initializeState } from '../stored-state.ts';
+import { MemoryNetwork } from './memory-network.ts';
+
+export type TestMemberOptions = {
+  readonly limits?: Partial<MemberOptions['limits']>;
+  readonly budgetBytes?: number;
+};
+
+export const TEST_CLUSTER_ID = '00000000000000c1';
+/** Long enough for a busy machine. */
+export const PATIENT = { timeoutMs: 30_000 } as const;
+
+const defaults = parseConfig({ 'data-dir': '/data' }, {}, () => '');
+
+export class TestMachine {
+  readonly id: number;
+  /** How far this machine's monotonic clock is ahead. Raise it to skip a wait. */
+  aheadMs = 0;
+  readonly #network: MemoryNetwork;
+  readonly #options: MemberOptions;
+  readonly #disk = new MemoryDisk();
+  readonly #engines = new Map<string, MemoryEngine>();
+  #member: LocalMember | null = null;
+
+  constructor(id: number, network: MemoryNetwork, { limits, budgetBytes = 8_000_000 }: TestMemberOptions) {
+    this.id = id;
+    this.#network = network;
+    this.#options = {
+      name: `m${id}`,
+      peerAddress: `10.0.0.${id}:2380`,
+      clientUrl: `http://127.0.0.${id}:2379`,
+      version: '0.1.0',
+      timing: { tickMs: 25, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
+      limits: { ...defaults, maxAwaitedLogBytes: 1 << 28, watcherQueueBytes: 1 << 20, ...limits },
+      admission: { budgetBytes, maxOversizedBytes: 128 << 20, maxConnections: 100_000 },
+      autoCompaction: defaults.autoCompaction,
+      forks: { listenMs: 0, tokenHash: '' },
+      scrubIntervalMs: defaults.scrubIntervalMs,
+      stopTimeoutMs: 0,
+    };
+  }
+
+  get member(): LocalMember {
+    return this.#member!;
+  }
+
+  get founder(): { id: number; name: string; peerAddress: string; incarnation: string } {
+    const { name, peerAddress } = this.#options;
+    return { id: this.id, name, peerAddress, incarnation: String(this.id).repeat(32) };
+  }
+
+  async start(): Promise<void> {
+    const clock: Clock = { ...systemClock, nowMs: () => systemClock.nowMs() + this.aheadMs };
+    this.#member = await LocalMember.start({
+      options: this.#options,
+      openDirectory: () => this.#openDirectory(),
+      createNetwork: () => this.#network.join(),
+      clock,
+      random: sequenceFrom(this.id),
+      observer: silentObserver,
+      onFatal: (error) => {
+        throw error;
+      },
+    });
+  }
+
+  #openDirectory(): Promise<DataDirectory> {
+    return openDataDirectory({
+      disk: this.#disk,
+      directory: '/data',
+      openEngine: async (path) => {
+        await this.#disk.makeDirectory(path);
+        const engine = new MemoryEngine();
+        await engine.write((this.#engines.get(path)?.rows ?? []).map((row) => ({ kind: 'Put', ...row })));
+        this.#engines.set(path, engine);
+        return engine;
+      },
+      initializeState,
+      describeState,
+      drawIncarnation: () => this.founder.incarnation,
+      maxLogSegmentBytes: 1 << 16,
+      maxLogArchiveBytes: 0,
+    });
+  }
+}
+
+export type TestCluster = { readonly network: MemoryNetwork; readonly machines: readonly TestMachine[] };
+
+/** Resolves when all members serve. They stop when the test ends. */
+export async function startTestCluster(
+  t: TestContext,
+  size: number,
+  options: TestMemberOptions = {},
+): Promise<TestCluster> {
+  const network = new MemoryNetwork();
+  const machines = Array.from({ length: size }, (_, at) => new TestMachine(at + 1, network, options));
+  const record = { clusterId: TEST_CLUSTER_ID, founders: machines.map(({ founder }) => founder), snapshotPath: null };
+  // The members' own timers do not keep the process alive.
+  const keepAlive = setInterval(() => {}, 1 << 30);
+  t.after(async () => {
+    for (const { member } of machines) await member.stop();
+    clearInterval(keepAlive);
+  });
+  for (const machine of machines) {
+    await machine.start();
+    await machine.member.bootstrap(record);
+  }
+  for (const { member } of machines) await member.readBarrier(PATIENT);
+  return { network, machines };
+}
+
+export async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await sleep(2);
+}
+
+/** A repeatable sequence in [0, 1), from the Park-Miller generator. */
+function sequenceFrom(seed: number): () => number {
+  let state = seed * 7919;
+  return () => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state / 2_147_483_647;
+  };
+}
