@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bufferFlags, givenLimitBytes, missingFlags } from './memory-flags.ts';
+import { bufferFlags, givenLimitBytes, missingFlags, operatorNodeFlags } from './memory-flags.ts';
 
 const flags = ['--max-semi-space-size=4', '--max-old-space-size=300'];
 
@@ -28,4 +28,9 @@ test('--memory-limit is found in either spelling, and overrides its variable', (
   assert.equal(givenLimitBytes(['node', '--memory-limit=256MiB'], env), 256 << 20);
   assert.equal(givenLimitBytes(['node'], env), 1 << 30);
   assert.equal(givenLimitBytes(['node'], {}), null);
+});
+
+test("the operator's heap follows its memory limit, and leaves space for the runtime", () => {
+  const heaps = [512, 3072, Number.POSITIVE_INFINITY].map((limitMiB) => operatorNodeFlags(limitMiB)[1]?.split('=')[1]);
+  assert.deepEqual(heaps, ['341', '2048', '1024']);
 });

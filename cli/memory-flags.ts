@@ -28,8 +28,14 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
   NODE_COMPILE_CACHE: compileCacheDirectory,
 };
 
-/** Flags for the operator. It handles small objects, so a larger young generation would only delay collection. */
-const operatorNodeFlags: readonly string[] = ['--max-semi-space-size=2', '--max-old-space-size=512'];
+/**
+ * Flags for the operator. It handles small objects, so a larger young generation would only delay collection. Unlike a
+ * member, it keeps nearly everything on the heap, which may therefore use two thirds of the memory limit.
+ */
+export function operatorNodeFlags(limitMiB: number): readonly string[] {
+  const heap = Number.isFinite(limitMiB) ? Math.floor((limitMiB * 2) / 3) : heapMiB(limitMiB);
+  return ['--max-semi-space-size=2', `--max-old-space-size=${heap}`];
+}
 
 /**
  * The size of V8's young generation. Where memory allows, the larger size is used: it costs 20 MiB, and saves a fifth
@@ -71,7 +77,7 @@ export function givenLimitBytes(args: readonly string[], env: NodeJS.ProcessEnv)
  */
 export function applyMemoryFlags(command: string | undefined): void {
   const isMember = command === 'node' || command === 'etcd';
-  const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags : [];
+  const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags(limitMiB()) : [];
   const given = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')];
   const missing = missingFlags(flags, given, limitMiB());
   if (missing.length === 0 || process.execve === undefined) return;
