@@ -57,12 +57,16 @@ export async function openKubernetes(options: KubernetesOptions): Promise<Kubern
 async function findApiServer({ kubeconfig, context }: KubernetesOptions): Promise<ApiServer> {
   const { inClusterApiServer } = await import('../../operator/kube/in-cluster.ts');
   const { kubeconfigApiServer, kubeconfigFiles } = await import('../../operator/kube/kubeconfig.ts');
+  const { kubercPolicy } = await import('./kuberc.ts');
   const files = kubeconfig === undefined ? kubeconfigFiles(process.env) : [kubeconfig];
   try {
     // In a pod without a kubeconfig, kubectl uses the pod's service account.
     const isConfigured = kubeconfig !== undefined || context !== undefined || files.some((file) => existsSync(file));
     const inside = isConfigured ? null : inClusterApiServer();
-    return inside ?? (await kubeconfigApiServer({ files, ...(context === undefined ? {} : { context }) }));
+    const pluginPolicy = kubercPolicy(process.env);
+    return (
+      inside ?? (await kubeconfigApiServer({ files, pluginPolicy, ...(context === undefined ? {} : { context }) }))
+    );
   } catch (error) {
     throw new UserError((error as Error).message);
   }

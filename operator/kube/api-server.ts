@@ -1,14 +1,18 @@
 /** The address of the API server, and the credentials for it. */
 import type { RequestOptions } from 'node:https';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 
+/** Options for `tls.connect`. */
 export interface Tls {
   readonly ca?: string | Buffer;
   readonly cert?: string | Buffer;
   readonly key?: string | Buffer;
   readonly servername?: string;
   readonly rejectUnauthorized?: boolean;
+  readonly allowPartialTrustChain?: boolean;
+  readonly checkServerIdentity?: typeof checkServerIdentity;
 }
 
 export interface ApiServer {
@@ -38,7 +42,7 @@ export function apiServerOf(
     namespace,
     tls: async () => {
       const { agent: _agent, headers: _headers, ...tls } = await requestOptions(cluster, await userOf(false));
-      return tls as Tls;
+      return verifyingLikeKubectl(tls as Tls);
     },
     credentials: async (refresh) => {
       const { headers } = await requestOptions(cluster, await userOf(refresh));
@@ -46,6 +50,16 @@ export function apiServerOf(
       return authorization === undefined ? {} : { authorization };
     },
   };
+}
+
+function verifyingLikeKubectl({ servername = '', ...tls }: Tls): Tls {
+  // Go accepts an intermediate CA as a trust anchor. By default, OpenSSL requires a self-signed root.
+  const trusting = tls.ca === undefined ? tls : { ...tls, allowPartialTrustChain: true };
+  if (servername === '') return trusting;
+  // `tls-server-name` may be an IP address. SNI cannot carry one, so it is used only for verification.
+  return isIP(servername) === 0
+    ? { ...trusting, servername }
+    : { ...trusting, checkServerIdentity: (_host, certificate) => checkServerIdentity(servername, certificate) };
 }
 
 /** Uses a new KubeConfig each time, because a KubeConfig keeps even a rejected token for a minute. */

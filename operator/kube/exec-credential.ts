@@ -26,6 +26,9 @@ export interface ExecCredential {
   readonly expirationTimestamp?: string;
 }
 
+/** Returns the program to run for a plugin's command. @throws Error if the plugin is not allowed */
+export type PluginPolicy = (program: string) => string;
+
 const defaultApiVersion = 'client.authentication.k8s.io/v1';
 
 /**
@@ -37,14 +40,16 @@ export function execCredentials(
   plugin: ExecPlugin,
   cluster: Cluster,
   directory: string,
+  policy: PluginPolicy,
 ): (refresh: boolean) => Promise<ExecCredential> {
+  const program = policy(/[/\\]/.test(plugin.command) ? path.resolve(directory, plugin.command) : plugin.command);
   let current: ExecCredential | null = null;
   let running: Promise<ExecCredential> | null = null;
   return async (refresh) => {
     if (current !== null && !refresh && !hasExpired(current)) return current;
     current = null;
     // Concurrent requests, including rejected ones, share one run of the plugin, because it may prompt for a password.
-    running ??= run(plugin, cluster, directory)
+    running ??= run(plugin, cluster, program)
       .then((credential) => {
         current = credential;
         return credential;
@@ -60,7 +65,7 @@ function hasExpired({ expirationTimestamp }: ExecCredential): boolean {
   return expirationTimestamp !== undefined && Date.parse(expirationTimestamp) <= Date.now();
 }
 
-async function run(plugin: ExecPlugin, cluster: Cluster, directory: string): Promise<ExecCredential> {
+async function run(plugin: ExecPlugin, cluster: Cluster, program: string): Promise<ExecCredential> {
   const { apiVersion = defaultApiVersion, interactiveMode = 'IfAvailable' } = plugin;
   const isInteractive = interactiveMode !== 'Never' && process.stdin.isTTY === true;
   if (interactiveMode === 'Always' && !isInteractive)
@@ -69,7 +74,7 @@ async function run(plugin: ExecPlugin, cluster: Cluster, directory: string): Pro
   const info = JSON.stringify({ apiVersion, kind: 'ExecCredential', spec });
   const given = Object.fromEntries((plugin.env ?? []).map(({ name, value }) => [name, value]));
   const env = { ...process.env, ...given, KUBERNETES_EXEC_INFO: info };
-  const output = await outputOf(plugin, directory, env, isInteractive);
+  const output = await outputOf(plugin, program, env, isInteractive);
   let status: ExecCredential | undefined;
   try {
     status = (JSON.parse(output) as { readonly status?: ExecCredential } | null)?.status;
@@ -93,11 +98,10 @@ function clusterInfo(cluster: Cluster): object {
 
 function outputOf(
   { command, args, installHint }: ExecPlugin,
-  directory: string,
+  program: string,
   env: NodeJS.ProcessEnv,
   isInteractive: boolean,
 ): Promise<string> {
-  const program = /[/\\]/.test(command) ? path.resolve(directory, command) : command;
   return new Promise((resolve, reject) => {
     // Pass the plugin's messages, such as a login URL, straight to the user.
     const child = spawn(program, [...(args ?? [])], {

@@ -47,7 +47,7 @@ test('certificates can be inline or in separate files', async () => {
   assert.equal(server.namespace, 'team');
   const { ca, cert, key, ...rest } = await server.tls();
   assert.deepEqual([ca, cert, key].map(String), ['the CA', 'the certificate', 'the key']);
-  assert.deepEqual(rest, { servername: 'kubernetes' });
+  assert.deepEqual(rest, { servername: 'kubernetes', allowPartialTrustChain: true });
   assert.deepEqual(await server.credentials(false), {});
 });
 
@@ -140,6 +140,18 @@ test('the error for a missing or failing exec plugin has its name and hint', asy
   });
   await assert.rejects(failure({ args: ['-e', 'process.exit(3)'] }), /failed \(exit code 3\)/);
   await assert.rejects(failure({ args: ['-e', 'console.log("secret")'] }), /printed no credential$/);
+});
+
+test('an exec plugin does not run if the user has a token or a certificate', async () => {
+  const exec = { command: './not-installed' };
+  await writeFile(path.join(directory, 'stored-token'), 't');
+  for (const stored of [{ token: 't' }, { tokenFile: 'stored-token' }]) {
+    const server = await kubeconfigApiServer({ files: [await fileWith({ user: { exec, ...stored } })] });
+    assert.deepEqual(await server.credentials(true), { authorization: 'Bearer t' });
+  }
+  const user = { exec, 'client-certificate-data': btoa('c'), 'client-key-data': btoa('k') };
+  const server = await kubeconfigApiServer({ files: [await fileWith({ user })] });
+  assert.deepEqual(await server.tls(), { cert: Buffer.from('c'), key: Buffer.from('k') });
 });
 
 test('the first file that defines a name wins, and the context can be selected', async () => {

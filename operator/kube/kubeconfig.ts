@@ -8,7 +8,7 @@ import path from 'node:path';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { parse } from 'yaml';
 import { type ApiServer, apiServerOf } from './api-server.ts';
-import { type ExecPlugin, execCredentials } from './exec-credential.ts';
+import { type ExecPlugin, execCredentials, type PluginPolicy } from './exec-credential.ts';
 import { impersonationHeaders } from './impersonation.ts';
 import { oidcToken } from './oidc.ts';
 import { proxyTunnel } from './proxy-tunnel.ts';
@@ -30,6 +30,8 @@ export interface KubeconfigChoice {
   readonly files: readonly string[];
   /** The context to use; default: the current context. */
   readonly context?: string;
+  /** By default, any exec plugin may run. */
+  readonly pluginPolicy?: PluginPolicy;
 }
 
 /** The files listed in KUBECONFIG, or else `~/.kube/config`. */
@@ -42,7 +44,8 @@ export function kubeconfigFiles(env: Readonly<Record<string, string | undefined>
  * Throws Error if a file is missing or invalid, if context, cluster or user is not defined, or if the kubeconfig uses a
  * feature that is not supported. The message is meant for users.
  */
-export async function kubeconfigApiServer({ files, context }: KubeconfigChoice): Promise<ApiServer> {
+export async function kubeconfigApiServer(choice: KubeconfigChoice): Promise<ApiServer> {
+  const { files, context, pluginPolicy = (program) => program } = choice;
   const sources = (await Promise.all(files.map(read))).filter((source) => source !== null);
   if (sources.length === 0)
     throw new Error(`no kubeconfig found at ${files.join(', ')}: set KUBECONFIG or --kubeconfig`);
@@ -57,7 +60,8 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
   const user = chosen.user ? load(sources, 'user', chosen.user) : null;
   const impersonation = impersonationHeaders(chosen.user, user?.fields ?? {});
   // Like kubectl, never send credentials over plain HTTP.
-  const userOf = user !== null && protocol === 'https:' ? loginOf(user, cluster) : async () => ({ name: '' });
+  const userOf =
+    user !== null && protocol === 'https:' ? loginOf(user, cluster, pluginPolicy) : async () => ({ name: '' });
   const server = apiServerOf(cluster, chosen.namespace ?? 'default', userOf);
   return {
     ...server,
@@ -101,7 +105,11 @@ function load(sources: readonly Source[], type: 'context' | 'cluster' | 'user', 
 }
 
 /** Returns a function that yields the user with the credentials of its token file, exec plugin or OIDC provider. */
-function loginOf({ file, fields, config }: Entry, cluster: Cluster): (refresh: boolean) => Promise<User> {
+function loginOf(
+  { file, fields, config }: Entry,
+  cluster: Cluster,
+  policy: PluginPolicy,
+): (refresh: boolean) => Promise<User> {
   const { exec, authProvider, ...stored } = config.users[0]!;
   const { name } = stored;
   if (stored.username) throw new Error(`kubeconfig: user ${name}: passwords are not supported; use a certificate`);
@@ -110,7 +118,10 @@ function loginOf({ file, fields, config }: Entry, cluster: Cluster): (refresh: b
   }
   const directory = path.dirname(file);
   const tokenFile = fields['tokenFile'] as string | undefined;
-  const fromPlugin = exec ? execCredentials(exec as ExecPlugin, cluster, directory) : null;
+  const hasCertificate = (stored.certData ?? stored.certFile) && (stored.keyData ?? stored.keyFile);
+  // As in kubectl, static credentials take precedence over the plugin, which need not even be installed.
+  const usesPlugin = exec && !(tokenFile || stored.token || hasCertificate);
+  const fromPlugin = usesPlugin ? execCredentials(exec as ExecPlugin, cluster, directory, policy) : null;
   const fromProvider = authProvider && !exec ? oidcToken({ name, file }, authProvider.config ?? {}) : null;
   return async (refresh) => {
     const { token, clientCertificateData: cert, clientKeyData: key = '' } = (await fromPlugin?.(refresh)) ?? {};

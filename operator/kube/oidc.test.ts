@@ -9,12 +9,11 @@ import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { KubeConfig } from '@kubernetes/client-node';
 import { stringify } from 'yaml';
-import { issueCa, issueCertificate } from '../certificates/issue.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { kubeconfigApiServer } from './kubeconfig.ts';
 
-const validity = { nowMs: Date.now(), lifetimeMs: 24 * 3_600_000 };
-const ca = await issueCa('issuer', validity);
-const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, ['127.0.0.1'], validity);
+// The issuer's CA is an intermediate, and the kubeconfig does not contain its root.
+const ca = await makeCa('issuer', await makeCa('company'));
 
 function idToken(issuer: string, lifetimeSeconds: number): string {
   const iat = Math.floor(Date.now() / 1000);
@@ -27,6 +26,9 @@ function idToken(issuer: string, lifetimeSeconds: number): string {
 /** Starts an issuer that accepts each refresh token once, and writes a kubeconfig with an expired ID token for it. */
 async function setUp(t: TestContext, change: object = {}, secretIn: 'header' | 'body' = 'body') {
   const issued: string[] = [];
+  const files = makeTlsPaths(t);
+  await issue(ca, files, ['127.0.0.1']);
+  const [cert, key] = await Promise.all([readFile(files.certPath), readFile(files.keyPath)]);
   const issuer = createServer({ cert, key }, (request, response) => {
     const send = (status: number, body: object) =>
       void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
@@ -51,7 +53,7 @@ async function setUp(t: TestContext, change: object = {}, secretIn: 'header' | '
     issuer.close();
     return rm(directory, { recursive: true });
   });
-  await writeFile(path.join(directory, 'ca.crt'), ca.certificatePem);
+  await writeFile(path.join(directory, 'ca.crt'), ca.pem);
   const config = {
     'idp-issuer-url': url,
     'idp-certificate-authority': 'ca.crt',
@@ -81,14 +83,15 @@ test('a valid ID token is used without a refresh', async (t) => {
 });
 
 test('an expired or missing ID token is refreshed once for all requests, and again when it expires', async (t) => {
-  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
   for (const change of [{}, { 'id-token': undefined }]) {
     const { issued, authorization } = await setUp(t, change);
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
     const sent = [...(await Promise.all([authorization(), authorization()])), await authorization()];
     assert.deepEqual(sent, Array(3).fill(`Bearer ${issued[0]}`));
     assert.equal(issued.length, 1);
     t.mock.timers.tick(3_601_000);
     assert.equal(await authorization(), `Bearer ${issued[1]}`);
+    t.mock.timers.reset();
   }
 });
 

@@ -54,7 +54,7 @@ async function refresh(config: OidcConfig, directory: string): Promise<Tokens> {
   }
   const { 'idp-certificate-authority': caFile, 'idp-certificate-authority-data': caData } = config;
   const ca = caData ? Buffer.from(caData, 'base64') : caFile && (await readFile(path.resolve(directory, caFile)));
-  const dispatcher = new Agent(ca ? { connect: { ca } } : {});
+  const dispatcher = new Agent(ca ? { connect: { ca, allowPartialTrustChain: true } } : {});
   const send = (url: string, options: object) => fetch(url, { ...options, dispatcher });
   const options = { [openid.customFetch]: send as unknown as openid.CustomFetch };
   const grant = async (method: openid.ClientAuth) =>

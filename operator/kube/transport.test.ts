@@ -14,13 +14,15 @@ import { podKind } from './kinds.ts';
 
 const name = { namespace: 'ns', name: 'db' };
 const pod = { metadata: { ...name, resourceVersion: '7' } };
-const ca = await makeCa('kubernetes');
+// Like kubectl, the client must trust an intermediate CA without its root.
+const ca = await makeCa('kubernetes', await makeCa('company'));
 
 /** Starts an HTTPS server, and a client whose certificate has the common name `kube.test` until `files` change. */
 async function start(t: TestContext, tlsServerName: string, listener: RequestListener) {
   const files = makeTlsPaths(t);
   await issue(ca, files, ['kube.test', '127.0.0.1', '127.0.0.2']);
-  const tls = { cert: readFileSync(files.certPath), key: readFileSync(files.keyPath), ca: ca.pem, requestCert: true };
+  const identity = { cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) };
+  const tls = { ...identity, requestCert: true, rejectUnauthorized: false };
   const https = createServer(tls, listener).listen(0, '127.0.0.1');
   await once(https, 'listening');
   const url = `https://127.0.0.1:${(https.address() as AddressInfo).port}`;

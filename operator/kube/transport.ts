@@ -1,6 +1,4 @@
 /** Sends requests to one API server through client-node. `client-node.test.ts` shows why each adaptation is needed. */
-import { isIP } from 'node:net';
-import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import {
   createConfiguration,
   KubernetesObjectApi,
@@ -10,7 +8,7 @@ import {
   ServerConfiguration,
 } from '@kubernetes/client-node';
 import { buildConnector, Pool } from 'undici';
-import type { ApiServer, Tls } from './api-server.ts';
+import type { ApiServer } from './api-server.ts';
 import { KubeError } from './errors.ts';
 
 export interface HttpRequest {
@@ -113,17 +111,10 @@ function poolsFor(server: ApiServer): Pools {
   return { requests: new Pool(origin, { ...options, connections: 8 }), watches: new Pool(origin, options) };
 }
 
-/** kubectl accepts an IP address as `tls-server-name`. SNI cannot carry one, so it is used only for verification. */
-function connectionOptions(tls: Tls): Tls & Pick<ConnectionOptions, 'checkServerIdentity'> {
-  const { servername = '', ...unnamed } = tls;
-  if (isIP(servername) === 0) return tls;
-  return { ...unnamed, checkServerIdentity: (_host, certificate) => checkServerIdentity(servername, certificate) };
-}
-
 function connectorFor(server: ApiServer): buildConnector.connector {
   return (options, callback) => {
     const open = async (): Promise<void> => {
-      const connector = buildConnector({ ...connectionOptions(await server.tls()), timeout: 5000 });
+      const connector = buildConnector({ ...(await server.tls()), timeout: 5000 });
       const httpSocket = await server.tunnel?.();
       if (httpSocket === undefined) connector(options, callback);
       else if (options.protocol === 'https:') connector({ ...options, httpSocket }, callback);

@@ -22,7 +22,7 @@ import { FakeApiServer } from './fake-api-server.ts';
 const HOST = 'kubernetes.invalid';
 const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
 const ca = await issueCa('cluster', validity);
-const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, [HOST], validity);
+const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, [HOST, '127.0.0.2'], validity);
 
 /** The local port for each `HOST:PORT` that a proxy serves. */
 type Routes = Readonly<Record<string, number>>;
@@ -78,10 +78,11 @@ async function startApiServer(t: TestContext): Promise<Routes> {
   return routes;
 }
 
-async function serverOf(server: string, proxy: string): Promise<ApiServer> {
+async function serverOf(server: string, proxy: string, serverName = ''): Promise<ApiServer> {
   await using directory = await temporaryDirectory();
   const file = path.join(directory.path, 'config');
-  const cluster = { server, 'proxy-url': proxy, 'certificate-authority-data': btoa(ca.certificatePem) };
+  const tls = { 'certificate-authority-data': btoa(ca.certificatePem), 'tls-server-name': serverName };
+  const cluster = { server, 'proxy-url': proxy, ...tls };
   const content = {
     'current-context': 'dev',
     contexts: [{ name: 'dev', context: { cluster: 'c', user: 'u' } }],
@@ -143,4 +144,10 @@ test("plain client-node does not send a SOCKS proxy's credentials", async (t) =>
   await assert.rejects(config.makeApiClient(CoreV1Api).listPodForAllNamespaces(), ({ cause }: Error) =>
     String(cause).includes('Socks5 Authentication failed'),
   );
+});
+
+test('port forwarding verifies the server against a tls-server-name that is an IP address', async (t) => {
+  const url = `https://127.0.0.1:${(await startApiServer(t))[`${HOST}:443`]}`;
+  assert.equal(await readFromPod(await serverOf(url, '', '127.0.0.2')), 'from the pod');
+  await assert.rejects(readFromPod(await serverOf(url, '', '127.0.0.3')), /does not match/);
 });
