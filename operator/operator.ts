@@ -4,7 +4,7 @@ import { VERSION } from '../node/process/version.ts';
 import { NEWEST_FORMAT } from '../node/store/formats.ts';
 import type { RaftCluster } from './api/types.ts';
 import { BackupController } from './backups/controller/backup-controller.ts';
-import { type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';
+import { monitoringKinds, type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';
 import { decide } from './decide/decide.ts';
 import type { Events } from './kube/events.ts';
 import type { Clock, KubeApi, Leadership, Random } from './kube/types.ts';
@@ -74,12 +74,7 @@ export class Operator {
         operatorFormat: NEWEST_FORMAT,
         templateHashes: (cluster) => hashesOf(cluster, image),
         membersOf,
-        monitoring: () => ({
-          hasPodMonitors: caches.podMonitors !== null,
-          hasPrometheusRules: caches.prometheusRules !== null,
-          hasGrafanaDashboards: caches.grafanaDashboards !== null,
-          chartBringsAlerts: parts.chartBringsAlerts,
-        }),
+        monitoring: () => ({ ...monitoringKinds(caches), chartBringsAlerts: parts.chartBringsAlerts }),
       },
       decide,
       statusOf,

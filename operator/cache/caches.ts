@@ -1,6 +1,6 @@
 /** The caches of all objects that the operator reads, and the mapping from changes to the affected RaftClusters. */
 import { labels } from '../api/names.ts';
-import { type CacheObserver, startCache } from '../kube/cache.ts';
+import { type CacheObserver, type CacheOptions, startCache } from '../kube/cache.ts';
 import { isKubeError } from '../kube/errors.ts';
 import {
   type Deployment,
@@ -26,6 +26,7 @@ import type { Cache, Change, Clock, Kind, KubeApi, KubeObject, Random, Scope, St
 import { type RaftBackupObject, raftBackupKind } from '../observe/backup-runs.ts';
 import { type RaftClusterObject, raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Caches } from '../observe/source.ts';
+import type { MonitoringContext } from '../observe/types.ts';
 import { grafanaDashboardKind } from '../resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../resources/prometheus-rule.ts';
@@ -38,10 +39,8 @@ export type OperatorCaches = Caches & {
   /** Null if the operator lacks permission for this kind, because its RBAC role comes from an older release. */
   readonly deployments: Cache<Deployment> | null;
   readonly networkPolicies: Cache<NetworkPolicy> | null;
-  /** Null if the CRD is not installed. */
-  readonly podMonitors: Cache<KubeObject> | null;
-  readonly prometheusRules: Cache<KubeObject> | null;
-  readonly grafanaDashboards: Cache<KubeObject> | null;
+  /** The kinds of the Prometheus Operator and the Grafana Operator, whose CRDs may be installed at any time. */
+  readonly monitoring: readonly Cache<KubeObject>[];
   /** Null if the RaftBackup CRD is not installed or the operator lacks permission for it. */
   readonly backups: BackupCaches | null;
   /** Null if the RaftUser CRD is not installed or the operator lacks permission for it. */
@@ -65,8 +64,8 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
   const scope: Scope = namespace === null ? {} : { namespace };
   const ours: Scope = { ...scope, labelSelector: labels.cluster };
   const all: Cache<KubeObject>[] = [];
-  const start = <T extends KubeObject>(kind: Kind<T>, where: Scope, over: KubeApi = api): Cache<T> => {
-    const cache = startCache({ api: over, clock, random, kind, scope: where, observer });
+  const start = <T extends KubeObject>(kind: Kind<T>, where: Scope, more: Partial<CacheOptions<T>> = {}): Cache<T> => {
+    const cache = startCache({ api, clock, random, kind, scope: where, observer, ...more });
     all.push(cache as unknown as Cache<KubeObject>);
     return cache;
   };
@@ -77,9 +76,6 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     mayReadNamespaces,
     mayReadDeployments,
     mayReadNetworkPolicies,
-    hasPodMonitors,
-    hasPrometheusRules,
-    hasDashboards,
     hasBackups,
     mayReadJobs,
     hasUsers,
@@ -90,9 +86,6 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     mayList(api, namespaceKind),
     mayList(api, deploymentKind, scope),
     mayList(api, networkPolicyKind, scope),
-    mayList(api, podMonitorKind, scope),
-    mayList(api, prometheusRuleKind, scope),
-    mayList(api, grafanaDashboardKind, scope),
     mayList(api, raftBackupKind, scope),
     mayList(api, jobKind, scope),
     mayList(api, raftUserKind, scope),
@@ -100,7 +93,7 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
   return {
     clusters: start(raftClusterKind, scope),
     statefulSets: start(statefulSetKind, ours),
-    pods: start(podKind, ours, trimmingApi(api, trimPod)),
+    pods: start(podKind, ours, { api: trimmingApi(api, trimPod) }),
     claims: start(persistentVolumeClaimKind, ours),
     budgets: start(podDisruptionBudgetKind, ours),
     secrets: start(secretKind, ours),
@@ -108,16 +101,29 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     endpointSlices: start(endpointSliceKind, ours),
     deployments: mayReadDeployments ? start(deploymentKind, ours) : null,
     networkPolicies: mayReadNetworkPolicies ? start(networkPolicyKind, ours) : null,
-    podMonitors: hasPodMonitors ? start(podMonitorKind, ours) : null,
-    prometheusRules: hasPrometheusRules ? start(prometheusRuleKind, ours) : null,
-    grafanaDashboards: hasDashboards ? start(grafanaDashboardKind, ours) : null,
+    monitoring: [podMonitorKind, prometheusRuleKind, grafanaDashboardKind].map((kind: Kind<KubeObject>) =>
+      start(kind, ours, { isOptional: true }),
+    ),
     backups: hasBackups && mayReadJobs ? { runs: start(raftBackupKind, scope), jobs: start(jobKind, ours) } : null,
     users: hasUsers ? start(raftUserKind, scope) : null,
-    nodes: mayReadNodes ? start(nodeKind, {}, trimmingApi(api, trimNode)) : null,
-    persistentVolumes: mayReadDisks ? start(persistentVolumeKind, {}, trimmingApi(api, trimPersistentVolume)) : null,
+    nodes: mayReadNodes ? start(nodeKind, {}, { api: trimmingApi(api, trimNode) }) : null,
+    persistentVolumes: mayReadDisks
+      ? start(persistentVolumeKind, {}, { api: trimmingApi(api, trimPersistentVolume) })
+      : null,
     storageClasses: mayReadClasses ? start(storageClassKind, {}) : null,
     namespaces: mayReadNamespaces ? start(namespaceKind, {}) : null,
     all,
+  };
+}
+
+/** Which kinds of monitoring objects the operator can create now. */
+export function monitoringKinds({ monitoring }: OperatorCaches): Omit<MonitoringContext, 'chartBringsAlerts'> {
+  const has = (wanted: Kind<KubeObject>): boolean =>
+    monitoring.some(({ kind, isServed }) => kind === wanted && isServed);
+  return {
+    hasPodMonitors: has(podMonitorKind),
+    hasPrometheusRules: has(prometheusRuleKind),
+    hasGrafanaDashboards: has(grafanaDashboardKind),
   };
 }
 
@@ -134,9 +140,7 @@ export function onClusterChange(caches: OperatorCaches, changed: (key: string) =
     caches.endpointSlices,
     ...(caches.deployments === null ? [] : [caches.deployments]),
     ...(caches.networkPolicies === null ? [] : [caches.networkPolicies]),
-    ...(caches.podMonitors === null ? [] : [caches.podMonitors]),
-    ...(caches.prometheusRules === null ? [] : [caches.prometheusRules]),
-    ...(caches.grafanaDashboards === null ? [] : [caches.grafanaDashboards]),
+    ...caches.monitoring,
   ] as unknown as readonly Cache<KubeObject>[];
   for (const cache of owned) {
     cache.onChange((change) => {
@@ -213,7 +217,7 @@ function hasNewContent({ before, after }: Change<KubeObject>): boolean {
 
 async function mayList(api: KubeApi, kind: Kind<KubeObject>, scope: Scope = {}): Promise<boolean> {
   try {
-    await api.list(kind, scope, { resourceVersion: '0' });
+    await api.list(kind, scope, { pageSize: 1, firstPageOnly: true });
     return true;
   } catch (error) {
     if (isKubeError(error, 'Forbidden', 'KindNotServed', 'NotFound')) return false;

@@ -200,7 +200,7 @@ export class HttpKubeApi implements KubeApi {
       // The API server omits apiVersion and kind from list items of built-in kinds.
       for (const item of page.items ?? []) items.push({ ...item, apiVersion: kind.apiVersion, kind: kind.kind });
       next = page.metadata?.continue;
-      if (next) continue;
+      if (next && !options.firstPageOnly) continue;
       const resourceVersion = page.metadata?.resourceVersion;
       if (resourceVersion) return { items, resourceVersion };
       throw new KubeError('ServerError', `list ${kind.kind}: the response is not a list`);

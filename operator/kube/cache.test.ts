@@ -270,15 +270,52 @@ test('the cache accepts lower versions from an API server restored from a backup
   await until('it follows', () => changes.length === 5);
 });
 
-test('a watch that delivered nothing is not resumed', async () => {
-  await serveList(1000, objectOf('a', 900));
-  const watch = await takeWatch(1000);
+/** Ends a watch without a bookmark, and responds to the version check that follows. */
+async function endSilently(watch: Exchange, serverVersion: number): Promise<void> {
   watch.begin();
   clock.advance(30_000);
   watch.end();
+  const check = await server.expect(path);
+  assert.equal(check.query.get('limit'), '1');
+  check.respond(200, { metadata: { resourceVersion: String(serverVersion), continue: 'more' }, items: [] });
+}
+
+test('a watch of an idle kind resumes without a full list', async () => {
+  await serveList(1000, objectOf('a', 900));
+  await endSilently(await takeWatch(1000), 1000);
+  await endSilently(await takeWatch(1000), 1050);
+  await takeWatch(1000);
+  assert.equal(cache.lastContactMs, clock.nowMs());
+  assert.deepEqual([changes, failures], [['a: - -> 900'], []]);
+});
+
+test('a silent watch is not resumed if the API server has gone back to an older version', async () => {
+  await serveList(1000, objectOf('a', 900));
+  await endSilently(await takeWatch(1000), 40);
   await serveList(40, objectOf('a', 30));
   await heard(['a: - -> 900', 'a: 900 -> 30']);
   assert.deepEqual(failures, []);
+});
+
+test('the cache of an optional kind follows the installation and removal of its CRD', async () => {
+  await server.next();
+  await cache.stop();
+  cache = startCache({ api, clock, random: () => 0, kind: configMapKind, scope: {}, isOptional: true });
+  const refuseList = async () => {
+    (await server.expect(path)).respond(404, '404 page not found');
+    await until('it waits', () => clock.delaysMs.includes(defaultCacheTimes.backoff.maxMs));
+    assert.deepEqual([cache.hasSynced, cache.isServed, cache.list()], [true, false, []]);
+    assert.equal(cache.lastContactMs, clock.nowMs(), 'the operator stays ready');
+  };
+  await refuseList();
+  clock.advance(defaultCacheTimes.backoff.maxMs);
+  await serveList(10, objectOf('a', 3));
+  const watch = await takeWatch(10);
+  assert.deepEqual([cache.isServed, cache.list().length], [true, 1]);
+  watch.begin();
+  clock.advance(30_000);
+  watch.end();
+  await refuseList();
 });
 
 test('the cache relists periodically, regardless of the watch', async () => {

@@ -10,7 +10,7 @@ import { Store } from './store.ts';
 import type { Cache, Change, Clock, Kind, KubeApi, KubeObject, Random, Scope, Stored, WatchEvent } from './types.ts';
 
 export interface CacheTimes {
-  /** The watch timeout, reduced by up to 20% jitter. The API server sends a bookmark before it ends the watch. */
+  /** The watch timeout, reduced by up to 20% jitter. */
   readonly watchMs: number;
   /** A watch that delivers nothing for this long counts as dead. Must be longer than `watchMs`. */
   readonly idleMs: number;
@@ -38,6 +38,8 @@ export interface CacheOptions<T extends KubeObject> {
   readonly random: Random;
   readonly kind: Kind<T>;
   readonly scope: Scope;
+  /** Whether the kind may be installed and removed at any time; see `Cache.isServed`. */
+  readonly isOptional?: boolean;
   readonly times?: CacheTimes;
   readonly observer?: CacheObserver;
 }
@@ -54,6 +56,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #scope: Scope;
+  readonly #isOptional: boolean;
   readonly #times: CacheTimes;
   readonly #observer: CacheObserver | undefined;
   readonly #store = new Store<T>();
@@ -62,17 +65,19 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
   readonly #running: Promise<void>;
   #resolveSynced: () => void = () => {};
   #hasSynced = false;
+  #isServed = false;
   #lastContactMs = Number.NEGATIVE_INFINITY;
   /** The version up to which the cache has seen every change; null if it must list first. */
   #resourceVersion: string | null = null;
   #relistAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor({ api, clock, random, kind, scope, times, observer }: CacheOptions<T>) {
+  constructor({ api, clock, random, kind, scope, isOptional = false, times, observer }: CacheOptions<T>) {
     this.kind = kind;
     this.#api = api;
     this.#clock = clock;
     this.#random = random;
     this.#scope = scope;
+    this.#isOptional = isOptional;
     this.#times = times ?? defaultCacheTimes;
     this.#observer = observer;
     this.synced = new Promise((resolve) => {
@@ -83,6 +88,10 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
 
   get hasSynced(): boolean {
     return this.#hasSynced;
+  }
+
+  get isServed(): boolean {
+    return this.#isServed;
   }
 
   get lastContactMs(): number {
@@ -123,6 +132,11 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
         // Any other error is a bug here or in a listener, and must crash the process instead of being retried silently.
         if (!isKubeError(error)) throw error;
         if (signal.aborted) return;
+        if (this.#isOptional && isKubeError(error, 'KindNotServed', 'NotFound', 'Forbidden')) {
+          this.#replace([], null);
+          await pause(this.#clock, this.#times.backoff.maxMs, signal);
+          continue;
+        }
         failures += 1;
         const delayMs = Math.max(backoffMs(this.#times.backoff, failures, this.#random), error.retryAfterMs ?? 0);
         this.#observer?.failed(this.kind.kind, error, delayMs);
@@ -135,14 +149,31 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
     const beganMs = this.#clock.nowMs();
     const { signal } = this.#stopping;
     const { items, resourceVersion } = await this.#api.list(this.kind, this.#scope, { signal });
+    this.#replace(items, resourceVersion);
+    this.#observer?.listed(this.kind.kind, items.length, this.#lastContactMs - beganMs);
+  }
+
+  /** @param resourceVersion null if the kind is not served */
+  #replace(items: readonly Stored<T>[], resourceVersion: string | null): void {
     this.#lastContactMs = this.#clock.nowMs();
+    this.#isServed = resourceVersion !== null;
     this.#resourceVersion = resourceVersion;
     this.#relistAtMs = this.#lastContactMs + this.#jittered(this.#times.relistMs);
     const changes = this.#store.replace(items);
     this.#hasSynced = true;
     this.#notify(changes);
     this.#resolveSynced();
-    this.#observer?.listed(this.kind.kind, items.length, this.#lastContactMs - beganMs);
+  }
+
+  /**
+   * A watch of an idle kind can end without a bookmark. So does a watch from a version that is ahead of the API server's,
+   * as after an etcd restore. Only the latter requires a new list.
+   */
+  async #checkVersion(): Promise<void> {
+    const options = { pageSize: 1, firstPageOnly: true, signal: this.#stopping.signal };
+    const { resourceVersion } = await this.#api.list(this.kind, this.#scope, options);
+    this.#lastContactMs = this.#clock.nowMs();
+    if (isOlder(resourceVersion, this.#resourceVersion!)) this.#resourceVersion = null;
   }
 
   /**
@@ -172,14 +203,12 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
         this.#lastContactMs = this.#clock.nowMs();
         this.#take(next.value);
       }
-      // If not even a bookmark arrived, the resource version may be ahead of the API server's, as after an etcd
-      // restore. A watch from that version would never deliver events, so list again.
-      if (!heard) this.#resourceVersion = null;
       if (this.#clock.nowMs() - began < watchMs / 2) {
         // A proxy, or an API server that is shutting down, may end watches early. Treat this as a failure, so that
         // retries back off.
         throw new KubeError('Unreachable', `watch ${this.kind.kind}: ended early`);
       }
+      if (!heard) await this.#checkVersion();
       alive();
     } catch (error) {
       // If the watch delivered events, its resource version is valid, and the next watch can resume from it. If it

@@ -150,6 +150,8 @@ export interface ListOptions extends RequestOptions {
   readonly resourceVersion?: '0';
   /** Objects in each page; default: 500. */
   readonly pageSize?: number;
+  /** Reads only the first page. With `pageSize: 1`, this is a cheap way to get the current version. */
+  readonly firstPageOnly?: boolean;
 }
 
 export interface WatchOptions {
@@ -250,6 +252,8 @@ export interface Cache<T extends KubeObject> {
   /** Resolves after the first complete list. */
   readonly synced: Promise<void>;
   readonly hasSynced: boolean;
+  /** False while the CRD of an optional kind is missing or the operator may not read it. The cache is then empty. */
+  readonly isServed: boolean;
   /** Monotonic time of the last event, bookmark or list from the API server; -Infinity before the first. */
   readonly lastContactMs: number;
   get(namespace: string, name: string): Stored<T> | null;

@@ -67,9 +67,7 @@ function ownedChildren({ metadata: { namespace, uid } }: RaftCluster, caches: Op
     caches.budgets,
     caches.deployments,
     caches.networkPolicies,
-    caches.podMonitors,
-    caches.prometheusRules,
-    caches.grafanaDashboards,
+    ...caches.monitoring,
   ] as unknown as readonly (Cache<KubeObject> | null)[];
   return pruned.flatMap(
     (cache) =>

@@ -114,7 +114,7 @@ function missingKinds({ cluster, observed }: Facts): Finding | null {
   if (missing.length === 0) return null;
   return yes(
     'KindMissing',
-    `The CRD for ${listed(missing)} is not installed: install the Prometheus or Grafana operator and restart ` +
-      'the Quorate operator, or set spec.monitoring to Auto.',
+    `The CRD for ${listed(missing)} is not installed: install the Prometheus or Grafana operator, or set ` +
+      'spec.monitoring to Auto.',
   );
 }

@@ -15,6 +15,7 @@ export class StaleCache<T extends KubeObject> implements Cache<T> {
   readonly kind: Kind<T>;
   readonly synced: Promise<void> = Promise.resolve();
   readonly hasSynced = true;
+  readonly isServed = true;
   readonly lastContactMs = 0;
   readonly #store: ObjectStore;
   readonly #label: string | null;
