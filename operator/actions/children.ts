@@ -5,11 +5,13 @@
  */
 
 import { annotations, labels } from '../api/names.ts';
+import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { statefulSetKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
+import { detachedAnnotations } from '../resources/deletion-protection.ts';
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
 import type { Fence } from './fence.ts';
@@ -86,6 +88,18 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
   const asRead = isSized(kind) && live !== null ? versionOf(await upgradeManagedFields(kind, live, api, fence)) : {};
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
   return undoAdditions(kind, object, applied, api, fence);
+}
+
+/** Replaces the owner reference with annotations; see resources/deletion-protection.ts. @throws KubeError */
+export function detachChild<T extends KubeObject>(
+  cluster: RaftCluster,
+  { kind, object }: { readonly kind: Kind<T>; readonly object: Stored<T> },
+  api: KubeApi,
+  fence: Fence,
+): Promise<Stored<T>> {
+  const { name, namespace = '', annotations: present } = object.metadata;
+  const metadata = { ownerReferences: null, annotations: detachedAnnotations(cluster, present) };
+  return api.patch(kind, { namespace, name }, { metadata }, { ...versionOf(object), ...fence.options });
 }
 
 /** The fields that a mutating admission webhook changed during the write. */

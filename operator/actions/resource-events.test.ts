@@ -34,6 +34,7 @@ const writes: { readonly [Verb in ResourceWrite['verb']]: readonly ResourceWrite
     { verb: 'Label', pod: pod('db-2'), role: 'learner' },
     { verb: 'Label', pod: pod('db-3'), role: null },
   ],
+  Detach: [{ verb: 'Detach', kind: serviceKind, object: stored('db') }],
 };
 
 test('each kind of write produces one event, regardless of the number of objects', () => {
@@ -50,6 +51,7 @@ test('each kind of write produces one event, regardless of the number of objects
     'Warning Reverted external changes to Service db (spec.a, spec.b, spec.c and 2 more).',
     'Normal Deleted Service db-read: no longer needed.',
     'Normal Labeled pods for the PodDisruptionBudget: db-0, db-1 as voters, db-2 as a learner and db-3 as a non-member.',
+    'Normal Applied deletion protection to Service db.',
   ]);
 });
 
@@ -62,6 +64,7 @@ test('the events of a reconciliation follow the write order, one per kind', () =
     'ObjectsPutBack',
     'ObjectsDeleted',
     'PodsLabelled',
+    'ObjectsChanged',
   ]);
 });
 

@@ -77,6 +77,7 @@ const eventBuilders: {
     message: sentence(`Reverted external changes to ${listed(writes.map(withFields))}`),
   }),
   Delete: (writes) => normal('ObjectsDeleted', `Deleted ${listed(writes.map(nameOf))}: no longer needed`),
+  Detach: (writes) => normal('ObjectsChanged', `Applied deletion protection to ${listed(writes.map(nameOf))}`),
   Label: (writes) => normal('PodsLabelled', `Labeled pods for the PodDisruptionBudget: ${listed(rolesOf(writes))}`),
 };
 
@@ -84,7 +85,7 @@ function normal(reason: string, text: string): ActionEvent {
   return { type: 'Normal', reason, message: sentence(text) };
 }
 
-function nameOf(write: ChildWrite): string {
+function nameOf(write: ResourceWrite): string {
   const { kind, name } = objectOf(write);
   return `${kind} ${name}`;
 }

@@ -10,11 +10,14 @@ import type { DesiredState, PodRef } from '../decide/types.ts';
 import { podKind, secretKind } from '../kube/kinds.ts';
 import type { KubeApi } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
-import { appliedHash, type ChildWrite, type KeptChild, writeChild } from './children.ts';
+import { appliedHash, type ChildWrite, detachChild, type KeptChild, type OwnedChild, writeChild } from './children.ts';
 import type { Fence } from './fence.ts';
 import { type DueSecrets, type Environment, writeSecrets } from './secrets.ts';
 
-export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel;
+export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel | Detachment;
+
+/** Applies deletion protection to an object, and changes nothing else. */
+export type Detachment = { readonly verb: 'Detach' } & OwnedChild;
 
 export type SecretIssue = { readonly verb: 'Issue' } & DueSecrets;
 
@@ -47,6 +50,9 @@ export async function applyResourceWrite(
     case 'Issue':
       await writeSecrets(cluster, write.group, around, api, fence);
       return null;
+    case 'Detach':
+      await detachChild(cluster, write, api, fence);
+      return null;
     case 'Label': {
       const { name, uid, resourceVersion } = write.pod;
       const patch = { metadata: { labels: { [labels.role]: write.role } } };
@@ -71,6 +77,7 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
       return { kind: secretKind.kind, name: write.names[0]!, task: 'issue' };
     case 'Label':
       return { kind: podKind.kind, name: write.pod.name, task: 'label' };
+    case 'Detach':
     case 'Create':
     case 'Change':
     case 'PutBack':
@@ -83,7 +90,7 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
   }
 }
 
-const tasks = { Create: 'create', Change: 'change', PutBack: 'revert', Delete: 'delete' } as const;
+const tasks = { Create: 'create', Change: 'change', PutBack: 'revert', Delete: 'delete', Detach: 'protect' } as const;
 
 /** A fingerprint of the desired content. When it changes, an earlier rejection of the write no longer applies. */
 export function contentOf(write: ResourceWrite): string {
@@ -93,6 +100,7 @@ export function contentOf(write: ResourceWrite): string {
     case 'Label':
       return write.pod.uid + String(write.role);
     case 'Delete':
+    case 'Detach':
       return 'none';
     case 'Create':
     case 'Change':

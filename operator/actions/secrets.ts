@@ -30,8 +30,9 @@ import type { KubeApi, Stored } from '../kube/types.ts';
 import { isDetachedFrom } from '../observe/ownership.ts';
 import { adminTokenSecretOf } from '../resources/admin-token-secret.ts';
 import { childMeta } from '../resources/child-meta.ts';
-import { detachedAnnotations, detachedIfProtected } from '../resources/deletion-protection.ts';
+import { detachedIfProtected } from '../resources/deletion-protection.ts';
 import { metadataPatch, templateMetadata } from '../resources/secret-template.ts';
+import { detachChild } from './children.ts';
 import type { Fence } from './fence.ts';
 
 export type ReadSecret = (name: string) => Stored<Secret> | null;
@@ -137,16 +138,10 @@ function hasWrongOwner(cluster: RaftCluster, secret: Stored<Secret> | null): boo
   return owner === undefined ? !isDetachedFrom(cluster, secret.metadata) : owner.uid === cluster.metadata.uid;
 }
 
-function setOwner(
-  cluster: RaftCluster,
-  { metadata }: Stored<Secret>,
-  api: KubeApi,
-  fence: Fence,
-): Promise<Stored<Secret>> {
-  const { name, namespace = '', uid, resourceVersion } = metadata;
-  const owner = cluster.spec.deletionProtection
-    ? { ownerReferences: null, annotations: detachedAnnotations(cluster, metadata.annotations) }
-    : { ownerReferences: childMeta(cluster, name).ownerReferences };
+function setOwner(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fence: Fence): Promise<Stored<Secret>> {
+  if (cluster.spec.deletionProtection) return detachChild(cluster, { kind: secretKind, object: secret }, api, fence);
+  const { name, namespace = '', uid, resourceVersion } = secret.metadata;
+  const owner = { ownerReferences: childMeta(cluster, name).ownerReferences };
   const version = { uid, resourceVersion, ...fence.options };
   return api.patch(secretKind, { namespace, name }, { metadata: owner }, version);
 }

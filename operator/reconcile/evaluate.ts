@@ -9,7 +9,7 @@ import { type ObserverParts, observe } from '../observe/observe.ts';
 import type { Source } from '../observe/source.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import { pendingChildren } from './pending-children.ts';
+import { pendingChildren, pendingProtection } from './pending-children.ts';
 import { pendingSecrets } from './pending-secrets.ts';
 
 /** The observed cluster and the decision based on it. They stay together so that the status describes both. */
@@ -99,7 +99,7 @@ function pendingWrites(
   memory: ClusterMemory,
   parts: EvaluationParts,
 ): readonly ResourceWrite[] {
-  if (!desired.mayApply) return [];
+  if (!desired.mayApply) return pendingProtection(observed, sets, parts.caches);
   const children = pendingChildren(observed, desired, sets, parts.caches, parts.operatorNamespace);
   return [
     // Secrets come first, because pods refer to them.

@@ -1,15 +1,18 @@
 /** Compares the desired and live child objects of a RaftCluster. */
 
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
+import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { annotations, deletionMarker, type SetName, setName } from '../api/names.ts';
-import type { RaftCluster } from '../api/types.ts';
+import { finalizer, orphanFinalizer, type RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { DesiredState } from '../decide/types.ts';
-import type { StatefulSet } from '../kube/kinds.ts';
+import { controllerOf } from '../kube/controller-of.ts';
+import { type StatefulSet, secretKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Cache, KubeObject, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
+import { deletionMarkerService } from '../resources/deletion-protection.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
 
 /**
@@ -39,6 +42,27 @@ export function pendingChildren(
   // Never restore the marker's owner reference: the user may have orphaned it since the cluster was observed.
   const marker = deletionMarker(observed.cluster.metadata.name);
   return writes.filter(({ verb, object }) => object.metadata.name !== marker || verb === 'Create' || verb === 'Delete');
+}
+
+/** The only writes during a pause. Without them, a foreground deletion would remove a protected cluster's objects. */
+export function pendingProtection(
+  { cluster, isNamespaceTerminating }: Observed,
+  sets: readonly Stored<StatefulSet>[],
+  caches: OperatorCaches,
+): readonly ResourceWrite[] {
+  const { namespace, name, uid, finalizers = [] } = cluster.metadata;
+  const isProtected = cluster.spec.deletionProtection && finalizers.includes(finalizer) && !isNamespaceTerminating;
+  if (!cluster.spec.paused || !isProtected || finalizers.includes(orphanFinalizer)) return [];
+  const marker = { kind: serviceKind, object: deletionMarkerService(cluster) } as ChildObject;
+  const attached = [
+    ...caches.secrets.list(namespace).map((object) => ({ kind: secretKind, object })),
+    ...sets.map((object) => ({ kind: statefulSetKind, object })),
+    ...ownedChildren(cluster, caches),
+  ].filter(({ object: { metadata } }) => controllerOf(metadata)?.uid === uid && metadata.name !== deletionMarker(name));
+  return [
+    ...attached.map((child): ResourceWrite => ({ verb: 'Detach', ...child })),
+    ...(caches.services.get(namespace, deletionMarker(name)) === null ? childWrites([marker], [], () => null) : []),
+  ];
 }
 
 function wantedChildren(

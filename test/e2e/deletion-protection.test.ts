@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
-import { changeSpec, conditionOf, createCluster, isSettled, untilCluster, useNamespace } from './raft-cluster.ts';
+import { changeSpec, conditionOf, createCluster, untilCluster, useNamespace } from './raft-cluster.ts';
 
 test('a protected cluster survives a foreground deletion, and can then be rescued or deleted', async (t) => {
   const cluster = await useNamespace(t);
@@ -38,10 +38,12 @@ test('a protected cluster survives a foreground deletion, and can then be rescue
   // The objects start with owner references, like those of an earlier operator.
   await createCluster(cluster, spec);
   const before = await objects();
-  await changeSpec(cluster, { deletionProtection: true });
-  await isSettled(cluster);
+  // Protection takes effect even during a pause.
+  await changeSpec(cluster, { deletionProtection: true, paused: true });
+  await untilCluster(cluster, 'the pause', ({ metadata, status }) => status.observedGeneration === metadata.generation);
   await deleteInForeground();
   assert.deepEqual(await objects(), before);
+  await changeSpec(cluster, { paused: false });
 
   await kubectl.run(['delete', 'raftcluster', 'db', '--cascade=orphan', '--wait=false']);
   await untilCluster(cluster, 'the objects to be orphaned', ({ status }) => /was orphaned/.test(status.plan.reason));

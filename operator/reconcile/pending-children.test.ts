@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { objectOf } from '../actions/resource-writes.ts';
+import { finalizer, orphanFinalizer, type RaftClusterSpecInput } from '../api/types.ts';
+import type { OperatorCaches } from '../cache/caches.ts';
+import { serviceKind } from '../kube/kinds.ts';
+import { childMeta } from '../resources/child-meta.ts';
+import { clusterOf, observedOf } from '../status/testing/healthy.ts';
+import { pendingProtection } from './pending-children.ts';
+
+function protectionWrites(spec: RaftClusterSpecInput, services: string[], finalizers = [finalizer]): string[] {
+  const given = clusterOf(spec);
+  const cluster = { ...given, metadata: { ...given.metadata, finalizers } };
+  const child = (name: string) => ({
+    metadata: { ...childMeta(cluster, name), name, uid: name, resourceVersion: '1' },
+  });
+  const caches = {
+    secrets: { list: () => [child('db-admin-token'), { metadata: { name: 'of-a-user' } }] },
+    services: {
+      kind: serviceKind,
+      list: () => services.map(child),
+      get: (_: string, name: string) => (services.includes(name) ? child(name) : null),
+    },
+    monitoring: [],
+  } as unknown as OperatorCaches;
+  return pendingProtection(observedOf({ cluster }), [child('db') as never], caches).map((write) =>
+    [write.verb, objectOf(write).kind, objectOf(write).name].join(' '),
+  );
+}
+
+const pausedAndProtected = { paused: true, deletionProtection: true };
+
+test('deletion protection detaches the objects of a paused cluster, except the deletion marker', () => {
+  const detached = ['Detach Secret db-admin-token', 'Detach StatefulSet db', 'Detach Service db'];
+  assert.deepEqual(protectionWrites(pausedAndProtected, ['db']), [...detached, 'Create Service db-deletion-marker']);
+  assert.deepEqual(protectionWrites(pausedAndProtected, ['db', 'db-deletion-marker']), detached);
+});
+
+test('nothing is written during a pause without protection, or while Kubernetes orphans the objects', () => {
+  assert.deepEqual(protectionWrites({ paused: true }, ['db']), []);
+  assert.deepEqual(protectionWrites(pausedAndProtected, ['db'], [finalizer, orphanFinalizer]), []);
+});
