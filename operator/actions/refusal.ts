@@ -25,6 +25,8 @@ export function isRefusal(error: unknown): boolean {
 export function adviceOn(error: unknown): string | null {
   if (error instanceof NameTaken) return 'The operator retries automatically.';
   if (!isKubeError(error)) return null;
+  if (/more than one PodDisruptionBudget/.test(error.message))
+    return "Delete your own PodDisruptionBudget for these pods, or narrow its selector. The operator's budget protects the quorum.";
   if (error.code === 'ServerError' && !/webhook/i.test(error.message))
     return 'If this persists, check the API server. The operator retries automatically.';
   return advices[error.code] ?? null;

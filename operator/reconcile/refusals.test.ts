@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NameTaken } from '../actions/children.ts';
-import { refusalOf } from '../actions/refusal.ts';
+import { adviceOn, refusalOf } from '../actions/refusal.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { annotations } from '../api/names.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -30,6 +30,11 @@ test('refused writes are retried with a backoff of at most one minute', () => {
     return waitMs;
   });
   assert.deepEqual(waits, [5000, 10_000, 20_000, 40_000, 60_000, 60_000]);
+});
+
+test('an eviction that fails on a second PodDisruptionBudget is not blamed on the API server', () => {
+  const message = 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
+  assert.match(adviceOn(new KubeError('ServerError', message))!, /^Delete your own PodDisruptionBudget/);
 });
 
 test('only a changed refusal message requires a new decision', () => {
