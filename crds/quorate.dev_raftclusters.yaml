@@ -236,7 +236,7 @@ spec:
                   type: object
                   properties:
                     size:
-                      description: Size of each member's volume. It can be increased, but decreased only to undo an expansion that the storage cannot provide. Defaults to 1Gi.
+                      description: Minimum size of each member's volume. Increase it to expand the volumes. If you decrease it, the volumes keep their size. Defaults to 1Gi.
                       default: 1Gi
                       maxLength: 20
                       x-kubernetes-validations:
@@ -389,7 +389,7 @@ spec:
                     - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                       message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                     - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                      message: resources.requests must not exceed resources.limits
+                      message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
                   type: object
                   properties:
                     requests:
@@ -418,7 +418,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: resources.requests must not exceed resources.limits
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
                       type: object
                       properties:
                         requests:
@@ -443,7 +443,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: resources.requests must not exceed resources.limits
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
                       type: object
                       properties:
                         requests:
@@ -468,7 +468,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: resources.requests must not exceed resources.limits
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
                       type: object
                       properties:
                         requests:
@@ -493,7 +493,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: resources.requests must not exceed resources.limits
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
                       type: object
                       properties:
                         requests:
@@ -711,6 +711,9 @@ spec:
                   description: Security context of the containers, as in a Container. Fields that you set override the restricted defaults.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
+                omitUserIDs:
+                  description: Omits the default runAsUser, runAsGroup and fsGroup (65532) from all pods, so that a platform such as OpenShift can assign them. Defaults to false.
+                  type: boolean
                 services:
                   description: Services that expose the members.
                   default:
@@ -1648,7 +1651,7 @@ spec:
                       maxLength: 63
                       type: string
                 paused:
-                  description: Stops the operator from changing the cluster. It still updates the status and revokes credentials. Defaults to false.
+                  description: Stops the operator from changing the cluster. It still updates the status, revokes credentials and applies deletionProtection. Defaults to false.
                   default: false
                   type: boolean
                 deletionProtection:
@@ -1734,7 +1737,7 @@ spec:
                   minimum: 0
                   maximum: 1000
                 volumeSize:
-                  description: Capacity of the smallest volume. spec.storage.size cannot be set below it.
+                  description: Capacity of the smallest volume. It can exceed spec.storage.size, because volumes never shrink.
                   maxLength: 20
                   type: string
                 requestedSize:
@@ -2250,6 +2253,3 @@ spec:
             - rule: "has(self.spec.bootstrap) == has(oldSelf.spec.bootstrap) && (!has(self.spec.bootstrap) || self.spec.bootstrap == oldSelf.spec.bootstrap || (has(self.spec.bootstrap.follow) && has(oldSelf.spec.bootstrap.follow))) || (has(self.status.hasFormed) && self.status.hasFormed ? !has(self.spec.bootstrap) : !has(self.status.founding))"
               message: bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster is bootstrapped
               fieldPath: .spec.bootstrap
-            - rule: quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || (has(self.status.requestedSize) && quantity(self.spec.storage.size).compareTo(quantity(self.status.requestedSize)) >= 0) || (has(self.status.volumeSize) && quantity(self.spec.storage.size).compareTo(quantity(self.status.volumeSize)) > 0)
-              message: storage.size cannot shrink. To undo an expansion that has not started, set it to status.requestedSize; to undo one that failed, set it above status.volumeSize
-              fieldPath: .spec.storage.size

@@ -6,7 +6,8 @@ fullnameOverride: ''
 labels: {}
 annotations: {}
 
-# The spec of the RaftCluster: see `kubectl explain raftcluster.spec`.
+# The spec of the RaftCluster: see `kubectl explain raftcluster.spec`. With deletionProtection, `helm uninstall` keeps
+# the RaftCluster and its RaftUsers.
 spec: {}
 
 # The spec of each RaftUser by name, without clusterName: see `kubectl explain raftuser.spec`. For example:

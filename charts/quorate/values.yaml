@@ -51,6 +51,10 @@ resources:
 podDisruptionBudget:
   enabled: true
 
+# Omit runAsUser and runAsGroup (65532), so that a platform such as OpenShift can assign them. For members, set
+# spec.omitUserIDs in the RaftCluster.
+omitUserIDs: false
+
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}

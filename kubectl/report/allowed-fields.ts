@@ -40,6 +40,7 @@ const clusterSpec: { readonly [Field in keyof RaftClusterSpec]-?: boolean } = {
   ...fieldsOf('config', 'resources', 'disruption', 'healing', 'updateStrategy', 'monitoring', 'tls', 'quorumRecovery'),
   ...fieldsOf('paused', 'deletionProtection', 'restartedAt', 'bootstrap', 'maintenance', 'authentication', 'backup'),
   auxiliaryResources: true,
+  omitUserIDs: true,
   users: false,
   secretTemplate: false,
   imagePullSecrets: false,

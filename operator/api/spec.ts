@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { backupSpec } from './backup.ts';
 import { networkPolicySpec } from './network-policy.ts';
-import { listMap, quantityCompare, rules } from './rules.ts';
+import { listMap, rules } from './rules.ts';
 import { auxiliaryResources } from './spec/auxiliary-resources.ts';
 import { disruption, healing, maintenance, quorumRecovery, updateStrategy } from './spec/availability.ts';
 import { bootstrap } from './spec/bootstrap.ts';
@@ -88,6 +88,12 @@ export const raftClusterSpec = z
       .describe(
         'Security context of the containers, as in a Container. Fields that you set override the restricted defaults.',
       ),
+    omitUserIDs: z
+      .boolean()
+      .optional()
+      .describe(
+        'Omits the default runAsUser, runAsGroup and fsGroup (65532) from all pods, so that a platform such as OpenShift can assign them. Defaults to false.',
+      ),
     services: services.prefault({}).describe('Services that expose the members.'),
     networkPolicy: networkPolicySpec
       .optional()
@@ -129,7 +135,7 @@ export const raftClusterSpec = z
       .boolean()
       .default(false)
       .describe(
-        'Stops the operator from changing the cluster. It still updates the status and revokes credentials. Defaults to false.',
+        'Stops the operator from changing the cluster. It still updates the status, revokes credentials and applies deletionProtection. Defaults to false.',
       ),
     deletionProtection: z
       .boolean()
@@ -186,19 +192,6 @@ export const raftClusterRules: Record<string, unknown> = rules(
       'bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster ' +
       'is bootstrapped',
     fieldPath: '.spec.bootstrap',
-  },
-  {
-    // This rule needs the whole object, because only the status has the actual volume size. Kubernetes lets a claim
-    // lower its request, but the new request must exceed the volume's current capacity.
-    rule: [
-      quantityCompare('self.spec.storage.size', '>=', 'oldSelf.spec.storage.size'),
-      `(has(self.status.requestedSize) && ${quantityCompare('self.spec.storage.size', '>=', 'self.status.requestedSize')})`,
-      `(has(self.status.volumeSize) && ${quantityCompare('self.spec.storage.size', '>', 'self.status.volumeSize')})`,
-    ].join(' || '),
-    message:
-      'storage.size cannot shrink. To undo an expansion that has not started, set it to status.requestedSize; ' +
-      'to undo one that failed, set it above status.volumeSize',
-    fieldPath: '.spec.storage.size',
   },
 );
 

@@ -166,7 +166,7 @@ export const raftClusterStatus = z.object({
     .string()
     .max(20)
     .optional()
-    .describe('Capacity of the smallest volume. spec.storage.size cannot be set below it.'),
+    .describe('Capacity of the smallest volume. It can exceed spec.storage.size, because volumes never shrink.'),
   requestedSize: z
     .string()
     .max(20)

@@ -9,7 +9,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { podVariables } from './member-arguments.ts';
 import { type Container, heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
-import { restrictedPod } from './security-context.ts';
+import { podSecurityContext } from './security-context.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 
@@ -57,7 +57,7 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
     // Otherwise a Service named `quorate` would set variables that the command reads as settings.
     enableServiceLinks: false,
     ...(spec.imagePullSecrets.length > 0 ? { imagePullSecrets: spec.imagePullSecrets } : {}),
-    securityContext: { ...restrictedPod, ...spec.podSecurityContext },
+    securityContext: podSecurityContext(spec),
     ...(nodeSelector === undefined ? {} : { nodeSelector }),
     tolerations: [...((tolerations ?? []) as NonNullable<PodSpec['tolerations']>), ...soonElsewhere],
     ...(priorityClassName === undefined ? {} : { priorityClassName }),

@@ -73,6 +73,11 @@ test('security context fields override the defaults individually', () => {
   assert.deepEqual(memberOf(pod).securityContext?.capabilities?.drop, ['ALL']);
 });
 
+test('the user and group IDs can be left to the platform', () => {
+  const { runAsUser, runAsGroup, fsGroup, runAsNonRoot } = podOf({ omitUserIDs: true }).securityContext ?? {};
+  assert.deepEqual([runAsUser, runAsGroup, fsGroup, runAsNonRoot], [undefined, undefined, undefined, true]);
+});
+
 test('the grace period exceeds the preStop and stop timeouts combined', () => {
   assert.ok(gracePeriodSeconds > prestopTimeoutSeconds + stopTimeoutSeconds);
   assert.equal(podOf().terminationGracePeriodSeconds, gracePeriodSeconds);

@@ -31,7 +31,7 @@ import {
 } from './quorate-container.ts';
 import { nothingToRestore, type RestoreParts, restoreParts } from './restore.ts';
 import { scheduling } from './scheduling.ts';
-import { restrictedPod } from './security-context.ts';
+import { podSecurityContext } from './security-context.ts';
 
 export type PodTemplate = NonNullable<StatefulSet['spec']>['template'];
 type PodSpec = NonNullable<PodTemplate['spec']>;
@@ -110,7 +110,7 @@ function templateWith(
       enableServiceLinks: false,
       ...(given.serviceAccountName === undefined ? {} : { serviceAccountName: given.serviceAccountName }),
       ...(spec.imagePullSecrets.length > 0 ? { imagePullSecrets: spec.imagePullSecrets } : {}),
-      securityContext: { ...restrictedPod, ...spec.podSecurityContext },
+      securityContext: podSecurityContext(spec),
       ...scheduling(cluster, set),
       ...(fetch.length > 0 ? { initContainers: fetch } : {}),
       containers: [

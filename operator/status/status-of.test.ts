@@ -6,7 +6,7 @@ import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.t
 import { decide } from '../decide/decide.ts';
 import type { Decision } from '../decide/types.ts';
 import { viewOf } from '../decide/view/cluster-view.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import type { Observed, Slot, VolumeView } from '../observe/types.ts';
 import { statusOf } from './status-of.ts';
 import {
   clusterId,
@@ -465,6 +465,17 @@ test('an expansion that failed for some volumes can be reverted to a size above 
     conditionIn(status, 'StorageReady').message,
     'The storage cannot expand data-db-1 to 100Gi: lower storage.size to a size above the current capacity.',
   );
+});
+
+test('volumes that are larger than the spec, or failed to grow beyond it, leave the cluster Ready', () => {
+  const storageWith = (change: Partial<VolumeView>) => {
+    const slots = [0, 1, 2].map((n) => slotOf(n, { volume: volumeOf(n, { requestedBytes: 2 ** 31, ...change }) }));
+    const status = statusAfterHealth({ slots });
+    assert.equal(conditionIn(status, 'Ready').status, 'True');
+    return conditionIn(status, 'StorageReady').message;
+  };
+  assert.match(storageWith({ capacityBytes: 2 ** 31 }), /have 2Gi, which is more than storage.size \(1Gi\)/);
+  assert.match(storageWith({ hasGrowthFailed: true }), /keeps retrying the failed expansion of data-db-0/);
 });
 
 test('a drain blocked by the budget is reported with its pod, node and cause', () => {

@@ -56,6 +56,16 @@ describe('the chart', () => {
     assert.equal(config.listen, `[::]:${container.ports[0].containerPort}`);
   });
 
+  test('can leave the user and group IDs to the platform', () => {
+    const idsWith = (...values: string[]) => {
+      const { runAsUser, runAsGroup, runAsNonRoot } = only(render(...values), 'Deployment').spec.template.spec
+        .securityContext;
+      return [runAsUser, runAsGroup, runAsNonRoot];
+    };
+    assert.deepEqual(idsWith(), [65532, 65532, true]);
+    assert.deepEqual(idsWith('omitUserIDs=true'), [undefined, undefined, true]);
+  });
+
   test('watches only its own namespace with scope=Namespace, and has no permissions elsewhere', () => {
     const manifests = render('scope=Namespace');
     const [container] = only(manifests, 'Deployment').spec.template.spec.containers;

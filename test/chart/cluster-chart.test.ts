@@ -39,3 +39,15 @@ test("the defaults are valid, and leftover values of etcd's chart are rejected",
   assert.notEqual(status, 0);
   assert.match(output, /auth/);
 });
+
+test('only the objects of a protected cluster have a resource policy', () => {
+  const annotationsWith = (...values: string[]) =>
+    parseAllDocuments(helm('template', ['users.orders.secretName=mine', ...values], CLUSTER_CHART).output).map(
+      (document) => document.toJS().metadata.annotations,
+    );
+  assert.deepEqual(annotationsWith('spec.deletionProtection=false'), [undefined, undefined]);
+  assert.deepEqual(annotationsWith('spec.deletionProtection=true', 'annotations.team=shop'), [
+    { team: 'shop', 'helm.sh/resource-policy': 'keep' },
+    { 'helm.sh/resource-policy': 'Keep', 'argocd.argoproj.io/sync-options': 'Delete=false' },
+  ]);
+});

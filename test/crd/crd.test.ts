@@ -139,20 +139,10 @@ test('the status is stored completely, and /scale can be read and written', { ti
   assert.equal((await crd().get('scaled'))?.spec.replicas, 5);
 });
 
-test('a failed expansion can be rolled back, but not below the current volume size', { timeout }, async () => {
-  await crd().apply('grown', { storage: { size: '10Ti' } });
-  await crd().applyStatus('grown', { observedGeneration: 1, volumeSize: '5Gi' });
-  assert.equal((await crd().dryRun('grown', { storage: { size: '10Gi' } })).spec.storage.size, '10Gi');
-  await assert.rejects(crd().dryRun('grown', { storage: { size: '5Gi' } }), /cannot shrink/);
-});
-
-test('an expansion that the StorageClass does not allow can be rolled back to the current volume size', {
-  timeout,
-}, async () => {
-  await crd().apply('stuck', { storage: { size: '2Gi' } });
-  await crd().applyStatus('stuck', { observedGeneration: 1, volumeSize: '1Gi', requestedSize: '1Gi' });
-  assert.equal((await crd().dryRun('stuck', { storage: { size: '1Gi' } })).spec.storage.size, '1Gi');
-  await assert.rejects(crd().dryRun('stuck', { storage: { size: '1023Mi' } }), /cannot shrink/);
+test('storage.size can be rolled back after an expansion', { timeout }, async () => {
+  await crd().apply('grown', { storage: { size: '2Gi' } });
+  await crd().applyStatus('grown', { observedGeneration: 1, volumeSize: '2Gi', requestedSize: '2Gi' });
+  assert.equal((await crd().dryRun('grown', { storage: { size: '1Gi' } })).spec.storage.size, '1Gi');
 });
 
 test('every validation rule has a test case', () => {

@@ -65,12 +65,6 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { storage: { size: '2Gi', growTo: '2047Mi' } },
   },
   {
-    rule: 'storage.size cannot shrink. To undo an expansion that has not started, set it to status.requestedSize; to undo one that failed, set it above status.volumeSize',
-    before: { storage: { size: '2Gi' } },
-    accepted: { storage: { size: '2.5Gi' } },
-    rejected: { storage: { size: '2047Mi' } },
-  },
-  {
     rule: 'storage.storageClassName cannot change: restore a snapshot into a new RaftCluster instead',
     before: { storage: { storageClassName: 'fast' } },
     accepted: { storage: { storageClassName: 'fast', size: '2Gi' } },
@@ -124,7 +118,7 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { resources: { limits: { memory: '127Mi' } } },
   },
   {
-    rule: 'resources.requests must not exceed resources.limits',
+    rule: 'resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)',
     accepted: { resources: { requests: { cpu: '500m', memory: '1Gi' }, limits: { cpu: 1, memory: '1Gi' } } },
     rejected: { resources: { requests: { cpu: '1500m' }, limits: { cpu: 1 } } },
   },

@@ -7,7 +7,8 @@ metadata:
   labels:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- with .Values.annotations }}
+  {{- $keep := (.Values.spec).deletionProtection | empty | ternary dict (dict "helm.sh/resource-policy" "keep") }}
+  {{- with merge dict (.Values.annotations | default dict) $keep }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -8,7 +8,7 @@ export const storage = z
     size: quantityBetween('storage.size', '64Mi', '64Ti')
       .default('1Gi')
       .describe(
-        "Size of each member's volume. It can be increased, but decreased only to undo an expansion that the storage cannot provide. Defaults to 1Gi.",
+        "Minimum size of each member's volume. Increase it to expand the volumes. If you decrease it, the volumes keep their size. Defaults to 1Gi.",
       ),
     growTo: quantityBetween('storage.growTo', '64Mi', '64Ti')
       .optional()

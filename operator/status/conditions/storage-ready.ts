@@ -1,6 +1,6 @@
 /** StorageReady: whether every volume exists, is as large as the spec says, and is not full. */
 
-import { quantityValue } from '../../api/quantity.ts';
+import { bytesText, quantityValue } from '../../api/quantity.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/view/volume-size.ts';
@@ -63,7 +63,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
         'quota.',
     );
   }
-  const failed = volumesWhere(({ hasGrowthFailed }) => hasGrowthFailed);
+  const failed = volumesWhere(({ hasGrowthFailed, capacityBytes }) => hasGrowthFailed && (capacityBytes ?? 0) < wanted);
   if (failed.length > 0) {
     return no(
       'GrowthFailed',
@@ -89,5 +89,13 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
   const growth = growthOf(view);
   if (growth.kind === 'HeldUp') return yes('GrowthHeldUp', `All volumes are bound, but ${growth.why}.`);
-  return yes('Bound', 'All volumes are bound and have the requested size.');
+  // Kubernetes rejects a request that does not exceed the capacity, so the operator cannot revert such an expansion.
+  const retried = volumesWhere(({ hasGrowthFailed }) => hasGrowthFailed);
+  if (retried.length > 0) {
+    const advice = 'to cancel it, set storage.size slightly above the current capacity';
+    return yes('GrowthHeldUp', `Kubernetes keeps retrying the failed expansion of ${listed(retried)}: ${advice}.`);
+  }
+  const leastBytes = Math.min(...slots.flatMap(({ volume }) => volume?.requestedBytes ?? []));
+  const surplus = `${bytesText(leastBytes)}, which is more than ${field} (${size}): volumes never shrink`;
+  return yes('Bound', `All volumes are bound and have ${leastBytes > wanted ? surplus : 'the requested size'}.`);
 };
