@@ -221,7 +221,7 @@ export class Client {
     options: { readonly prefix: Bytes } & FollowOptions,
   ): AsyncGenerator<ReadonlyMap<string, KeyValue>, void, void>;
   follow(options: ({ readonly key: Bytes } | { readonly prefix: Bytes }) & FollowOptions): AsyncGenerator {
-    return follow(this, options);
+    return follow(this.#caller, options);
   }
 
   // Leases

@@ -2,13 +2,14 @@
 import type { ApiErrorBody, ApiErrorCode } from './types.ts';
 
 /**
- * The API's error codes, and three from the client:
+ * The API's error codes, and four from the client:
  *
  * - `unreachable`: no response arrived. The request may have been applied, unless no connection was established.
  * - `invalid_answer`: the response did not come from Quorate but, for example, from a proxy.
  * - `lease_lost`: a held lease, lock or leadership was lost.
+ * - `history_changed`: a watch cannot resume, because the cluster was recreated or rolled back.
  */
-export type QuorateErrorCode = ApiErrorCode | 'unreachable' | 'invalid_answer' | 'lease_lost';
+export type QuorateErrorCode = ApiErrorCode | 'unreachable' | 'invalid_answer' | 'lease_lost' | 'history_changed';
 
 export type QuorateErrorDetail = {
   /** The HTTP status, or 0 if there was no response. */

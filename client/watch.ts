@@ -5,14 +5,15 @@
 import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from './arguments.ts';
 import { type Bytes, setParameter } from './bytes.ts';
 import type { Caller } from './caller.ts';
+import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
 import { errorFromResponse, QuorateError } from './errors.ts';
 import { EventStream, type ServerEvent } from './event-stream.ts';
 import { KeyValue } from './key-value.ts';
 import { isTokenRefused, isTransientError } from './retry.ts';
-import type { ApiWatchEvents, ApiWatchProgress } from './types.ts';
+import { type ApiWatchEvents, type ApiWatchProgress, apiHeaders } from './types.ts';
 import { waitMs } from './wait.ts';
 
-export type WatchOptions = ({ readonly key: Bytes } | { readonly prefix: Bytes }) & {
+export type WatchOptions = WatchedKeys & {
   /** The first revision to deliver, past or future. Default: the first revision after the watch starts. */
   readonly startRevision?: number | undefined;
   /** Whether each event includes the previous key-value pair. */
@@ -47,17 +48,21 @@ export class Watch implements AsyncIterable<WatchBatch> {
   readonly #options: WatchOptions;
   /** The next revision to deliver, or null until a member has reported where the watch starts. */
   #next: number | null;
+  /** The newest revision that is known to exist. `#next` can be in the future. */
+  #known: Cursor;
   #stream: EventStream | null = null;
   /** The endpoint of the current or most recent stream. */
   #endpoint = '';
   #started: Promise<number> | null = null;
   #isClosed = false;
 
-  constructor(caller: Caller, options: WatchOptions) {
+  /** @param known the origin of `startRevision`, if it was read from the cluster */
+  constructor(caller: Caller, options: WatchOptions, known: Cursor = { revision: 0, history: null }) {
     checkOptions(options, watchOptions);
     this.#caller = caller;
     this.#options = options;
     this.#next = options.startRevision ?? null;
+    this.#known = known;
   }
 
   /**
@@ -79,7 +84,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
    * Yields the batches. Once started, the watch retries unavailable members indefinitely. Use `signal` to end it
    * without an error.
    *
-   * @throws {CompactedError} if the next revision has been compacted; {QuorateError} for other permanent errors
+   * @throws {CompactedError} if the next revision has been compacted; {QuorateError} `history_changed` if the cluster
+   *   was recreated or rolled back, or another permanent error
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
     const { signal, progress } = this.#options;
@@ -140,15 +146,36 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (this.#next !== null) query.set('start_revision', String(this.#next));
     if (prev === true) query.set('prev', 'true');
     const headers = { accept: 'text/event-stream' };
-    return this.#caller.call(
+    const opened = await this.#caller.call(
       { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true },
       { signal },
       async (response, endpoint) => {
         if (response.body === null) throw new Error('the response has no body');
         this.#endpoint = endpoint;
-        return new EventStream(response.body, () => this.#caller.isAlive(endpoint));
+        return { stream: new EventStream(response.body, () => this.#caller.isAlive(endpoint)), response };
       },
     );
+    try {
+      await this.#checkHistory(opened.response.headers);
+    } catch (error) {
+      await opened.stream.close();
+      throw error;
+    }
+    return opened.stream;
+  }
+
+  async #checkHistory(headers: Headers): Promise<void> {
+    const { revision } = this.#known;
+    const history = headers.get(apiHeaders.history);
+    const relation = relationOf(this.#known.history, history);
+    if (relation === 'Unrelated') throw historyChanged(`${this.#endpoint} now belongs to a different cluster`);
+    // A member with a lower revision may only be lagging, so a linearizable read decides.
+    if (relation === 'SameCluster' && Number(headers.get(apiHeaders.revision)) < revision) {
+      const newest = await readCursor(this.#caller, this.#options, this.#options.signal);
+      if (newest.revision < revision)
+        throw historyChanged(`the cluster went back from revision ${revision} to ${newest.revision}`);
+    }
+    this.#known = { revision: relation === 'Replica' ? 0 : revision, history: history ?? this.#known.history };
   }
 
   /** Converts an event to a batch. Returns null if it contains nothing new. */
@@ -161,15 +188,18 @@ export class Watch implements AsyncIterable<WatchBatch> {
     }
     if (event.event === 'progress') {
       const { revision } = JSON.parse(event.data) as ApiWatchProgress;
-      if (this.#next !== null && revision < this.#next) return null;
-      this.#next = revision + 1;
-      return { revision, events: [] };
+      return this.#advance(revision, []);
     }
     if (event.event !== 'events') return null;
     const { revision, events } = JSON.parse(event.data) as ApiWatchEvents;
+    return this.#advance(revision, events);
+  }
+
+  #advance(revision: number, events: ApiWatchEvents['events']): WatchBatch | null {
     // After a reconnect, the new stream may repeat revisions that the old one delivered.
     if (this.#next !== null && revision < this.#next) return null;
     this.#next = revision + 1;
+    this.#known = { ...this.#known, revision };
     return { revision, events: events.map(watchEvent) };
   }
 
@@ -183,6 +213,13 @@ export class Watch implements AsyncIterable<WatchBatch> {
     await waitMs(LONGEST_PAUSE_MS * Math.random() ** 2, this.#options.signal);
     return null;
   }
+}
+
+function historyChanged(why: string): QuorateError {
+  return new QuorateError(
+    'history_changed',
+    `the watch cannot resume: ${why}; read the keys again and start a new watch`,
+  );
 }
 
 function watchEvent(event: ApiWatchEvents['events'][number]): WatchEvent {

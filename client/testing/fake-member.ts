@@ -1,7 +1,7 @@
 /** An HTTP server with scripted responses that records the requests it receives. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { ApiErrorCode } from '../types.ts';
+import { type ApiErrorCode, apiHeaders } from '../types.ts';
 
 export type Asked = {
   readonly method: string;
@@ -78,13 +78,15 @@ export function inTurn(...responses: Responder[]): Responder {
   return (response, asked) => responses[Math.min(next++, responses.length - 1)]!(response, asked);
 }
 
+const LATER_THAN_ALL_EVENTS = 1_000_000;
+
 /** Responds with a watch stream that sends these events verbatim, then stays open or ends. */
 export function eventStream(
   events: readonly (readonly [name: string, data: object])[],
   then: 'open' | 'end',
 ): Responder {
   return (response) => {
-    response.writeHead(200, { 'content-type': 'text/event-stream' });
+    response.writeHead(200, { 'content-type': 'text/event-stream', [apiHeaders.revision]: LATER_THAN_ALL_EVENTS });
     for (const [name, data] of events) response.write(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
     if (then === 'end') response.end();
   };

@@ -46,7 +46,7 @@ export class EventStream implements OpenStream {
   isWithinEvent = false;
   isOpen = true;
 
-  constructor(exchange: Exchange, listener: StreamListener) {
+  constructor(exchange: Exchange, listener: StreamListener, moreHeaders: readonly string[] = []) {
     const { response, api } = exchange;
     if (response.destroyed) throw new ClientGone();
     this.#response = response;
@@ -61,7 +61,7 @@ export class EventStream implements OpenStream {
       remove();
       api.counts.leaveStream(client);
     });
-    exchange.beginStream(200, [...headers]);
+    exchange.beginStream(200, [...headers, ...moreHeaders]);
     if (exchange.request.method === 'HEAD') this.end();
     // Sets the browser's reconnection delay.
     else response.write('retry: 1000\n\n');

@@ -147,8 +147,8 @@ export class Exchange {
   }
 
   /** Sends a successful response that may contain `PagedList`s. */
-  pagedJson(body: object): void {
-    this.send(200, ['Content-Type', 'application/json'], jsonChunks(body));
+  pagedJson(body: object, headers: readonly string[] = []): void {
+    this.send(200, ['Content-Type', 'application/json', ...headers], jsonChunks(body));
   }
 
   /** Sends a response. `headers` alternates names and values, and is modified in place. */

@@ -7,6 +7,7 @@ import type { Keys } from '../store/types.ts';
 import { assertWithin, decodeCursor, encodeCursor, type PagedRange } from './cursor.ts';
 import { ClientGone, invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
+import { historyHeader } from './history-header.ts';
 import { deleteToJson, itemsToJson, rangeToJson } from './json.ts';
 import { deleteKey, getKey, inQuery, putKey } from './kv-key.ts';
 import { preconditions } from './preconditions.ts';
@@ -61,7 +62,7 @@ export async function getRange(exchange: Exchange): Promise<void> {
       keys: rangeAfter(keys, lastKey),
     });
   }
-  exchange.pagedJson(response);
+  exchange.pagedJson(response, historyHeader(api.member));
 }
 
 export async function putKeyInQuery(exchange: Exchange): Promise<void> {

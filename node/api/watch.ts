@@ -1,10 +1,12 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
+import { apiHeaders } from '../../client/types.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { WatchBatch } from '../server/types.ts';
 import { DeliveryLoop } from '../store/watch/delivery-loop.ts';
 import { invalid } from './errors.ts';
-import { EventStream, eventFrame } from './event-stream.ts';
+import { EventStream, eventFrame, type StreamListener } from './event-stream.ts';
 import type { Exchange } from './exchange.ts';
+import { historyHeader } from './history-header.ts';
 import { watchBatchToJson } from './json.ts';
 import { keysOfQuery, keysParameters } from './requested-keys.ts';
 
@@ -38,7 +40,7 @@ export async function watch(exchange: Exchange): Promise<void> {
   try {
     // This read fails. Before the headers are sent, its error becomes an HTTP status instead of an event.
     if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision) await source.next();
-    stream = new EventStream(exchange, {
+    const listener: StreamListener = {
       needsLeader: true,
       ended: () => {
         source.close();
@@ -49,7 +51,10 @@ export async function watch(exchange: Exchange): Promise<void> {
       quiet: () => {
         if (exchange.api.member.position().leader !== 0) source.requestProgress();
       },
-    });
+    };
+    const { member } = exchange.api;
+    const headers = [...historyHeader(member), apiHeaders.revision, String(member.position().revision)];
+    stream = new EventStream(exchange, listener, headers);
   } catch (error) {
     source.close();
     throw error;

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startTestApi, type TestApi } from '../node/api/testing/start-test-api.ts';
+import { type Client, createClient } from './client.ts';
+import { relationOf } from './cursor.ts';
+import { apiHeaders } from './types.ts';
+
+/** A client whose endpoint leads to the first API until `replace` is called. */
+function switching(first: TestApi, second: TestApi, omitted: readonly string[]): { client: Client; replace(): void } {
+  let current = first;
+  const cut = new AbortController();
+  const fetch: typeof globalThis.fetch = async (url, init) => {
+    const signal = current === first ? AbortSignal.any([cut.signal, init!.signal!]) : init!.signal!;
+    const response = await globalThis.fetch((url as string).replace(first.url, current.url), { ...init, signal });
+    const headers = [...response.headers].filter(([name]) => !omitted.includes(name));
+    return new Response(response.body, { status: response.status, headers });
+  };
+  const replace = (): void => {
+    current = second;
+    cut.abort();
+  };
+  return { client: createClient({ endpoints: [first.url], fetch }), replace };
+}
+
+const replacements = [
+  { what: 'recreated and has passed the old revision', id: 'c2', puts: 9, omitted: [], why: /different cluster/ },
+  { what: 'rolled back', id: 'c1', puts: 1, omitted: [], why: /from revision 6 to 2/ },
+  {
+    what: 'recreated with members of an earlier release',
+    id: 'c2',
+    puts: 1,
+    omitted: [apiHeaders.history, apiHeaders.revision],
+    why: /from revision 6 to 2/,
+  },
+];
+
+for (const { what, id, puts, omitted, why } of replacements) {
+  test(`follow reads again and watch fails when the cluster is ${what}`, async (t) => {
+    const [first, second] = [await startTestApi(t), await startTestApi(t)];
+    const position = second.member.position.bind(second.member);
+    t.mock.method(second.member, 'position', () => ({ ...position(), clusterId: id.padStart(16, '0') }));
+    for (let count = 0; count < 5; count++) await first.put('/v1/kv/color', 'old');
+    await second.put('/v1/kv/color', 'new');
+    for (let count = 1; count < puts; count++) await second.put('/v1/kv/other', '');
+    const { client, replace } = switching(first, second, omitted);
+    const following = client.follow({ key: 'color' });
+    assert.equal((await following.next()).value?.value, 'old');
+    const watch = client.watch({ key: 'color' });
+    await watch.start();
+    replace();
+    assert.equal((await following.next()).value?.value, 'new');
+    await following.return();
+    await assert.rejects(watch[Symbol.asyncIterator]().next(), { code: 'history_changed', message: why });
+  });
+}
+
+test('a watch resumes on a member that lags, and keeps waiting for a future revision', async (t) => {
+  const api = await startTestApi(t);
+  await api.put('/v1/kv/a', '2');
+  const { client, replace } = switching(api, { ...api }, []);
+  const watches = [client.watch({ key: 'a' }), client.watch({ key: 'a', startRevision: 4 })];
+  for (const watch of watches) await watch.start();
+  const position = api.member.position.bind(api.member);
+  t.mock.method(api.member, 'position', () => ({ ...position(), revision: 1 }));
+  replace();
+  const firsts = watches.map(async (watch) => {
+    for await (const { revision } of watch) return revision;
+    return null;
+  });
+  for (const value of ['3', '4']) await api.put('/v1/kv/a', value);
+  assert.deepEqual(await Promise.all(firsts), [3, 4]);
+});
+
+test('a standby continues the history of its source, but a cluster with the same etcd ID does not', () => {
+  assert.equal(relationOf('a alias', 'b b alias'), 'Replica');
+  assert.equal(relationOf('b b alias', 'a alias'), 'Replica');
+  assert.equal(relationOf('a alias', 'c alias'), 'Unrelated');
+  assert.equal(relationOf('a a', 'b b c'), 'Unrelated');
+});
