@@ -1,6 +1,6 @@
 /** Leader election among client processes, built on the lock in `lock.ts`. */
 import type { Client } from './client.ts';
-import { acquireLock, type Lock, type LockOptions } from './lock.ts';
+import { type Lock, type LockOptions, whileLocked } from './lock.ts';
 
 /**
  * Waits to be elected under `name`, runs `lead`, and then resigns. `lead` must stop when `lock.lost` is aborted. It
@@ -12,10 +12,5 @@ export async function campaign<T>(
   lead: (lock: Lock) => Promise<T>,
   options: LockOptions = {},
 ): Promise<T> {
-  const lock = await acquireLock(client, name, options);
-  try {
-    return await lead(lock);
-  } finally {
-    await lock.unlock();
-  }
+  return whileLocked(client, name, lead, options);
 }

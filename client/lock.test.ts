@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
+import { until } from '../test/harness/until.ts';
 import { type Client, createClient } from './client.ts';
+import { campaign } from './election.ts';
 import { acquireLock, lockHolder, tryLock, withLock } from './lock.ts';
 
 async function start(t: TestContext): Promise<Client> {
@@ -106,4 +109,63 @@ test('losing the lock aborts the signal of the job and rejects withLock', async 
     { ttlSeconds: 1 },
   );
   await assert.rejects(lost, { code: 'lease_lost' });
+});
+
+const removals: Readonly<Record<string, (client: Client, key: string) => Promise<unknown>>> = {
+  deleted: (client, key) => client.delete(key),
+  'detached from its lease': (client, key) => client.put(key, 'edited'),
+  'deleted and restored': async (client, key) => {
+    await client.delete(key);
+    await client.put(key, '', { lease: key.split('/')[1]! }).catch(() => undefined);
+  },
+};
+
+for (const [what, remove] of Object.entries(removals)) {
+  test(`a lock is lost and passes to the next waiter when its key is ${what}`, { timeout: 60_000 }, async (t) => {
+    const client = await start(t);
+    const first = await acquireLock(client, 'job', { ttlSeconds: 3600 });
+    const lost = once(first.lost, 'abort');
+    const waiting = acquireLock(client, 'job');
+    await until(async () => (await client.count()) === 2);
+    await remove(client, first.key);
+    const second = await waiting;
+    await lost;
+    assert.equal(first.lost.reason.code, 'lease_lost');
+    await second.unlock();
+    await until(async () => (await client.leases()).length === 0);
+    assert.equal(second.lost.aborted, false);
+  });
+}
+
+test('a holder keeps the lock when it changes the value of its key', async (t) => {
+  const api = await startTestApi(t);
+  const client = createClient({ endpoints: [api.url] });
+  const lock = await acquireLock(client, 'job');
+  await client.put(lock.key, 'new address', { lease: lock.key.split('/')[1]! });
+  await until('the key to be monitored', () => api.member.watchesOpen === 1);
+  await lock.unlock();
+  await until('the monitoring to end', () => api.member.watchesOpen === 0);
+  assert.equal(lock.lost.aborted, false);
+});
+
+test('a waiter whose key was restored does not get the lock with an outdated fence', async (t) => {
+  const client = await start(t);
+  const first = await acquireLock(client, 'job');
+  const refused = assert.rejects(acquireLock(client, 'job'), { code: 'lease_lost' });
+  const { key, lease } = await until(async () =>
+    (await client.pages().next()).value!.items.find((item) => item.key !== first.key),
+  );
+  await client.delete(key);
+  await client.put(key, '', { lease: lease! }).catch(() => undefined);
+  await first.unlock();
+  await refused;
+});
+
+test('an unlock that hangs or fails neither holds back nor replaces a result', { timeout: 60_000 }, async (t) => {
+  const client = await start(t);
+  const revoke = t.mock.method(client, 'revokeLease', () => new Promise(() => undefined));
+  const results = [campaign(client, 'a', async () => 'led'), withLock(client, 'b', () => 'done')];
+  assert.deepEqual(await Promise.all(results), ['led', 'done']);
+  revoke.mock.mockImplementation(() => Promise.reject(new Error('no leader')));
+  assert.equal(await campaign(client, 'c', async () => 'led'), 'led');
 });

@@ -16,8 +16,11 @@ import {
 } from './arguments.ts';
 import type { CallOptions } from './caller.ts';
 import type { Client } from './client.ts';
-import { CompactedError, QuorateError } from './errors.ts';
+import { QuorateError } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
+import type { HeldLease } from './lease.ts';
+import { isTransientError } from './retry.ts';
+import { waitFor, waitMs } from './wait.ts';
 
 export type LockOptions = {
   /** The TTL of the lock's lease: how long the lock stays held after its holder crashes. Default: 10. */
@@ -35,14 +38,21 @@ export type Lock = {
   readonly key: string;
   /** The fencing token, a revision that increases with each holder. */
   readonly fence: number;
-  /** Aborted when the lock is lost or may have been lost. See `HeldLease.lost`. */
+  /**
+   * Aborted when the lock is lost or may have been lost: its key is gone, or its lease may have expired (see
+   * `HeldLease.lost`).
+   */
   readonly lost: AbortSignal;
+  /** Releases the lock. If the lock is already lost, this resolves immediately. */
   unlock(options?: CallOptions): Promise<void>;
 };
 
 const TTL_SECONDS = 10;
-/** Limits how long unlocking can delay a job's result while members are unavailable, even with a long TTL. */
+/** Limits how long a cleanup retries while members are unavailable, even with a long TTL. */
 const LONGEST_UNLOCK_MS = 60_000;
+const CLEANUP_WAIT_MS = 1_000;
+/** Monitoring a key takes a connection. A lock that is released within this time does not open one. */
+const MONITOR_DELAY_MS = 100;
 
 /** Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one. */
 export async function acquireLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock> {
@@ -74,25 +84,47 @@ export async function withLock<T>(
   options: LockOptions = {},
 ): Promise<T> {
   checkArgument('the job', job, callback);
-  const lock = await acquireLock(client, name, options);
-  try {
+  const guarded = async (lock: Lock): Promise<T> => {
     const result = await job(lock.lost, lock);
     lock.lost.throwIfAborted();
     return result;
+  };
+  return whileLocked(client, name, guarded, options);
+}
+
+/** Acquires the lock, runs the job, and releases the lock. The outcome is always the job's. */
+export async function whileLocked<T>(
+  client: Client,
+  name: string,
+  job: (lock: Lock) => Promise<T>,
+  options: LockOptions,
+): Promise<T> {
+  const lock = await acquireLock(client, name, options);
+  try {
+    return await job(lock);
   } finally {
-    // The job has finished, so ignore a failure here. The lock is released anyway when its lease expires.
-    const timeoutMs = Math.min(LONGEST_UNLOCK_MS, (options.ttlSeconds ?? TTL_SECONDS) * 1000);
-    await lock.unlock({ timeoutMs }).catch(() => undefined);
+    await cleanUp(lock.unlock, options.ttlSeconds ?? TTL_SECONDS);
   }
+}
+
+/**
+ * Releases a lease, and never rejects. It waits briefly, so that the lock is free when a caller continues. During an
+ * outage, the attempts continue in the background until the lease would expire anyway.
+ */
+async function cleanUp(release: Lock['unlock'], ttlSeconds: number): Promise<void> {
+  const releasing = release({ timeoutMs: Math.min(LONGEST_UNLOCK_MS, ttlSeconds * 1000) });
+  await waitFor(releasing, CLEANUP_WAIT_MS, () => new Error('still unlocking')).catch(() => undefined);
 }
 
 /** Returns the current holder of the lock, or null if it is free. */
 export async function lockHolder(client: Client, name: string, options: CallOptions = {}): Promise<KeyValue | null> {
   checkArgument('the name of the lock', name, text);
-  return (await line(client, name, options)).places[0] ?? null;
+  return (await line(client, name, options))[0] ?? null;
 }
 
-type Place = { readonly name: string; readonly key: string };
+type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
+/** This client's entry in the queue of the lock `name`. */
+type Place = Entry & { readonly name: string };
 
 /**
  * Joins the lock's queue, and leaves the queue again if the lock is not acquired.
@@ -116,40 +148,63 @@ async function joinQueue(
   let isHeld = false;
   try {
     const key = `${name}/${lease.id}`;
-    const { revision: fence } = await client.put(key, value, { lease: lease.id, signal: waiting.signal });
-    isHeld = await hold(client, { name, key }, waiting.signal);
-    return isHeld ? { key, fence, lost: lease.lost, unlock: (call) => lease.release(call) } : null;
+    const { revision } = await client.put(key, value, { lease: lease.id, signal: waiting.signal });
+    const place = { name, key, lease: lease.id, createRevision: revision };
+    isHeld = await hold(client, place, waiting.signal);
+    return isHeld ? monitoredLock(client, place, lease) : null;
   } finally {
     signal?.removeEventListener('abort', giveUp);
     lease.lost.removeEventListener('abort', losePlace);
     // Revoke the lease, or its key would stay in the queue and block later waiters until the lease expires.
-    if (!isHeld) await lease.release().catch(() => undefined);
+    if (!isHeld) await cleanUp((call) => lease.release(call), lease.ttlSeconds);
   }
 }
 
+/** Monitors both conditions of ownership: the lease is alive, and the key is still in the queue. */
+function monitoredLock(client: Client, place: Place, lease: HeldLease): Lock {
+  const lost = new AbortController();
+  const ended = new AbortController();
+  const release = (call?: CallOptions) => lease.release(call);
+  const lose = (reason: unknown): void => {
+    if (ended.signal.aborted) return;
+    ended.abort();
+    lost.abort(reason);
+    // With a live lease, a key that an administrator restores would block the queue forever.
+    void cleanUp(release, lease.ttlSeconds);
+  };
+  if (lease.lost.aborted) lose(lease.lost.reason);
+  lease.lost.addEventListener('abort', () => lose(lease.lost.reason), { once: true });
+  waitMs(MONITOR_DELAY_MS, ended.signal)
+    .then(() => departureOf(client, place, ended.signal))
+    .then(
+      () => lose(keyLost(place)),
+      (cause: Error) => lose(new QuorateError('lease_lost', `lock '${place.name}': ${cause.message}`, { cause })),
+    );
+  const unlock = async (call?: CallOptions): Promise<void> => {
+    ended.abort();
+    if (!lost.signal.aborted) await release(call);
+  };
+  return { key: place.key, fence: place.createRevision, lost: lost.signal, unlock };
+}
+
 async function isFirst(client: Client, place: Place, signal: AbortSignal): Promise<boolean> {
-  return (await lookAhead(client, place, signal)).previous === null;
+  return (await entryBefore(client, place, signal)) === null;
 }
 
 async function waitForTurn(client: Client, place: Place, signal: AbortSignal): Promise<true> {
   for (;;) {
-    const { previous, revision } = await lookAhead(client, place, signal);
+    const previous = await entryBefore(client, place, signal);
     if (previous === null) return true;
-    await deletionOf(client, previous.key, revision + 1, signal);
+    await departureOf(client, previous, signal);
   }
 }
 
-/** Returns the preceding entry in the queue, and the revision at which it was read. */
-async function lookAhead(
-  client: Client,
-  { name, key }: Place,
-  signal: AbortSignal,
-): Promise<{ previous: KeyValue | null; revision: number }> {
-  const { places, revision } = await line(client, name, { signal, keysOnly: true });
-  const position = places.findIndex((place) => place.key === key);
-  if (position < 0)
-    throw new QuorateError('lease_lost', `lock '${name}': the lease expired while waiting for the lock`);
-  return { previous: places[position - 1] ?? null, revision };
+/** Returns the preceding entry in the queue, or null if `place` is the first. */
+async function entryBefore(client: Client, place: Place, signal: AbortSignal): Promise<KeyValue | null> {
+  const places = await line(client, place.name, { signal, keysOnly: true });
+  const position = places.findIndex((item) => isSameEntry(place, item));
+  if (position < 0) throw keyLost(place);
+  return places[position - 1] ?? null;
 }
 
 /** Returns all entries of the queue in order of arrival. The first one holds the lock. */
@@ -157,15 +212,12 @@ async function line(
   client: Client,
   name: string,
   options: CallOptions & { readonly keysOnly?: boolean },
-): Promise<{ places: KeyValue[]; revision: number }> {
+): Promise<KeyValue[]> {
   const places: KeyValue[] = [];
-  let revision = 0;
-  for await (const page of client.pages({ ...options, prefix: `${name}/` })) {
-    places.push(...page.items.filter((item) => isQueueEntry(name, item)));
-    revision = page.revision;
+  for await (const item of client.range({ ...options, prefix: `${name}/` })) {
+    if (isQueueEntry(name, item)) places.push(item);
   }
-  places.sort((a, b) => a.createRevision - b.createRevision);
-  return { places, revision };
+  return places.sort((a, b) => a.createRevision - b.createRevision);
 }
 
 /**
@@ -177,14 +229,22 @@ function isQueueEntry(name: string, { key, lease }: KeyValue): boolean {
   return lease !== null && (own === lease || own === BigInt(lease).toString(16));
 }
 
-async function deletionOf(client: Client, key: string, startRevision: number, signal: AbortSignal): Promise<void> {
-  try {
-    for await (const batch of client.watch({ key, startRevision, signal })) {
-      if (batch.events.some((event) => event.type === 'delete')) return;
+/** Resolves when the entry has left the queue: its key was deleted, recreated, or detached from its lease. */
+async function departureOf(client: Client, entry: Entry, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    try {
+      for await (const item of client.follow({ key: entry.key, signal })) if (!isSameEntry(entry, item)) return;
+    } catch (error) {
+      if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
     }
-  } catch (error) {
-    // The deletion may have been compacted. The caller then notices it when it reads the queue again.
-    if (!(error instanceof CompactedError)) throw error;
+    await waitMs(MONITOR_DELAY_MS, signal);
   }
-  signal.throwIfAborted();
+}
+
+function isSameEntry({ lease, createRevision }: Entry, item: KeyValue | null): boolean {
+  return item?.lease === lease && item.createRevision === createRevision;
+}
+
+function keyLost({ name, key }: Place): QuorateError {
+  return new QuorateError('lease_lost', `lock '${name}': its key '${key}' was deleted or replaced, or its lease ended`);
 }
