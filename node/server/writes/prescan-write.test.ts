@@ -124,6 +124,13 @@ test('applying a prescanned write reads only a few rows of a large range', async
     assert.equal(store.revision, revision);
   }
 
+  const beforeCompaction = await prescanOf(compared, false);
+  await subject.apply(put('a', 'later'));
+  await subject.apply({ kind: 'Compact', revision: store.revision });
+  rowsRead = 0;
+  await store.apply([entry(store.appliedIndex + 1, compared, { prescan: beforeCompaction.prescan! })]);
+  assert.ok(rowsRead < 10, `${rowsRead} rows`);
+
   const flipped = txnOf([allAreOk('a1', 'a2')], put('a', '3'), { ...range('k', 'l'), revision: store.revision });
   const beforeFlip = await prescanOf(flipped, false);
   await subject.apply(put('a1', 'ok'));

@@ -67,10 +67,8 @@ async function findFailure(
   prescan: Prescan | null,
 ): Promise<Buffer | null> {
   const known = prescan?.firstFailures.get(position);
-  if (prescan === null || known === undefined || prescan.revision < draft.compactedRevision) {
-    return scanForFailure(draft, compare);
-  }
-  // A key before the known failure can fail only if it was put after the prescan.
+  if (prescan === null || known === undefined) return scanForFailure(draft, compare);
+  // A key before the known failure can fail only if it was put after the prescan. Compaction keeps a key's newest put.
   let failure = known && (await confirmFailure(draft, { ...compare, key: known }));
   for await (const events of eventsAfter(draft, prescan.revision)) {
     for (const event of events) {
