@@ -94,6 +94,7 @@ const integration: Suite = {
   'test/monitoring/etcd-mixin.test.ts': ['prometheus', 'go'],
   'test/operator/simulation/injected-bugs.test.ts': [],
   'test/processes/': [],
+  'test/processes/durable-writes.test.ts': ['cc'],
   'test/processes/hanging-disk.test.ts': ['cc'],
   'test/processes/lost-data.test.ts': ['mount'],
   'test/simulation/bugs/': [],
