@@ -144,7 +144,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
     health = await startHealth(config, addresses, drain, logger.log);
     await importEtcd({ config, addresses, directory: dataDirectory, logger }, tls, importProbes, forming.signal);
     if (config.membership.advertisesRegisteredAddress) {
-      const registered = await registeredPeerAddress(dataDirectory, config.logArchiveBytes);
+      const registered = await registeredPeerAddress(dataDirectory, config.logArchiveBytes, logger.log);
       addresses = { ...addresses, advertisePeer: registered ?? addresses.advertisePeer };
     }
   } catch (error) {
@@ -178,7 +178,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   try {
     if (peerBootstrapper !== undefined) {
       const { forceNewCluster } = await import('./bootstrap/force-new-cluster.ts');
-      const open = () => openDirectory(dataDirectory, config.logArchiveBytes);
+      const open = () => openDirectory(dataDirectory, config.logArchiveBytes, { log: logger.log });
       await forceNewCluster({
         isSet: config.membership.forceNewCluster,
         path: dataDirectory,
@@ -338,6 +338,7 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
       openDirectory(directory, config.logArchiveBytes, {
         sendsRowsOnly: config.snapshotTransfer === 'rows',
         maxIndexBytes: options.admission.budgetBytes,
+        log,
       }),
     createNetwork: () => createTcpNetwork(network),
     clock: systemClock,

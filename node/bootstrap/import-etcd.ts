@@ -92,7 +92,7 @@ async function importFiles(files: EtcdFiles, options: ImportOptions): Promise<vo
   const { sha256, sizeBytes } = await digestBackend(backend.path, signal);
   if (existsSync(join(directory, RECORD_NAME))) {
     // Opening removes the staged state of an interrupted import, which must not count as used space.
-    await (await openDirectory(directory, 0)).close();
+    await (await openDirectory(directory, 0, { log })).close();
     // A process that died before its fsync may have left the fence only in the page cache.
     await systemDisk.syncDirectory(files.snapDirectory);
   }

@@ -3,20 +3,25 @@
 import { openLogOf } from '../storage/data-directory.ts';
 import { readDirectoryRecord } from '../storage/directory-record.ts';
 import { DataDamaged, NewerFormat } from '../storage/errors.ts';
+import type { StorageLog } from '../storage/log/segment-file.ts';
 import { systemDisk } from '../storage/system-disk.ts';
 import { resultRecord } from './etcd-import/records.ts';
 
 /** Null if it is unknown. The caller holds the directory's lock. */
-export async function registeredPeerAddress(directory: string, maxLogArchiveBytes: number): Promise<string | null> {
+export async function registeredPeerAddress(
+  directory: string,
+  maxLogArchiveBytes: number,
+  log: StorageLog,
+): Promise<string | null> {
   try {
     const record = await readDirectoryRecord(systemDisk, directory);
     if (record === null || record.identity.grant.kind === 'None') return null;
     const { grant } = record.identity;
     const ownId = grant.kind === 'Joiner' ? grant.record.memberId : grant.memberId;
-    const { log, restored } = await openLogOf({ disk: systemDisk, directory, maxLogArchiveBytes }, record);
-    await log.close();
+    const opened = await openLogOf({ disk: systemDisk, directory, maxLogArchiveBytes, log }, record);
+    await opened.log.close();
     // A member that has joined an import has no membership until it receives a snapshot.
-    const listed = restored.configuration?.membership ?? (await resultRecord(directory).read());
+    const listed = opened.restored.configuration?.membership ?? (await resultRecord(directory).read());
     return listed?.members.find(({ id }) => id === ownId)?.peerAddress ?? null;
   } catch (error) {
     // The member reports these when it opens the directory.

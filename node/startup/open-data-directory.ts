@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { describeState, initializeState } from '../server/stored-state.ts';
 import { openDataDirectory } from '../storage/data-directory.ts';
+import type { StorageLog } from '../storage/log/segment-file.ts';
 import { openRocksDbEngine } from '../storage/rocksdb-engine.ts';
 import { rocksDbFiles } from '../storage/rocksdb-files.ts';
 import { systemDisk } from '../storage/system-disk.ts';
@@ -11,6 +12,7 @@ type OpenOptions = {
   readonly sendsRowsOnly?: boolean;
   /** See `openRocksDbEngine`. */
   readonly maxIndexBytes?: number;
+  readonly log?: StorageLog;
 };
 
 /**
@@ -21,7 +23,7 @@ type OpenOptions = {
 export function openDirectory(
   directory: string,
   maxLogArchiveBytes: number,
-  { sendsRowsOnly = false, maxIndexBytes }: OpenOptions = {},
+  { sendsRowsOnly = false, maxIndexBytes, log }: OpenOptions = {},
 ): Promise<DataDirectory> {
   return openDataDirectory({
     disk: systemDisk,
@@ -33,6 +35,7 @@ export function openDirectory(
     initializeState,
     describeState,
     maxLogArchiveBytes,
+    log,
     drawIncarnation: () => randomBytes(16).toString('hex'),
   });
 }

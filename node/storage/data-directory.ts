@@ -33,6 +33,7 @@ import { clusterIdOf, grantBootstrap, grantJoin, grantRecovery } from './grants.
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { localRecord } from './local-record.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
+import type { StorageLog } from './log/segment-file.ts';
 import type { SegmentLog } from './log/segment-log.ts';
 import { type FilesPlace, hasSpaceToPinFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
@@ -84,6 +85,7 @@ export type DataDirectoryOptions = EngineOpener & {
   readonly maxLogSegmentBytes?: number;
   /** Maximum size of the truncated log segments that are retained for log archiving. */
   readonly maxLogArchiveBytes: number;
+  readonly log?: StorageLog | undefined;
 };
 
 const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
@@ -138,7 +140,7 @@ async function openRecorded(
 
 /** Opens only the log of a data directory. @throws DataDamaged */
 export function openLogOf(
-  options: Pick<DataDirectoryOptions, 'disk' | 'directory' | 'maxLogSegmentBytes' | 'maxLogArchiveBytes'>,
+  options: Pick<DataDirectoryOptions, 'disk' | 'directory' | 'maxLogSegmentBytes' | 'maxLogArchiveBytes' | 'log'>,
   record: DirectoryRecord,
 ): Promise<OpenedLog> {
   const { disk, directory, maxLogSegmentBytes = DEFAULT_SEGMENT_BYTES, maxLogArchiveBytes } = options;
@@ -149,6 +151,7 @@ export function openLogOf(
     maxSegmentBytes: maxLogSegmentBytes,
     maxArchiveBytes: maxLogArchiveBytes,
     beganAfter: record.current?.position.index ?? 0,
+    log: options.log,
   });
 }
 

@@ -6,8 +6,9 @@
 
 export interface DiskFile {
   /**
-   * Writes all chunks at `position`, or throws. They are not durable until `sync`; after an earlier crash, each byte
-   * may be old or new. The caller may reuse the chunks once this resolves.
+   * Writes all chunks at `position`, or throws. They are not durable until `sync`; after an earlier crash, each
+   * 512-byte sector may be old or new, and the write may have ended at any byte. The caller may reuse the chunks once
+   * this resolves.
    */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>;
   /** Reads `length` bytes, or fewer at the end of the file. */

@@ -2,7 +2,7 @@
  * The encoding of a log batch. One CRC covers the whole batch, which makes it atomic:
  *
  *   0 magic u32 · 4 crc32 u32 of everything from 8 on, seeded by the segment · 8 payload bytes u32 · 12 format u16 ·
- *   14 flags u16 · 16 sequence u64 · 24 entries u32 · 28 zero u32 · 32 payload
+ *   14 flags u16 · 16 sequence u64 · 24 entries u32 · 28 fill u32 · 32 payload
  *
  * The payload starts with three optional fields, each present if its flag is set: kept (index, term, last index u64),
  * hard state (term, vote, commit u64) and configuration (bytes u32, JSON). Then come the first entry's index u64, and
@@ -14,6 +14,7 @@ import { crc32 } from 'node:zlib';
 import type { Entry, EntryKind, HardState } from '../../raft/types.ts';
 import type { DurableConfiguration, LogPosition } from '../types.ts';
 import { readUint53, UINT53_BYTES, writeUint53 } from './integers.ts';
+import { decodeFill, encodeFill, measureFill } from './sector-fill.ts';
 
 export const LOG_FORMAT = 1;
 
@@ -42,6 +43,7 @@ const MAGIC = Buffer.from('QBAT', 'latin1');
 export const FRAME_BYTES = 32;
 const CRC_OFFSET = 4;
 const CHECKED_FROM = 8;
+const FILL_OFFSET = 28;
 const ENTRY_BYTES = UINT53_BYTES + 1 + 4;
 
 const HAS_KEPT = 1;
@@ -76,12 +78,17 @@ export function measureBatch(batch: Batch, copyBelowBytes: number = Number.POSIT
   return { batch, configuration, bytes, copiedBytes, copyBelowBytes };
 }
 
-/** Writes `copiedBytes` bytes at the start of `target`. Returns the buffers that make up the batch, in order. */
+/**
+ * Writes `copiedBytes` bytes at the start of `target`. Returns the buffers that make up the batch, in order.
+ *
+ * @param offset where the batch will begin in its segment
+ */
 export function writeBatch(
   target: Buffer,
   measured: MeasuredBatch,
   sequence: number,
   seed: number,
+  offset = 0,
 ): readonly Uint8Array[] {
   const { batch, configuration, bytes, copyBelowBytes } = measured;
   const { kept, hardState, entries } = batch;
@@ -91,7 +98,6 @@ export function writeBatch(
   target.writeUInt16LE(flagsOf(batch), 14);
   writeUint53(target, sequence, 16);
   target.writeUInt32LE(entries.length, 24);
-  target.writeUInt32LE(0, 28);
   let at = FRAME_BYTES;
   const put = (value: number): void => {
     writeUint53(target, value, at);
@@ -132,6 +138,8 @@ export function writeBatch(
     }
   }
   if (at > from) pieces.push(target.subarray(from, at));
+  const payload = pieces.with(0, pieces[0]!.subarray(FRAME_BYTES));
+  target.writeUInt32LE(encodeFill(measureFill(payload, offset + FRAME_BYTES)), FILL_OFFSET);
   let checksum = crc32(pieces[0]!.subarray(CHECKED_FROM), seed);
   for (let i = 1; i < pieces.length; i++) checksum = crc32(pieces[i]!, checksum);
   target.writeUInt32LE(checksum, CRC_OFFSET);
@@ -152,6 +160,24 @@ export function readFrame(source: Buffer, offset: number, seed: number): Frame |
   const crc = crc32(source.subarray(offset + CHECKED_FROM, end), seed);
   if (crc !== source.readUInt32LE(offset + CRC_OFFSET)) return null;
   return { offset, end, sequence: readUint53(source, offset + 16), format: source.readUInt16LE(offset + 12) };
+}
+
+/**
+ * Whether an interrupted write explains the invalid batch at `offset`, the last one in `source`. A batch is written over
+ * zeros, so such a write leaves zeros in whole sectors, and from some byte on.
+ *
+ * @param mayGrowFile whether the batch can extend beyond the preallocated size, so that a crash can leave the file short
+ */
+export function isTorn(source: Buffer, offset: number, mayGrowFile: boolean): boolean {
+  const payloadOffset = offset + FRAME_BYTES;
+  // A frame spans at most two sectors, and neither its first nor its last byte is ever zero. Releases before 0.4.0 wrote
+  // no fill, so their last batch always counts as torn.
+  if (!source[offset] || !source[payloadOffset - 1]) return true;
+  const bytes = batchBytes(source, offset);
+  const fill = decodeFill(source.readUInt32LE(offset + FILL_OFFSET));
+  if (bytes === null || fill === null) return false;
+  if (mayGrowFile && offset + bytes > source.length) return true;
+  return measureFill([source.subarray(payloadOffset)], payloadOffset) < fill;
 }
 
 /** Searches from `offset`, at any alignment, for the first valid frame with a sequence above `sequence`. */

@@ -7,6 +7,7 @@ import type { Disk } from '../disk.ts';
 import { DataDamaged, LogFailed } from '../errors.ts';
 import { afterStep, FRESH_LOG, lastIndexOf, randomStep, runStep } from '../testing/model-log.ts';
 import type { RestoredLog } from '../types.ts';
+import { batchBytes } from './batch-codec.ts';
 import { openLog } from './open-log.ts';
 import { type LogOptions, prepareSegment, segmentPath } from './segment-file.ts';
 
@@ -98,10 +99,11 @@ test('a power loss during any operation preserves all acknowledged writes and ad
   }
 });
 
-test('a flipped byte is corruption before the last batch, and a torn write within it', async () => {
+test('a flipped bit in any batch is corruption, and in free space it loses nothing', async () => {
   const { disk, history } = await written(3, 30);
   const files = disk.files();
-  const lastOffset = await lastBatchOffset(3, 29);
+  const newest = disk.content(files.at(-2)!);
+  const end = newest.lastIndexOf('QBAT') + batchBytes(newest, newest.lastIndexOf('QBAT'))!;
   assert.ok(files.length >= 3, `the log has several segments: ${files}`);
   let damaged = 0;
   for (const [at, file] of files.entries()) {
@@ -113,9 +115,8 @@ test('a flipped byte is corruption before the last batch, and a torn write withi
       flipped[position]! ^= 1 << (position % 8);
       disk.setContent(file, flipped);
       const where = `${file} at ${position}`;
-      if (isReserve || (isNewest && position >= lastOffset)) {
-        const found = await reopened(disk);
-        assertHolds(found, history.slice(-2), where);
+      if (isReserve || (isNewest && position >= end)) {
+        assert.deepEqual(await reopened(disk), history.at(-1), where);
       } else {
         await assert.rejects(reopened(disk), DataDamaged, where);
         damaged++;
@@ -126,15 +127,20 @@ test('a flipped byte is corruption before the last batch, and a torn write withi
   assert.ok(damaged > 1000);
 });
 
-/** The segment offset of the batch written after `steps` steps. */
-async function lastBatchOffset(seed: number, steps: number): Promise<number> {
-  const { disk } = await written(seed, steps);
+test('a torn batch is logged, and erased once', async () => {
+  const { disk, history } = await written(3, 30);
   const file = disk.files().at(-2)!;
   const content = disk.content(file);
-  let end = content.length;
-  while (content[end - 1] === 0) end--;
-  return end;
-}
+  const offset = content.lastIndexOf('QBAT');
+  disk.setContent(file, content.fill(0, offset + 3));
+  const lines: unknown[] = [];
+  for (let start = 0; start < 2; start++) {
+    const { log, restored } = await open(disk.boot().disk, { log: (...line) => lines.push(line) });
+    await log.close();
+    assert.deepEqual(restored, history.at(-2));
+  }
+  assert.deepEqual(lines, [['warn', 'torn_batch_discarded', { file, offset, bytes: 3 }]]);
+});
 
 test('a truncated or missing segment is reported as corruption', async () => {
   const { disk } = await written(3, 30);

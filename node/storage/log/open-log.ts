@@ -153,7 +153,9 @@ async function removeSpares({ disk, directory }: LogOptions, numbers: readonly n
  * Durably erases a torn batch before anything is appended. Otherwise a shorter batch would overwrite only its start,
  * and leave the rest on disk.
  */
-async function cleanTornTail({ disk }: LogOptions, { path, scan: { end, tornEnd } }: ScannedSegment): Promise<void> {
+async function cleanTornTail({ disk, log }: LogOptions, { path, scan }: ScannedSegment): Promise<void> {
+  const { end, tornEnd } = scan;
+  log?.('warn', 'torn_batch_discarded', { file: path, offset: end, bytes: tornEnd - end });
   const file = await disk.open(path, 'write');
   try {
     await file.write([Buffer.alloc(tornEnd - end)], end);

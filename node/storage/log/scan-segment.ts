@@ -4,7 +4,7 @@
  * silently drop acknowledged entries.
  */
 import { DataDamaged, NewerFormat } from '../errors.ts';
-import { type Batch, findFrameAfter, LOG_FORMAT, readBatch, readFrame } from './batch-codec.ts';
+import { type Batch, findFrameAfter, isTorn, LOG_FORMAT, readBatch, readFrame } from './batch-codec.ts';
 import { SEGMENT_HEADER_BYTES } from './segment-header.ts';
 
 export type SegmentScan = {
@@ -54,6 +54,9 @@ export function scanSegment({ file, bytes, seed, previousSequence, isNewest }: S
     const later = findFrameAfter(bytes, end, seed, next);
     if (later !== null) {
       throw new DataDamaged(file, end, `batch ${next} is corrupt, and batch ${later.sequence} follows it`);
+    }
+    if (!isTorn(bytes, end, batches.length === 0)) {
+      throw new DataDamaged(file, end, `batch ${next} is corrupt, and an interrupted write cannot explain the damage`);
     }
   }
   if (lastSequence === null)

@@ -18,7 +18,11 @@ export type LogOptions = {
    * ones that produced the current state.
    */
   readonly beganAfter: number;
+  /** Reports a torn batch that is discarded. */
+  readonly log?: StorageLog | undefined;
 };
+
+export type StorageLog = (level: 'warn', event: string, fields: Readonly<Record<string, string | number>>) => void;
 
 /** A segment that batches are written to. */
 export type OpenSegment = {

@@ -127,7 +127,7 @@ export class SegmentLog implements RaftLog {
       segment = await this.#takeReserve();
     }
     const { bytes, copiedBytes } = measured;
-    const pieces = writeBatch(this.#buffer(copiedBytes), measured, this.#sequence + 1, segment.seed);
+    const pieces = writeBatch(this.#buffer(copiedBytes), measured, this.#sequence + 1, segment.seed, segment.position);
     await segment.file.writeDurably(pieces, segment.position);
     segment.position += bytes;
     this.#sequence++;

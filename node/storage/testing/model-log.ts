@@ -65,7 +65,8 @@ export function randomStep(log: RestoredLog, random: () => number): LogStep {
   const first = below(4) === 0 ? committed + 1 + below(last - committed + 1) : last + 1;
   const entries: Entry[] = [];
   for (let count = below(4); count > 0; count--) {
-    entries.push({ index: first + entries.length, term, kind: 0, data: Buffer.alloc(below(120), 65 + below(26)) });
+    const data = below(20) === 0 ? Buffer.alloc(below(1200)) : Buffer.alloc(below(120), 65 + below(26));
+    entries.push({ index: first + entries.length, term, kind: 0, data });
   }
   const end = entries.length === 0 ? last : first + entries.length - 1;
   const commit = committed + below(end - committed + 1);

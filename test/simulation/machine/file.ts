@@ -73,7 +73,10 @@ export class SimulatedFile {
     this.#syncedThrough += count;
   }
 
-  /** Simulates power loss. Each sector reverts to some version between the synced one and the newest. */
+  /**
+   * Simulates power loss. Each sector reverts to some version between the synced one and the newest. With `Prefix`, the
+   * first lost write may also have ended at any byte.
+   */
   crash(survival: Survival, random: Random): void {
     const changes = this.#unsynced;
     const kept = keptCounts(survival, changes.length, random);
@@ -99,8 +102,8 @@ export class SimulatedFile {
       }
       for (const piece of sectors(change)) {
         if (at < cutoff(piece.sector)) result.write(piece.position, piece.data);
-        else if (at === cutoff(piece.sector) && survival !== 'None') tear(result, piece, random);
       }
+      if (survival === 'Prefix' && at === sizeKept) tear(result, change, random);
       if (at < sizeKept) size = Math.max(size, change.position + change.data.length);
     }
     result.resize(size);
@@ -152,9 +155,9 @@ function* sectors(change: { readonly position: number; readonly data: Buffer }):
   }
 }
 
-/** Sometimes writes part of the first lost version (a torn write). */
-function tear(bytes: Bytes, piece: Piece, random: Random): void {
-  if (random.chance(0.5)) bytes.write(piece.position, piece.data.subarray(0, random.below(piece.data.length)));
+/** Usually keeps the start of a write, as a process does that is killed during it. */
+function tear(bytes: Bytes, { position, data }: Omit<Piece, 'sector'>, random: Random): void {
+  if (random.chance(0.75)) bytes.write(position, data.subarray(0, random.below(data.length)));
 }
 
 function apply(bytes: Bytes, change: Change): void {
