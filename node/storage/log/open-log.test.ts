@@ -99,6 +99,35 @@ test('a power loss during any operation preserves all acknowledged writes and ad
   }
 });
 
+test('a segment is not deleted before the first batch of the next one is durable', async () => {
+  const hardState = { term: 1, vote: 1, commit: 1 };
+  const entryAt = (index: number) => ({ index, term: 1, kind: 0 as const, data: Buffer.alloc(400, 1) });
+  const disk = new FaultyDisk();
+  const { disk: mounted } = disk.boot();
+  const writing = Promise.withResolvers<void>();
+  let isOpen = false;
+  const { log } = await open({
+    ...mounted,
+    // The second listing is the archive's. It delays the deletion that the truncation requests.
+    list: async (directory) => {
+      if (isOpen) await writing.promise;
+      isOpen = true;
+      return mounted.list(directory);
+    },
+    open: async (path, mode) => {
+      const file = await mounted.open(path, mode);
+      if (path !== segmentPath(DIRECTORY, 2)) return file;
+      return { ...file, writeDurably: () => new Promise(() => writing.resolve()) };
+    },
+  });
+  await log.append({ hardState, configuration: null, entries: [entryAt(1)] });
+  await log.truncatePrefix({ index: 1, term: 1 });
+  void log.append({ hardState: null, configuration: null, entries: [entryAt(2)] });
+  await log.giveUpArchive(0);
+  disk.losePower('All');
+  assert.deepEqual((await reopened(disk)).hardState, hardState);
+});
+
 test('a flipped bit in any batch is corruption, and in free space it loses nothing', async () => {
   const { disk, history } = await written(3, 30);
   const files = disk.files();

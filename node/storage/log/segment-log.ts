@@ -12,6 +12,7 @@ import { type Batch, measureBatch, writeBatch } from './batch-codec.ts';
 import { LogArchive } from './log-archive.ts';
 import { type LogState, nextState } from './replay.ts';
 import { type LogOptions, makeLogDirectory, type OpenSegment, prepareSegment } from './segment-file.ts';
+import { SEGMENT_HEADER_BYTES } from './segment-header.ts';
 import type { Inventory } from './segment-inventory.ts';
 
 /** The log's state when it was opened. */
@@ -129,6 +130,10 @@ export class SegmentLog implements RaftLog {
     const { bytes, copiedBytes } = measured;
     const pieces = writeBatch(this.#buffer(copiedBytes), measured, this.#sequence + 1, segment.seed, segment.position);
     await segment.file.writeDurably(pieces, segment.position);
+    // Only now may the previous segment be deleted: until this batch was durable, it had the only copy of the state.
+    if (segment.position === SEGMENT_HEADER_BYTES) {
+      this.#inventory.begin({ number: segment.number, after: this.#state.lastIndex });
+    }
     segment.position += bytes;
     this.#sequence++;
     this.#state = state;
@@ -157,7 +162,6 @@ export class SegmentLog implements RaftLog {
     this.#reserve = null;
     await this.#active?.file.close();
     this.#active = segment;
-    this.#inventory.begin({ number, after: this.#state.lastIndex });
     this.#prepareReserve(number + 1);
     return segment;
   }
