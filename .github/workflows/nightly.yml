@@ -26,6 +26,24 @@ jobs:
       - run: npm ci
       - run: npm run sim -- ${{ matrix.arguments }} --from $((GITHUB_RUN_NUMBER * 10000))
 
+  mutation:
+    strategy:
+      fail-fast: false
+      matrix:
+        paths:
+          - node/raft
+          - node/storage/log
+          - node/server/auth node/store/auth
+          - node/store/watch node/etcd/services/watch
+          - node/store/leases node/store/execute/execute-lease.ts node/server/leader/lease-*.ts
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - run: npm ci
+      # Some mutants are equivalent to the original code, so no test can kill all of them.
+      - run: npm run mutate -- --count 100 --seed "$GITHUB_RUN_NUMBER" --min-percent 70 ${{ matrix.paths }}
+
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -76,6 +76,7 @@ const slow: Suite = {
   'test/simulation/simulation.test.ts': [],
   'test/simulation/slow-snapshot.test.ts': [],
   'test/standby/simulation.test.ts': [],
+  'tools/mutate/main.test.ts': [],
   'tools/test.test.ts': [],
 };
 

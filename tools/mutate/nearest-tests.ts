@@ -1,0 +1,38 @@
+/** Orders the test files that import a source file by how likely they are to notice a change in it. */
+import path from 'node:path/posix';
+import { importsOf } from '../imports-of.ts';
+
+/** Maps a file to the files that import it at run time. */
+export type Importers = ReadonlyMap<string, readonly string[]>;
+
+export function importersIn(sources: ReadonlyMap<string, string>): Importers {
+  const importers = new Map<string, string[]>();
+  for (const [file, source] of sources) {
+    for (const { specifier } of importsOf(source.replaceAll(/^import type [^;]*;/gm, ''))) {
+      const imported = path.join(path.dirname(file), specifier);
+      importers.set(imported, [...(importers.get(imported) ?? []), file]);
+    }
+  }
+  return importers;
+}
+
+/** The file's own test comes first, then the tests in its directory, on its subject, and with the fewest imports between. */
+export function nearestTests(file: string, importers: Importers): string[] {
+  const reached = new Set([file]);
+  for (const imported of reached) {
+    for (const importer of importers.get(imported) ?? []) reached.add(importer);
+  }
+  const subjects = wordsOf(file);
+  const closeness = (test: string): number =>
+    4 * Number(test === file.replace(/\.ts$/, '.test.ts')) +
+    2 * Number(path.dirname(test) === path.dirname(file)) +
+    Number(wordsOf(test).some((word) => subjects.includes(word)));
+  // The breadth-first search has ordered the files by distance, and the sort is stable.
+  return [...reached].filter((found) => found.endsWith('.test.ts')).sort((a, b) => closeness(b) - closeness(a));
+}
+
+/** The words in the names of a file and its directory, in the singular. */
+function wordsOf(file: string): string[] {
+  const words = file.replace(/\..*/, '').split('/').slice(-2).join('-').split('-');
+  return words.map((word) => word.replace(/s$/, ''));
+}
