@@ -3,8 +3,10 @@
  * always-on fault hides bugs that need long periods without it.
  */
 import type { CompactionPolicy } from '../../node/server/leader/auto-compaction.ts';
+import { THRESHOLDS } from '../../node/store/thresholds.ts';
 import type { DiskSettings } from './machine/disk.ts';
 import type { LinkSettings } from './machine/links.ts';
+import { drawLocalThresholds, type LocalThresholds } from './machine/thresholds.ts';
 import type { Random } from './random.ts';
 
 /** The mean time between two faults of a kind, in simulated milliseconds; null turns it off. */
@@ -53,6 +55,8 @@ export type Plan = {
   readonly machineCount: number;
   readonly clientCount: number;
   readonly watcherCount: number;
+  /** The number of etcd watch streams, each with several watches. */
+  readonly streamCount: number;
   /** The duration of the fault phase, excluding the fault-free phase after it. */
   readonly durationMs: number;
   readonly electionTimeoutMs: number;
@@ -62,10 +66,12 @@ export type Plan = {
   readonly listenMs: number;
   readonly maxLogBytes: number;
   readonly logTailBytes: number;
-  /** The number of keys whose newest version the store caches: either a few or all. */
-  readonly recentVersions: number;
-  /** A delete of more keys than this runs in chunks. Either many deletes exceed it, or none. */
-  readonly maxHeldEvents: number;
+  /** The limit on a write's result. It decides whether an entry takes effect, so all members share it. */
+  readonly maxResultBytes: number;
+  /** Each process picks one of these, so members differ from each other and change with a restart. */
+  readonly localThresholds: readonly LocalThresholds[];
+  /** The probability that an engine read outlasts several ticks, each of which starts background work. */
+  readonly slowReadChance: number;
   readonly maxLogSegmentBytes: number;
   readonly maxLogArchiveBytes: number;
   readonly maxValueBytes: number;
@@ -115,8 +121,11 @@ const EMPHASES = ['None', 'None', 'None', 'Lossy', 'Contested', 'Deposed'] as co
 const DISASTERS = ['None', 'BareMajority', 'BareMajority', 'QuorumLoss', 'Restore'] as const;
 
 export function drawPlan(random: Random): Plan {
-  const plan = drawMixture(random);
+  const mixture = drawMixture(random);
   const disaster = random.pick(DISASTERS);
+  // A recovery and a restore apply entries outside a member, with the production limit.
+  const isLimitShrunk = disaster === 'None' || disaster === 'BareMajority';
+  const plan = isLimitShrunk ? { ...mixture, maxResultBytes: random.pick([150, 400, 1_000]) } : mixture;
   if (disaster !== 'QuorumLoss' && disaster !== 'BareMajority') return { ...plan, disaster };
   const initialMemberCount =
     disaster === 'QuorumLoss' ? Math.max(2, plan.initialMemberCount) : random.pick([2, 4, 4, 5]);
@@ -142,6 +151,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     machineCount: Math.min(7, initialMemberCount + random.pick([0, 1, 2])),
     clientCount: random.integer(2, 5),
     watcherCount: random.integer(0, 2),
+    streamCount: random.fork('streams').pick([0, 1, 2]),
     durationMs: random.pick([2_000, 4_000, 8_000]),
     electionTimeoutMs,
     heartbeatIntervalMs: electionTimeoutMs / 10,
@@ -153,8 +163,9 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       { maxLogBytes: 20_000, logTailBytes: 5_000, maxLogSegmentBytes: 8_192 },
       { maxLogBytes: 1_000_000, logTailBytes: 100_000, maxLogSegmentBytes: 65_536 },
     ]),
-    recentVersions: random.fork('recentVersions').pick([4, 1024]),
-    maxHeldEvents: random.fork('heldEvents').pick([4, 4, 1024]),
+    maxResultBytes: THRESHOLDS.maxResultBytes,
+    localThresholds: [1, 2, 3].map((n) => drawLocalThresholds(random.fork(`thresholds ${n}`))),
+    slowReadChance: random.fork('slow reads').pick([0, 0.03, 0.15]),
     maxLogArchiveBytes: random.fork('archive').pick([0, 30_000, 10_000_000]),
     maxValueBytes: random.pick([20, 20, 200, 3_000]),
     autoCompaction: random.pick<CompactionPolicy>([

@@ -1,9 +1,11 @@
 /** A simulated cluster without random faults, which a test drives step by step. */
 import assert from 'node:assert/strict';
 import type { LocalMember } from '../../node/server/member.ts';
+import { THRESHOLDS } from '../../node/store/thresholds.ts';
 import { call, sleep } from './actors/calls.ts';
 import { Cluster } from './cluster.ts';
 import type { Machine } from './machine/machine.ts';
+import type { LocalThresholds } from './machine/thresholds.ts';
 import { drawPlan, type FaultRates, type Plan } from './plan.ts';
 import { synchronously } from './scheduler.ts';
 import { World } from './world.ts';
@@ -12,6 +14,15 @@ import { World } from './world.ts';
 const MAX_WAIT_MS = 60_000;
 export const ELECTION_TIMEOUT_MS = 300;
 const LOOK_EVERY_MS = 0.2;
+
+const QUIET_THRESHOLDS: LocalThresholds = {
+  ...THRESHOLDS,
+  watchBatch: { events: 3, bytes: 1_000 },
+  recentVersions: { keysPerGeneration: 1024, valueBytes: 64 << 10 },
+  blockSizes: { split: 2, full: 3, max: 4 },
+  watcherQueueBytes: 2_000,
+  enginePageBytes: Number.MAX_SAFE_INTEGER,
+};
 
 export type ScenarioSize = {
   readonly founders: number;
@@ -115,7 +126,9 @@ export function quietPlan(size: ScenarioSize): Plan {
     maxLogBytes,
     logTailBytes: maxLogBytes / 4,
     maxLogSegmentBytes: 4_096,
-    maxHeldEvents: size.maxHeldEvents ?? plan.maxHeldEvents,
+    maxResultBytes: THRESHOLDS.maxResultBytes,
+    localThresholds: [{ ...QUIET_THRESHOLDS, maxHeldEvents: size.maxHeldEvents ?? THRESHOLDS.maxHeldEvents }],
+    slowReadChance: 0,
     backendQuotaBytes: size.backendQuotaBytes ?? null,
     runsAsEtcd: size.runsAsEtcd ?? false,
     network: { leastDelayMs: 0.2, mostDelayMs: 0.5, lossChance: 0, duplicateChance: 0, reorderChance: 0 },

@@ -17,6 +17,7 @@ import { PrefixClient } from './actors/prefixes.ts';
 import { QuorumLoss } from './actors/quorum-loss.ts';
 import { QuotaAlarm } from './actors/quota-alarm.ts';
 import { restoredCluster } from './actors/restored-cluster.ts';
+import { StreamClient } from './actors/stream-client.ts';
 import { watchBurst } from './actors/watch-burst.ts';
 import { Watcher } from './actors/watcher.ts';
 import { Client } from './actors/workload.ts';
@@ -101,6 +102,7 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   const watchers = [
     ...Array.from({ length: plan.watcherCount }, (_, at) => new Watcher(cluster, `w${at}`)),
     ...watchBurst(cluster),
+    ...Array.from({ length: plan.streamCount }, (_, at) => new StreamClient(cluster, `s${at}`)),
   ];
   const logArchiver = new LogArchiver(cluster);
   const quorumLoss = new QuorumLoss(cluster, faults, losses);
@@ -171,7 +173,7 @@ function demandProgress(
   cluster: Cluster,
   admin: Admin,
   clients: readonly { isStopped: boolean }[],
-  watchers: readonly Watcher[],
+  watchers: readonly (Watcher | StreamClient)[],
   logArchiver: LogArchiver,
 ): void {
   const { observers } = cluster;

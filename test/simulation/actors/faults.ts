@@ -83,6 +83,7 @@ export class Faults {
       const meanMs = this.#cluster.plan.faults[kind as keyof FaultRates];
       if (meanMs !== null) void this.#strikeOften(kind, meanMs, strike);
     }
+    if (this.#cluster.plan.slowReadChance > 0) this.#slowDownReads();
     void this.#superviseAll();
   }
 
@@ -99,6 +100,7 @@ export class Faults {
     network.onSent = () => {};
     for (const machine of machines) {
       machine.disk.watcher = () => {};
+      machine.disk.engineReadDelayMs = () => 0;
       machine.disk.release();
       machine.disk.failSync(0);
       machine.process?.life.resume();
@@ -114,6 +116,19 @@ export class Faults {
       world.count(kind);
       world.trace.add(`fault ${kind}`);
       await strike(random);
+    }
+  }
+
+  /** Makes some engine reads so slow that background work can start and finish before the reader's next one. */
+  #slowDownReads(): void {
+    const { world, machines, plan } = this.#cluster;
+    const random = this.#random.fork('slow reads');
+    for (const { disk } of machines) {
+      disk.engineReadDelayMs = () => {
+        if (!random.chance(plan.slowReadChance)) return 0;
+        world.count('slow engine reads');
+        return random.between(0, random.pick([1, 1, 1, 8])) * plan.tickMs;
+      };
     }
   }
 

@@ -1,16 +1,16 @@
 /**
  * A client that works on whole prefixes: it fills them, deletes them in one command, and reads pages and counts at
- * current and past revisions.
+ * current and past revisions, also within transactions that write.
  */
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
-import type { Keys, Range } from '../../../node/store/types.ts';
+import type { Keys, Range, RangeResult, Txn } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { sleep } from './calls.ts';
 import type { Faults } from './faults.ts';
 import { drawPastRevision, readChecked } from './reads.ts';
-import { drawTimeoutMs, Writer } from './writer.ts';
+import { drawTimeoutMs, putOf, Writer } from './writer.ts';
 
 const DIRECTORY_COUNT = 3;
 const MOST_VALUE_BYTES = 20;
@@ -38,6 +38,8 @@ export class PrefixClient {
       () => this.#fill(),
       () => this.#delete(),
       () => this.#replace(),
+      () => this.#readInTransaction(),
+      () => this.#readInTransaction(),
       () => this.#read(),
       () => this.#read(),
       () => this.#read(),
@@ -81,17 +83,34 @@ export class PrefixClient {
     );
   }
 
-  /** Reads a page of a range, or only its count. */
+  /** Reads a range before or after a write, in a transaction that may also compare a range. */
+  async #readInTransaction(): Promise<void> {
+    const random = this.#random;
+    const floor = this.#oracle.floor();
+    const key = keyOf(random.below(DIRECTORY_COUNT + 1), random.below(this.#cluster.plan.bursts.keysPerPrefix));
+    const value = this.#writer.drawValue(MOST_VALUE_BYTES);
+    // The keys of a recent revision may be under a range tombstone that is still being converted.
+    const recentRevision = (): number => Math.max(1, floor - random.below(random.pick([3, 30])));
+    const range = this.#someRange(random.chance(0.8) ? recentRevision() : 0);
+    const compares: Txn['compares'] = random.chance(0.3)
+      ? [{ ...this.#someKeys(), target: 'Mod', comparison: 'Less', number: recentRevision() }]
+      : [];
+    const success = random.shuffled([range, putOf(key, value, 0n)]);
+    const response = await this.#writer.write({ kind: 'Txn', compares, success, failure: [range] }, [
+      `${key}=${value}`,
+    ]);
+    if (response.kind !== 'Answered' || response.value.kind !== 'Txn') return;
+    const { succeeded, revision, results } = response.value;
+    this.#oracle.compared(compares, succeeded, revision);
+    if (succeeded) this.#oracle.acknowledgedPut(key, value, revision, floor);
+    else this.#oracle.failed(`${key}=${value}`);
+    this.#oracle.returnedRange(range, results.find(({ kind }) => kind === 'Range') as RangeResult, floor);
+    if (range.revision > 0) this.#cluster.world.count('past reads in transactions');
+  }
+
   async #read(): Promise<void> {
     const random = this.#random;
-    const { keysPerPrefix } = this.#cluster.plan.bursts;
-    const range: Range = {
-      ...rangeOf(this.#someKeys(), random.chance(0.3) ? drawPastRevision(this.#cluster, random) : 0),
-      limit: random.pick([null, 1, random.integer(1, 2 * keysPerPrefix)]),
-      countOnly: random.chance(0.3),
-      keysOnly: random.chance(0.3),
-      sort: random.chance(0.2) ? { target: 'Key', descending: true } : null,
-    };
+    const range = this.#someRange(random.chance(0.3) ? drawPastRevision(this.#cluster, random) : 0);
     const consistency = random.pick(['linearizable', 'serializable'] as const);
     const machine = this.#cluster.someMachine(random);
     const response = await readChecked(this.#cluster, machine, range, {
@@ -99,6 +118,18 @@ export class PrefixClient {
       consistency,
     });
     if (response !== null) this.#cluster.world.count(response.more ? 'pages' : 'whole ranges');
+  }
+
+  /** Picks a range, a page of it, or only its count. */
+  #someRange(revision: number): Range {
+    const random = this.#random;
+    return {
+      ...rangeOf(this.#someKeys(), revision),
+      limit: random.pick([null, 1, random.integer(1, 2 * this.#cluster.plan.bursts.keysPerPrefix)]),
+      countOnly: random.chance(0.3),
+      keysOnly: random.chance(0.3),
+      sort: random.chance(0.2) ? { target: 'Key', descending: true } : null,
+    };
   }
 
   /** Picks one prefix, part of a prefix, all prefixes, or the range between two keys. */

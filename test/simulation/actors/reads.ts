@@ -5,6 +5,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, MAX_WAIT_MS } from './calls.ts';
+import { serve } from './connection.ts';
 
 /** Reads a range from a member. Returns null if there is no response. */
 export async function readChecked(
@@ -14,7 +15,9 @@ export async function readChecked(
   options: ReadOptions,
 ): Promise<RangeResult | null> {
   const floor = options.consistency === 'linearizable' ? oracle.floor() : 0;
-  const response = await call(world, machine, MAX_WAIT_MS, (member) => member.range(range, options));
+  const response = await call(world, machine, MAX_WAIT_MS, (member) =>
+    serve(member, ({ call: { request } }) => member.range(range, { ...options, request })),
+  );
   if (response.kind === 'Answered') {
     oracle.returnedRange(range, response.value, floor);
     return response.value;

@@ -98,12 +98,7 @@ export class Watcher {
     watch.close();
     this.#cluster.world.trace.add(`watch from ${startRevision} ended at ${this.seenRevision}: ${code}`);
     if (code !== 'compacted') return;
-    const { world, observers } = this.#cluster;
-    const { compactedRevision } = observers.oracle.model;
-    world.check(
-      this.seenRevision < compactedRevision,
-      () => `a watch from ${startRevision} that had seen ${this.seenRevision} was wrongly reported as compacted`,
-    );
+    this.#cluster.observers.oracle.watchCompacted(this.seenRevision);
     this.seenRevision = 0;
   }
 }

@@ -8,6 +8,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, MAX_WAIT_MS, type Reply, sleep } from './calls.ts';
+import { serve } from './connection.ts';
 
 export class Writer {
   readonly #name: string;
@@ -41,13 +42,16 @@ export class Writer {
       const machine = only ?? this.#cluster.someMachine(this.#random);
       const options = { timeoutMs: drawTimeoutMs(this.#random), ...(isIdempotent ? { idempotency } : {}) };
       world.trace.add(`client ${this.#name} ${machine.name} ${command.kind} ${values}`);
-      const response = await call(world, machine, MAX_WAIT_MS, (member) => member.propose(command, options));
+      const response = await call(world, machine, MAX_WAIT_MS, (member) =>
+        serve(member, ({ call: { request } }) => member.propose(command, { ...options, request })),
+      );
       world.trace.add(`client ${this.#name} ${command.kind} ${describe(response)}`);
       world.count(`writes ${response.kind}`);
       if (response.kind === 'Unknown') mayHaveHappened = true;
       const failure = response.kind === 'Answered' && response.value.kind === 'Failed' ? response.value.code : null;
       // An alarm's rejection is not stored, so an earlier attempt can still succeed after the alarm is disarmed.
-      const isFailed = failure !== null && !(failure === 'no_space' && mayHaveHappened);
+      const isFailed =
+        failure !== null && failure !== 'outcome_unknown' && !(failure === 'no_space' && mayHaveHappened);
       if (isFailed) for (const value of values) this.#oracle.failed(value);
       else if (response.kind === 'Refused' && !mayHaveHappened) for (const value of values) this.#oracle.refused(value);
       if (response.kind === 'Answered') return response;

@@ -18,7 +18,7 @@ export type LeaseEnd = { readonly atMs: number; readonly isExpiry: boolean };
 
 export class History {
   readonly clusterId: string;
-  readonly model: ModelStore = new ModelStore();
+  readonly model: ModelStore;
   readonly leaseEnds: Map<LeaseId, LeaseEnd> = new Map();
   /** The revision that wrote each value. Values are unique, so a value identifies the request behind an event. */
   readonly revisionOfValue: Map<string, number> = new Map();
@@ -32,7 +32,8 @@ export class History {
   readonly #revisionAt = new Map<number, number>([[1, 1]]);
   readonly #digestAt = new Map<number, string>();
 
-  constructor(clusterId: string, sharedRevision = 0) {
+  constructor(clusterId: string, maxResultBytes: number, sharedRevision = 0) {
+    this.model = new ModelStore(maxResultBytes);
     this.clusterId = clusterId;
     this.sharedRevision = sharedRevision;
   }

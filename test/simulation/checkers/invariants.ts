@@ -2,7 +2,9 @@
  * Checks Raft's invariants (thesis figure 3.2) and Quorate's additional ones after every step. It observes only the
  * messages, disk writes and status of members.
  */
+import { inspect, isDeepStrictEqual } from 'node:util';
 import type { Configuration, HardState, RaftStatus } from '../../../node/raft/types.ts';
+import type { CommittedEntry, Result } from '../../../node/store/types.ts';
 import type { PeerFrame } from '../../../node/transport/types.ts';
 import type { World } from '../world.ts';
 import { type LogMirror, type MirroredEntry, termAt } from './log-mirror.ts';
@@ -28,6 +30,7 @@ export class Invariants {
   #lastCommitted: number;
   readonly #lastStatus = new Map<number, { readonly life: number; readonly status: RaftStatus }>();
   readonly #stateAt = new Map<number, string>();
+  readonly #resultAt = new Map<number, Result | null>();
   readonly #applied = new Map<number, number>();
   /** Called once for each committed entry, in order. */
   onCommitted: (entry: MirroredEntry) => void = () => {};
@@ -156,6 +159,23 @@ export class Invariants {
       this.#fail(`member ${member} has a different state than the others at index ${index}`);
   }
 
+  /**
+   * Checks that an entry has the same result on every member. A successful result is null where the member reads it
+   * later. Clients check those results against the model, and `wrote` compares the stored ones.
+   */
+  results(name: string, entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void {
+    for (const [at, { index, proposal }] of entries.entries()) {
+      const result = results[at] ?? null;
+      const known = this.#resultAt.get(index);
+      if (known == null) this.#resultAt.set(index, result);
+      if (known === undefined && result?.kind === 'Failed') this.#world.count(`entries rejected as ${result.code}`);
+      if (known === undefined && proposal?.prescan !== undefined) this.#world.count('entries with a prescan');
+      if (known === undefined || isSameResult(known, result)) continue;
+      const [here, there] = [result, known].map((one) => inspect(one, { depth: 5, breakLength: Infinity }));
+      this.#fail(`entry ${index} has a different result on ${name}: ${here} instead of ${there}`);
+    }
+  }
+
   /** Checks that a member votes at most once per term (thesis section 3.4). A candidate has voted for itself. */
   #voted(voter: number, candidate: number, term: number, durable: HardState): void {
     const name = `${voter}:${term}`;
@@ -232,6 +252,10 @@ export class Invariants {
   #fail(message: string): void {
     this.#world.fail(message);
   }
+}
+
+function isSameResult(one: Result | null, other: Result | null): boolean {
+  return one === null || other === null ? (one ?? other)?.kind !== 'Failed' : isDeepStrictEqual(one, other);
 }
 
 /** Whether these members are a majority in each half of the (possibly joint) configuration. */

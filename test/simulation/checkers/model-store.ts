@@ -2,12 +2,15 @@
  * A minimal model of the replicated store that keeps every revision in memory. It applies the same committed entries as
  * the production store and defines the expected content of each revision.
  */
+import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type {
   Command,
   Compare,
   Keys,
   LeaseId,
+  Prescan,
   Proposal,
+  Range,
   Replay,
   Txn,
   TxnOperation,
@@ -26,6 +29,8 @@ export type ModelEvent = { readonly revision: number; readonly key: string; read
 
 /** Commands that are rejected while the cluster follows a source. */
 const KEYS_AND_LEASES = ['Put', 'DeleteRange', 'Txn', 'LeaseGrant', 'LeaseRevoke', 'LeaseExpire'] as const;
+
+type Operation = Exclude<TxnOperation, Txn>;
 
 type ModelLease = { readonly ttlSeconds: number; readonly epoch: number };
 
@@ -48,6 +53,11 @@ export class ModelStore {
   #followed: string | null = null;
   /** Whether the current command has changed a key. A transaction creates one revision. */
   #changed = false;
+  readonly #maxResultBytes: number;
+
+  constructor(maxResultBytes: number) {
+    this.#maxResultBytes = maxResultBytes;
+  }
 
   apply(index: number, proposal: Proposal): void {
     const { command, idempotency } = proposal;
@@ -61,7 +71,7 @@ export class ModelStore {
       case 'Put':
       case 'DeleteRange':
       case 'Txn':
-        if (this.#leasesExist(command)) this.#run(command);
+        this.#execute(this.#operationsOf(command), proposal.prescan?.result);
         break;
       case 'LeaseGrant':
         if (!this.leases.has(command.id)) this.leases.set(command.id, { ttlSeconds: command.ttlSeconds, epoch: index });
@@ -136,10 +146,61 @@ export class ModelStore {
 
   /** Whether the compares hold at this revision. */
   holds(compares: readonly Compare[], revision: number): boolean {
-    return compares.every((compare) => compareHolds(compare, this.at(latin(compare.key), revision)));
+    return compares.every((compare) => {
+      const keys = compare.rangeEnd === null ? [latin(compare.key)] : this.keysAt(compare, revision);
+      if (keys.length === 0) return compareHolds(compare, null);
+      return keys.every((key) => compareHolds(compare, this.at(key, revision)));
+    });
   }
 
-  #run(command: TxnOperation): void {
+  /** The operations of the branches that the compares select. */
+  #operationsOf(command: TxnOperation): Operation[] {
+    if (command.kind !== 'Txn') return [command];
+    const branch = this.holds(command.compares, this.revision) ? command.success : command.failure;
+    return branch.flatMap((operation) => this.#operationsOf(operation));
+  }
+
+  #execute(operations: readonly Operation[], prescanned: Prescan['result'] = 'Unmeasured'): void {
+    if (!operations.every((operation) => this.#isPossible(operation))) return;
+    if (this.#resultBytes(operations, prescanned) > this.#maxResultBytes) return;
+    for (const operation of operations) this.#run(operation);
+  }
+
+  #isPossible(operation: Operation): boolean {
+    if (operation.kind === 'Put') {
+      return operation.lease === 0n || operation.lease === 'Keep' || this.leases.has(operation.lease);
+    }
+    if (operation.kind === 'DeleteRange' || operation.revision === 0) return true;
+    return operation.revision >= this.compactedRevision && operation.revision <= this.revision;
+  }
+
+  /** The size that counts toward the result limit: each read before the command, plus the earlier puts in its range. */
+  #resultBytes(operations: readonly Operation[], prescanned: Prescan['result']): number {
+    let bytes = 0;
+    for (const [at, operation] of operations.entries()) {
+      if (operation.kind === 'Put' || (operation.kind === 'Range' ? operation.countOnly : !operation.returnPrevious))
+        continue;
+      if (operation.rangeEnd === null) bytes += this.#rangeBytes(rangeOf(operation));
+      else if (prescanned === 'TooLarge') return Number.POSITIVE_INFINITY;
+      else if (prescanned === 'Unmeasured')
+        bytes += this.#rangeBytes(operation.kind === 'Range' ? operation : rangeOf(operation));
+      for (const put of operations.slice(0, at))
+        if (put.kind === 'Put' && isIn(operation, latin(put.key))) bytes += put.key.length + put.value.length;
+    }
+    return bytes;
+  }
+
+  #rangeBytes(range: Range): number {
+    const revision = range.revision === 0 ? this.revision : range.revision;
+    const keys = range.rangeEnd === null ? [latin(range.key)] : this.keysAt(range, revision);
+    if (range.sort?.descending === true) keys.reverse();
+    return keys.slice(0, range.limit ?? keys.length).reduce((bytes, key) => {
+      const item = this.at(key, revision);
+      return item === null ? bytes : bytes + key.length + (range.keysOnly ? 0 : item.value.length);
+    }, 0);
+  }
+
+  #run(command: Operation): void {
     switch (command.kind) {
       case 'Put': {
         const key = latin(command.key);
@@ -158,21 +219,7 @@ export class ModelStore {
         break;
       case 'Range':
         break;
-      case 'Txn': {
-        const branch = this.holds(command.compares, this.revision + 1) ? command.success : command.failure;
-        for (const operation of branch) this.#run(operation);
-        break;
-      }
     }
-  }
-
-  #leasesExist(command: Txn | TxnOperation): boolean {
-    if (command.kind === 'Put') {
-      return command.lease === 0n || command.lease === 'Keep' || this.leases.has(command.lease);
-    }
-    if (command.kind !== 'Txn') return true;
-    const branch = this.holds(command.compares, this.revision) ? command.success : command.failure;
-    return branch.every((operation) => this.#leasesExist(operation));
   }
 
   #isRefused(command: Command): boolean {
@@ -240,7 +287,6 @@ export function latin(bytes: Uint8Array): string {
 }
 
 function compareHolds(compare: Compare, item: ModelItem | null): boolean {
-  if (compare.rangeEnd !== null) throw new Error('the model compares single keys only');
   if (compare.target === 'Value') return item !== null && ordered(compare, item.value, latin(compare.value));
   if (compare.target === 'Lease') return ordered(compare, item?.lease ?? 0n, compare.lease);
   const number = { Create: item?.createRevision, Mod: item?.modRevision, Version: item?.version }[compare.target] ?? 0;

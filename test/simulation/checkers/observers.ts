@@ -29,7 +29,7 @@ export class Observers implements MachineObserver {
     this.#world = world;
     // The oracle inspects all members first, because a response may arrive in the same step as its commit.
     const look = (): void => this.#look(machines());
-    this.oracle = new Oracle(world, plan.clockRateSpread, look);
+    this.oracle = new Oracle(world, plan, look);
     network.watcher = (from, to, frame) => this.#of(from.clusterId).sending(from.memberId, to, frame);
     network.onAccepted = (acceptor, caller) =>
       world.check(
@@ -200,11 +200,15 @@ export class Observers implements MachineObserver {
   }
 
   memberObserver(machine: Machine): Observer {
+    const { process } = machine;
     return {
       ...silentObserver,
       log: (_level, event, fields) => {
         this.#world.trace.add(`${machine.name} ${event} ${JSON.stringify(fields)}`);
         if (event === 'snapshot_send_started') this.#world.count(`snapshot of ${fields['content']}`);
+      },
+      batchApplied: (_seconds, entries, results) => {
+        if (machine.process === process) this.#of(machine.clusterId!).results(machine.name, entries, results);
       },
       raftEvent: (event) => this.#world.count(event.kind),
       snapshotReceived: (_seconds, outcome) => this.#world.count(`snapshot ${outcome}`),

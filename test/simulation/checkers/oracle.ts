@@ -13,6 +13,7 @@ import type {
   RangeResult,
   WatchBatch,
 } from '../../../node/store/types.ts';
+import type { Plan } from '../plan.ts';
 import type { World } from '../world.ts';
 import { describeItem, describeKeyValue, describeRange, expectedRange } from './expected-responses.ts';
 import { History, type Step } from './history.ts';
@@ -29,6 +30,7 @@ export class Oracle {
   readonly #world: World;
   readonly #look: () => void;
   readonly #leastTimeShare: number;
+  readonly #maxResultBytes: number;
   /** The newest revision that a completed request has returned. */
   #knownRevision = 1;
   /** Values of requests that were definitely rejected. */
@@ -38,11 +40,9 @@ export class Oracle {
   /** The simulated time until which each lease is guaranteed to its holder. */
   readonly #leaseHeldUntilMs = new Map<LeaseId, number>();
 
-  /**
-   * @param clockRateSpread the maximum drift of a clock's rate from simulated time
-   * @param look calls `committed` for every committed entry
-   */
-  constructor(world: World, clockRateSpread: number, look: () => void) {
+  /** @param look calls `committed` for every committed entry */
+  constructor(world: World, { clockRateSpread, maxResultBytes }: Plan, look: () => void) {
+    this.#maxResultBytes = maxResultBytes;
     this.#world = world;
     this.#look = look;
     // A fast clock expires a lease proportionally earlier.
@@ -64,7 +64,7 @@ export class Oracle {
 
   /** @param steps the history that the initial members started with */
   bootstrapped(clusterId: string, steps: readonly Step[]): void {
-    this.#begin(new History(clusterId), steps);
+    this.#begin(new History(clusterId, this.#maxResultBytes), steps);
     this.#knownRevision = this.model.revision;
   }
 
@@ -81,7 +81,7 @@ export class Oracle {
     const index = entries.at(-1)?.index ?? baseIndex;
     // A request may have failed because of an entry that is now lost.
     this.#failed = new Set();
-    this.#begin(new History(clusterId, before.revisionSharedWith(baseIndex, entries)), [
+    this.#begin(new History(clusterId, this.#maxResultBytes, before.revisionSharedWith(baseIndex, entries)), [
       ...before.through(baseIndex),
       ...kept,
       { kind: 'TakenOver', index },
@@ -228,8 +228,10 @@ export class Oracle {
   /**
    * Checks that a watch batch has all watched events of its revision, and that no events were skipped since the
    * previous batch.
+   *
+   * @param context the start of the failure message
    */
-  watched(options: Watched, after: number, batch: WatchBatch): void {
+  watched(options: Watched, after: number, batch: WatchBatch, context = ''): void {
     this.#look();
     const { firstRevision } = this.history;
     if (after < firstRevision && batch.revision >= firstRevision && firstRevision > 1)
@@ -242,7 +244,19 @@ export class Oracle {
       batch.revision <= this.model.revision,
       () => `a watch delivered revision ${batch.revision}, which is not committed`,
     );
-    this.#check(batch.revision, (model) => watchViolation(model, options, after, batch));
+    this.#check(batch.revision, (model) => {
+      const violation = watchViolation(model, options, after, batch);
+      return violation && context + violation;
+    });
+  }
+
+  /** Checks a watch that ended as compacted after it had delivered everything through `after`. */
+  watchCompacted(after: number): void {
+    this.#look();
+    this.#world.check(
+      after < this.model.compactedRevision,
+      () => `a watch that had seen revision ${after} was wrongly reported as compacted`,
+    );
   }
 
   /** Records that a lease is guaranteed for its full TTL from the time of the request, allowing for clock drift. */

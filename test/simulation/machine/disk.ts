@@ -34,6 +34,7 @@ export type DiskOperation =
   | 'removeDirectory'
   | 'makeDirectory'
   | 'syncDirectory'
+  | 'engineRead'
   | 'engineWrite'
   | 'engineFlush'
   | 'engineOpen';
@@ -62,6 +63,8 @@ export class SimulatedDisk {
   #failSyncIn = 0;
   #fillerBytes = 0;
   watcher: DiskWatcher = () => {};
+  /** The extra time that an engine read takes, after it has seen the rows. */
+  engineReadDelayMs: () => number = () => 0;
   /** Selects syncs that fail with EIO. Unlike `failSync`, it covers any number of concurrent syncs. */
   mustFail: (operation: DiskOperation) => boolean = () => false;
   /** Receives trace notes on directory changes and on what survived a power loss. */
@@ -288,7 +291,8 @@ export class SimulatedDisk {
       ? Math.max(this.#stalledUntilMs, this.#engineStalledUntilMs)
       : this.#stalledUntilMs;
     const stallMs = Math.max(0, stalledUntilMs - this.scheduler.nowMs);
-    return stallMs + usualMs * slowness * this.random.between(0.3, 2);
+    const readDelayMs = operation === 'engineRead' ? this.engineReadDelayMs() : 0;
+    return stallMs + readDelayMs + usualMs * slowness * this.random.between(0.3, 2);
   }
 
   #handle(life: Life, path: string, file: SimulatedFile, isWritable: boolean): DiskFile {

@@ -19,19 +19,21 @@ import { ModelRows, type OrderedRows, text } from './model-rows.ts';
  * time.
  *
  * @param isHashed see `OrderedRows.hash`
+ * @param maxPageBytes lowers the byte limit of every iteration that has one
  */
 export async function openModelEngine(
   disk: SimulatedDisk,
   life: Life,
   path: string,
   isHashed: (key: string) => boolean = () => true,
+  maxPageBytes: number = Number.POSITIVE_INFINITY,
 ): Promise<Engine> {
   const rows = await disk.perform(life, 'engineOpen', path, () => open(disk.directoryAt(path), isHashed));
   let isOpen = true;
   const closed = (): Error => new Error(`the engine in ${path} is closed`);
   const perform = <T>(effect: () => T): Promise<T> => {
     if (!isOpen) return Promise.reject(closed());
-    return disk.perform(life, 'read', path, effect);
+    return disk.perform(life, 'engineRead', path, effect);
   };
   const verify: Verify = (names) => {
     if (rows.damagedKey !== null && names.includes(rows.damagedKey))
@@ -45,6 +47,7 @@ export async function openModelEngine(
       () => rows.current,
       () => rows.share(),
       verify,
+      maxPageBytes,
     ),
     write: async (batch) => {
       if (!isOpen) throw closed();
@@ -59,7 +62,7 @@ export async function openModelEngine(
     },
     snapshot: () => {
       if (!isOpen) throw closed();
-      return snapshotOf(disk, life, path, rows.share(), verify);
+      return snapshotOf(disk, life, path, rows.share(), verify, maxPageBytes);
     },
     flush: () => {
       if (!isOpen) return Promise.reject(closed());
@@ -94,11 +97,12 @@ export function snapshotOf(
   path: string,
   rows: OrderedRows,
   verify: Verify = (names) => names,
+  maxPageBytes: number = Number.POSITIVE_INFINITY,
 ): EngineSnapshot {
   let isOpen = true;
   const perform = <T>(effect: () => T): Promise<T> => {
     if (!isOpen) return Promise.reject(new Error('the snapshot is closed'));
-    return disk.perform(life, 'read', path, effect);
+    return disk.perform(life, 'engineRead', path, effect);
   };
   return {
     ...reader(
@@ -106,6 +110,7 @@ export function snapshotOf(
       () => rows,
       () => rows,
       verify,
+      maxPageBytes,
     ),
     close: async () => {
       isOpen = false;
@@ -118,7 +123,13 @@ type Verify = (names: readonly string[]) => readonly string[];
 type Perform = <T>(effect: () => T) => Promise<T>;
 
 /** @param held returns an immutable view of the current rows */
-function reader(perform: Perform, rows: () => OrderedRows, held: () => OrderedRows, verify: Verify): EngineReader {
+function reader(
+  perform: Perform,
+  rows: () => OrderedRows,
+  held: () => OrderedRows,
+  verify: Verify,
+  maxPageBytes: number,
+): EngineReader {
   return {
     get: (key) => {
       const name = text(key);
@@ -131,7 +142,9 @@ function reader(perform: Perform, rows: () => OrderedRows, held: () => OrderedRo
     scan: (range, options) => perform(() => scan(rows(), range, options, verify)),
     pages: async function* (range, options) {
       const unmoving = held();
-      yield* pagesByScans((part, how) => perform(() => scan(unmoving, part, how, verify)), range, options);
+      const { pageBytes } = options;
+      const limits = pageBytes === undefined ? options : { ...options, pageBytes: Math.min(pageBytes, maxPageBytes) };
+      yield* pagesByScans((part, how) => perform(() => scan(unmoving, part, how, verify)), range, limits);
     },
   };
 }

@@ -134,10 +134,11 @@ export class Machine {
     this.#process = process;
     this.#note(`starts process ${process.number}`);
     const random = this.#random.fork(`process ${process.number}`);
+    const thresholds = random.fork('thresholds').pick(this.#plan.localThresholds);
     const onFatal = (error: unknown): void => this.#ended(process, error);
     LocalMember.start({
-      options: memberOptions(this.#plan, this.name, this.address),
-      openDirectory: () => this.#openDirectory(process, random.fork('folder')),
+      options: memberOptions(this.#plan, thresholds, this.name, this.address),
+      openDirectory: () => this.#openDirectory(process, random.fork('folder'), thresholds.enginePageBytes),
       createNetwork: () => this.#network.join(life, this.address),
       clock: processClock(this.time, life, random.fork('clock')),
       random: () => random.unit(),
@@ -176,12 +177,12 @@ export class Machine {
   }
 
   /** Opens the data directory for an offline tool. */
-  openDirectory(life: Life, random: Random): Promise<DataDirectory> {
+  openDirectory(life: Life, random: Random, enginePageBytes?: number): Promise<DataDirectory> {
     return openDataDirectory({
       disk: this.disk.mount(life),
       directory: DATA_DIRECTORY,
       openEngine: async (path) => {
-        const engine = await openModelEngine(this.disk, life, path, isInCommon);
+        const engine = await openModelEngine(this.disk, life, path, isInCommon, enginePageBytes);
         await takeInFiles(engine, this.disk, life, path);
         return engine;
       },
@@ -227,8 +228,8 @@ export class Machine {
     this.isDamaged = false;
   }
 
-  async #openDirectory(process: ProcessState, random: Random): Promise<DataDirectory> {
-    const directory = await this.openDirectory(process.life, random);
+  async #openDirectory(process: ProcessState, random: Random, enginePageBytes: number): Promise<DataDirectory> {
+    const directory = await this.openDirectory(process.life, random, enginePageBytes);
     this.#observer.opened(this, directory);
     process.directory = observedDirectory(directory, this.mirror, this.#received, {
       appending: (entries) => this.#observer.appending(this, entries),

@@ -1,8 +1,9 @@
 /** The driver's options in a simulated run. Small limits make log truncation, snapshots and rejections frequent. */
 import type { MemberOptions } from '../../../node/server/options.ts';
 import type { Plan } from '../plan.ts';
+import type { LocalThresholds } from './thresholds.ts';
 
-export function memberOptions(plan: Plan, name: string, address: string): MemberOptions {
+export function memberOptions(plan: Plan, local: LocalThresholds, name: string, address: string): MemberOptions {
   return {
     name,
     peerAddress: address,
@@ -23,17 +24,12 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       maxEntriesBytesPerMessage: 2_000,
       maxInflightMessages: 8,
       maxInflightBytes: 20_000,
-      watcherQueueBytes: 2_000,
+      watcherQueueBytes: local.watcherQueueBytes,
       minFreeBytes: MIN_FREE_BYTES,
       resumeFreeBytes: 2 * MIN_FREE_BYTES,
       backendQuotaBytes: plan.backendQuotaBytes,
     },
-    thresholds: {
-      watchBatch: { events: 3, bytes: 1_000 },
-      recentVersions: { keysPerGeneration: plan.recentVersions, valueBytes: 64 * 1024 },
-      blockSizes: { split: 2, full: 3, max: 4 },
-      maxHeldEvents: plan.maxHeldEvents,
-    },
+    thresholds: { ...local, maxResultBytes: plan.maxResultBytes },
     admission: { budgetBytes: 1_000_000, maxOversizedBytes: 64_000_000, maxConnections: 1000 },
     exitsWhenRemoved: plan.runsAsEtcd,
     autoCompaction: plan.autoCompaction,

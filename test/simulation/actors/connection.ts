@@ -1,0 +1,75 @@
+/** A client's connection to a member, as the etcd API's handlers see it. */
+import { EventEmitter } from 'node:events';
+import { EtcdContext, type EtcdOptions, fixedLimits } from '../../../node/etcd/context.ts';
+import { Call } from '../../../node/etcd/grpc/call.ts';
+import { SimpleTokens } from '../../../node/server/auth/user-tokens.ts';
+import type { LocalMember } from '../../../node/server/member.ts';
+
+const REQUEST_TIMEOUT_MS = 3_000;
+const contexts = new WeakMap<LocalMember, EtcdContext>();
+
+/** A connection with one call on it. */
+export class Connection {
+  readonly etcd: EtcdContext;
+  readonly call: Call;
+  readonly #socket = new Socket();
+
+  constructor(member: LocalMember) {
+    const { admission } = member;
+    this.etcd = contexts.get(member) ?? new EtcdContext(etcdOptions(member));
+    contexts.set(member, this.etcd);
+    const request = admission.begin(admission.clients.of(this.#socket), 'simulated');
+    this.call = new Call(request, {}, this.#socket, null, REQUEST_TIMEOUT_MS);
+  }
+
+  close(): void {
+    this.call.request.end('OK');
+    this.#socket.destroy();
+  }
+}
+
+/** Serves one request on a connection of its own. */
+export async function serve<T>(member: LocalMember, handle: (connection: Connection) => Promise<T>): Promise<T> {
+  const connection = new Connection(member);
+  try {
+    return await handle(connection);
+  } finally {
+    connection.close();
+  }
+}
+
+class Socket {
+  destroyed = false;
+  readonly #events = new EventEmitter();
+
+  once(event: 'close', listener: () => void): void {
+    this.#events.once(event, listener);
+  }
+
+  destroy(): void {
+    this.destroyed = true;
+    this.#events.emit('close');
+  }
+}
+
+function etcdOptions(member: LocalMember): EtcdOptions {
+  return {
+    member,
+    readiness: () => member.readiness(),
+    limits: {
+      ...fixedLimits,
+      maxRequestBytes: 200,
+      maxTxnOperations: 128,
+      requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      electionTimeoutMs: 1_000,
+      watchProgressIntervalMs: 200,
+    },
+    policies: { anonymousStatus: false, bcryptCost: 4, grpcGateway: false },
+    version: 'simulated',
+    peerScheme: 'http',
+    assertAdmin: async () => {},
+    hasAdminToken: async () => false,
+    tokens: new SimpleTokens(),
+    log: { error: () => {} },
+  };
+}
