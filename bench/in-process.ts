@@ -14,6 +14,7 @@ import { silentObserver } from '../node/server/observer.ts';
 import { resolveAddresses } from '../node/startup/addresses.ts';
 import { memberOptions } from '../node/startup/member-options.ts';
 import { openDirectory } from '../node/startup/open-data-directory.ts';
+import { BY_MEMBER } from '../node/store/auth/proposer.ts';
 import { rangeOf } from '../node/store/reads/range-of.ts';
 import type { Command } from '../node/store/types.ts';
 import type { Network } from '../node/transport/types.ts';
@@ -23,7 +24,7 @@ import { type Measured, SATURATED } from './report.ts';
 
 export type Call = 'put' | 'read';
 
-const TIMEOUT = { timeoutMs: 60_000 };
+const TIMEOUT = { timeoutMs: 60_000, proposer: BY_MEMBER };
 
 export class InProcessMember {
   readonly #directory: string;

@@ -46,6 +46,7 @@ import { openDirectory } from './startup/open-data-directory.ts';
 import { peerEndpoints } from './startup/peer-endpoints.ts';
 import { localRecord } from './storage/local-record.ts';
 import { systemDisk } from './storage/system-disk.ts';
+import { BY_MEMBER } from './store/auth/proposer.ts';
 import { documentText } from './text/utf8.ts';
 import { createTcpNetwork } from './transport/network.ts';
 import type { TcpNetworkOptions } from './transport/options.ts';
@@ -406,7 +407,9 @@ async function handOver(member: LocalMember): Promise<void> {
   const { replica } = member;
   if (replica === null || !replica.leader.isSelf || (replica.state.membership?.voters.length ?? 0) < 2) return;
   // Stop even if the transfer fails. `stop` tries once more in its remaining time.
-  await member.transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false }).catch(() => undefined);
+  await member
+    .transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false, proposer: BY_MEMBER })
+    .catch(() => undefined);
 }
 
 /** @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices */

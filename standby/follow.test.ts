@@ -1,6 +1,7 @@
 /** One store follows another over the real HTTP and gRPC APIs, without Raft. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -8,7 +9,7 @@ import { QuorateError } from '../client/errors.ts';
 import { createClient } from '../client/index.ts';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
-import { RequestError } from '../node/server/request-error.ts';
+import { BY_MEMBER } from '../node/store/auth/proposer.ts';
 import { until } from '../test/harness/until.ts';
 import { allowRecopy } from './allow-recopy.ts';
 import { systemClock } from './clock.ts';
@@ -20,17 +21,20 @@ import { TUNING } from './session.ts';
 const STANDBY = '00000000000000c2';
 
 async function setUp(t: TestContext) {
-  const there = await startTestEtcd(t, {}, {}, async ({ headers }) => {
-    if (headers.authorization !== 'Bearer secret') throw new RequestError('unauthenticated', 'only administrators');
-  });
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
+  const tokenFile = `${directory}.token`;
+  await writeFile(tokenFile, 'secret');
+  t.after(() => Promise.all([rm(directory, { recursive: true }), rm(tokenFile)]));
+  const there = await startTestEtcd(t, {}, { adminAuth: { tokenFile, certificateNames: null } });
   const here = await startTestApi(t);
   const position = here.member.position.bind(here.member);
   here.member.position = () => ({ ...position(), clusterId: STANDBY });
   const cluster = here.member.cluster;
   here.member.cluster = async (options) => ({ ...(await cluster(options)), clusterId: STANDBY });
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
-  t.after(() => rm(directory, { recursive: true }));
-  const [theirs, ours] = [there, here].map(({ url }) => createClient({ endpoints: [url] })) as [Client, Client];
+  const [theirs, ours] = [there, here].map(({ url }) => createClient({ endpoints: [url], token: 'secret' })) as [
+    Client,
+    Client,
+  ];
   const source = grpcSource({
     endpoints: [there.url],
     admin: theirs,
@@ -84,7 +88,10 @@ test('a switchover copies the history since the last compaction, the leases and 
   await theirs.compact(compacted);
   while (await there.store.compactStep(100));
   await theirs.put('a', 'later');
-  await there.propose({ kind: 'ChangeAuth', change: { kind: 'AddRole', name: 'r' } }, { timeoutMs: 1000 });
+  await there.propose(
+    { kind: 'ChangeAuth', change: { kind: 'AddRole', name: 'r' } },
+    { timeoutMs: 1000, proposer: BY_MEMBER },
+  );
 
   const switched = await run();
   assert.equal(switched?.revision, there.store.revision);

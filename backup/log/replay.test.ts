@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { REVISION_GAP } from '../../node/store/initial-state.ts';
 import { Store } from '../../node/store/store.ts';
@@ -11,7 +12,7 @@ import { replay } from './replay.ts';
 /** An archive that continues the store's log with these commands. */
 function archiveOf({ store }: StoreUnderTest, ...commands: readonly Command[]) {
   const entries = commands.map((command, n): Entry => {
-    const proposal = { origin: 1, sequence: n + 1, timeMs: 0, idempotency: null, command };
+    const proposal = { origin: 1, sequence: n + 1, timeMs: 0, idempotency: null, proposer: BY_MEMBER, command };
     return { index: store.appliedIndex + n + 1, term: 1, kind: EntryKind.Normal, data: encodeProposal(proposal) };
   });
   return {

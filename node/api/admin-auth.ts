@@ -2,10 +2,12 @@
  * Authorizes administrative calls by a token from the token file or by an administrator's client certificate. If
  * neither is configured, every caller is allowed.
  */
+
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { PeerCertificate } from 'node:tls';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
+import type { AdminCredentials } from '../server/auth/authorized-member.ts';
 import { RequestError } from '../server/request-error.ts';
 import { isRoot } from '../store/auth/authorization.ts';
 import type { AuthState } from '../store/auth/state.ts';
@@ -40,27 +42,34 @@ export type AdminRequest = {
   readonly socket: unknown;
 };
 
-/**
- * Rejects callers that are not administrators.
- *
- * @param users the cluster's current users and roles
- * @returns true if the caller presented valid credentials; false if neither tokens nor certificates are configured
- * @throws RequestError `unauthenticated` or `permission_denied`
- */
-export async function assertAdmin(
+/** Reads the administrator credentials of a request. */
+export async function adminCredentialsOf(
   auth: AdminAuth,
-  users: AuthState,
   request: AdminRequest,
   logger: ApiLogger,
-): Promise<boolean> {
+): Promise<AdminCredentials> {
+  const hasToken = await hasAdminToken(request.headers.authorization, auth.tokenFile, logger);
+  // A stream asks for each chunk, and parsing the certificate is expensive.
+  let validIn: AuthState | null = null;
+  const check = (users: AuthState): boolean => {
+    if (users !== validIn && !hasToken && !checkWithoutToken(auth, users, request)) return false;
+    validIn = users;
+    return true;
+  };
+  return { hasToken, check };
+}
+
+/**
+ * @returns true for an administrator's certificate; false if neither tokens nor certificates are configured
+ * @throws RequestError `unauthenticated` or `permission_denied`
+ */
+function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequest): boolean {
   if (auth.tokenFile === null && auth.certificateNames === null) return false;
   const shown = shownCertificate(clientConnectionOf(request));
   const certificate = shown.kind === 'Valid' ? shown.certificate : null;
   const isAccepted = certificate !== null && hasAcceptedName(certificate, auth.certificateNames);
   if (isAccepted && !lacksRequiredRole(certificate, auth, users)) return true;
-  const token = bearerToken(request.headers.authorization);
-  if (token !== null && auth.tokenFile !== null) {
-    if (await isToken(token, auth.tokenFile, logger)) return true;
+  if (bearerToken(request.headers.authorization) !== null && auth.tokenFile !== null) {
     throw new RequestError('unauthenticated', 'the administrative token is not valid');
   }
   if (certificate !== null && auth.certificateNames !== null) {

@@ -5,7 +5,7 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../client/types.ts';
-import type { Member } from '../server/types.ts';
+import type { MemberInfo } from '../server/types.ts';
 import { statusToJson } from './status-json.ts';
 
 /**
@@ -14,7 +14,7 @@ import { statusToJson } from './status-json.ts';
 const statusTimeoutMs = 1500;
 
 export class ClusterView {
-  readonly #member: Member;
+  readonly #member: MemberInfo;
   readonly #statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
   readonly #intervalMs: number;
   readonly #viewers = new Set<(view: ApiClusterView) => void>();
@@ -27,7 +27,7 @@ export class ClusterView {
   #isLooking = false;
 
   constructor(
-    member: Member,
+    member: MemberInfo,
     statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>,
     intervalMs: number,
   ) {

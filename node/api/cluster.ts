@@ -83,7 +83,7 @@ export async function status(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   const disk = exchange.api.disk();
   exchange.json(200, {
-    ...statusToJson(await exchange.member.status()),
+    ...statusToJson(await exchange.api.member.status()),
     ...(disk === null ? {} : { disk_free_bytes: disk.freeBytes, disk_size_bytes: disk.sizeBytes }),
   });
 }
@@ -140,7 +140,7 @@ export async function recover(exchange: Exchange): Promise<void> {
 export async function stopTogether(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   await readBodyAs(exchange, bodies.nothing, {});
-  exchange.assertRoot();
+  exchange.member.require('administer');
   exchange.api.drain.stopTogether();
   exchange.json(200, ok);
 }

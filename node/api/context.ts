@@ -1,8 +1,11 @@
 /** The dependencies of the route handlers: the member, limits, metrics and admission control. */
+
 import type { ApiStatus, ApiVersion } from '../../client/types.ts';
+import type { ClientRequest } from '../admission/client-request.ts';
 import type { LoadSampler } from '../diagnostics/load-sampler.ts';
+import type { AuthorizedMember, Credentials } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
-import type { Member } from '../server/types.ts';
+import type { Member, MemberInfo } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
 import type { AdminAuth } from './admin-auth.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -42,7 +45,9 @@ export type HttpApiOptions = {
   readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;
 };
 
-export type ApiContext = HttpApiOptions & {
+export type ApiContext = Omit<HttpApiOptions, 'member'> & {
+  readonly member: MemberInfo;
+  readonly authorize: (credentials: Credentials, request: ClientRequest) => AuthorizedMember;
   readonly counts: RequestCounts;
   readonly streams: OpenStreams;
   readonly clusterView: ClusterView;

@@ -23,8 +23,6 @@ export async function top(exchange: Exchange): Promise<void> {
   const depth = query.integer('depth', 1) ?? 2;
   const { member, loadSampler } = exchange.api;
   const load = await loadSampler.measure({ depth, limit }, () => waitFor(exchange, seconds));
-  // The caller may have lost the permission in the meantime.
-  assertMayDiagnose(exchange);
   const { clients, clock, memory, requests } = member.admission;
   const running = [...requests].filter((request) => !isOpenEnded(request));
   const reply: ApiTop = {
@@ -33,7 +31,7 @@ export async function top(exchange: Exchange): Promise<void> {
     memory_budget_bytes: memory.limitBytes,
     ...load,
     running_requests: running.slice(0, limit).map((request) => describeRequest(request, clock.nowMs())),
-    lagging_watches: member.laggingWatches(limit).map((watch) => ({
+    lagging_watches: exchange.member.laggingWatches(limit).map((watch) => ({
       client: watch.client.address,
       user: displayUser(watch.client.user),
       ...displayRange(watch.range),
@@ -64,16 +62,17 @@ export async function disconnectClient(exchange: Exchange): Promise<void> {
 export async function profile(exchange: Exchange): Promise<void> {
   assertMayDiagnose(exchange);
   const seconds = integerUpTo(exchange.query(profileParameters), 'seconds', MAX_SECONDS) ?? 10;
-  exchange.json(200, await recordCpuProfile(() => waitFor(exchange, seconds)));
+  const recorded = await recordCpuProfile(() => waitFor(exchange, seconds));
+  exchange.member.recheck();
+  exchange.json(200, recorded);
 }
 
 /** These routes bypass admission and the member's methods, which make the same checks for other routes. */
 function assertMayDiagnose(exchange: Exchange): void {
   if (!exchange.isRead) assertSameOrigin(exchange.request.headers);
-  const hasAdminCredentials = exchange.member === exchange.api.member;
   // This throws while the member has no store, and so cannot know whether authentication is enabled.
-  if (!hasAdminCredentials) exchange.member.position();
-  exchange.assertRoot();
+  if (!exchange.member.isAdministrator) exchange.api.member.position();
+  exchange.member.require('administer');
 }
 
 function integerUpTo(query: Query, name: string, most: number): number | null {

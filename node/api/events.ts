@@ -1,4 +1,5 @@
 /** `GET /v1/events`: live cluster events as Server-Sent Events, used by the console at /ui. */
+import { isRefusal } from '../server/auth/authorized-member.ts';
 import { EventStream, eventFrame } from './event-stream.ts';
 import type { Exchange } from './exchange.ts';
 
@@ -16,15 +17,24 @@ export async function events(exchange: Exchange): Promise<void> {
     },
   });
   if (!stream.isOpen) return;
-  for (const event of memberEvents.all()) void stream.send(eventFrame('member', event, null));
+  const send = (name: 'member' | 'cluster', data: unknown): void => {
+    try {
+      exchange.member.recheck();
+      void stream.send(eventFrame(name, data, null));
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      stream.fail(error);
+    }
+  };
+  for (const event of memberEvents.all()) send('member', event);
   stops.push(
     member.onEvent(() => {
-      void stream.send(eventFrame('member', memberEvents.all().at(-1), null));
+      send('member', memberEvents.all().at(-1));
       void clusterView.look();
     }),
     clusterView.watch((view) => {
       // A slow client can skip an update, because each update has the full status of all members.
-      if (!stream.isBlocked) void stream.send(eventFrame('cluster', view, null));
+      if (!stream.isBlocked) send('cluster', view);
     }),
   );
 }

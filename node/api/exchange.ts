@@ -10,10 +10,9 @@ import type { ClientRequest } from '../admission/client-request.ts';
 import { LARGE_RESPONSE_BYTES } from '../admission/transfer.ts';
 import { Http1Output } from '../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../http2/port-sharing.ts';
-import { AuthorizedMember } from '../server/auth/authorized-member.ts';
+import type { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import { certificateNameOf } from '../server/auth/certificate-name.ts';
 import { RequestError } from '../server/request-error.ts';
-import type { Member } from '../server/types.ts';
 import { totalBytes } from '../store/reads/encoded-pages.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
@@ -42,7 +41,7 @@ export class Exchange {
   readonly clientRequest: ClientRequest;
   readonly #queryText: string | null;
   readonly #startedMs: number = performance.now();
-  #member: Member | null = null;
+  #member: AuthorizedMember | null = null;
   #isAdmitted = false;
 
   constructor(api: ApiContext, request: IncomingMessage, response: ServerResponse, route: string) {
@@ -63,9 +62,8 @@ export class Exchange {
   }
 
   /** The member, restricted to the caller's permissions. */
-  get member(): Member {
-    this.#member ??= new AuthorizedMember(
-      this.api.member,
+  get member(): AuthorizedMember {
+    this.#member ??= this.api.authorize(
       {
         token: () => bearerToken(this.request.headers.authorization) ?? undefined,
         certificateName: () => certificateNameOf(clientConnectionOf(this.request)),
@@ -76,34 +74,6 @@ export class Exchange {
       this.clientRequest,
     );
     return this.#member;
-  }
-
-  /** Marks the caller as a cluster administrator, to whom user permissions do not apply. */
-  markAsAdmin(): void {
-    this.#member = this.api.member;
-  }
-
-  /**
-   * Requires the root role, for calls that do not go through the member's own permission checks.
-   * @throws RequestError if authentication is enabled and the caller is not root
-   */
-  assertRoot(): void {
-    if (this.member instanceof AuthorizedMember) this.member.assertRoot();
-  }
-
-  /** @throws RequestError if authentication is enabled and the request identifies no user */
-  assertUser(): void {
-    if (this.member instanceof AuthorizedMember) this.member.assertUser();
-  }
-
-  /** Whether the request identifies a user. Also true if the member requires none. */
-  get showsUser(): boolean {
-    try {
-      this.assertUser();
-      return true;
-    } catch {
-      return false;
-    }
   }
 
   query(known: ReadonlySet<string>): Query {
@@ -143,6 +113,8 @@ export class Exchange {
   }
 
   json(status: number, body: unknown): void {
+    // A write has taken effect by now, so it must not be reported as refused.
+    if (this.isRead) this.#member?.recheck();
     this.send(status, ['Content-Type', 'application/json'], JSON.stringify(body));
   }
 

@@ -16,7 +16,6 @@ import type { Follow } from '../store/types.ts';
 import { readBody, readBodyAs } from './body.ts';
 import { invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
-import { adminPrivilege } from './propose.ts';
 import { followedToJson, replicateCommand } from './replication-json.ts';
 import { requestOptions, requestParameters } from './request-options.ts';
 
@@ -73,7 +72,7 @@ const followSchema: z.ZodType<ApiFollow> = z.strictObject({
 
 export async function followed(exchange: Exchange): Promise<void> {
   const options = requestOptions(exchange.query(parameters), exchange);
-  await exchange.member.readBarrier(options);
+  await exchange.api.member.readBarrier(options);
   exchange.json(200, followedBy(exchange));
 }
 
@@ -83,9 +82,9 @@ export async function follow(exchange: Exchange): Promise<void> {
   const { source, revision, may_lack: mayLack = false } = body;
   const command: Follow = { kind: 'Follow', source, revision, mayLack, auth: body.auth ?? null };
   const { member } = exchange;
-  if (source === etcdClusterId(member.position())) throw invalid('a cluster cannot follow itself');
+  if (source === etcdClusterId(exchange.api.member.position())) throw invalid('a cluster cannot follow itself');
   await member.raiseFormat(firstFormatOf(command), options);
-  const result = await member.propose(command, { ...options, ...adminPrivilege(exchange) });
+  const result = await member.propose(command, options);
   if (result.kind === 'Failed') throw refusalOf(result);
   if (result.kind !== 'Follow') throw new Error(`unexpected result ${result.kind} for a Follow command`);
   exchange.json(200, { ...followedBy(exchange), source, revision: result.revision });
@@ -96,24 +95,23 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
   const options = requestOptions(exchange.query(parameters), exchange);
   const body = await readBodyAs(exchange, changeSchema, undefined, MAX_BODY_BYTES);
   const other = body.kind === 'Attach' ? body.source : body.kind === 'Fence' ? body.successor : null;
-  if (other === etcdClusterId(member.position())) throw invalid('a cluster cannot follow itself');
+  if (other === etcdClusterId(exchange.api.member.position())) throw invalid('a cluster cannot follow itself');
   // A fence makes a cluster reject writes. Check the cluster ID before `raiseFormat`, so that a fence sent to the wrong
   // cluster does not irreversibly upgrade that cluster's data format.
-  if (body.kind === 'Fence' && body.cluster !== etcdClusterId(member.position())) {
+  if (body.kind === 'Fence' && body.cluster !== etcdClusterId(exchange.api.member.position())) {
     throw new RequestError('follower', `this is not cluster ${body.cluster}: it was not fenced`);
   }
   const command = replicateCommand(body, Date.now());
   await member.raiseFormat(firstFormatOf(command), options);
-  const result = await member.propose(command, { ...options, ...adminPrivilege(exchange) });
+  const result = await member.propose(command, options);
   if (result.kind === 'Failed') throw refusalOf(result);
   exchange.json(200, followedBy(exchange));
 }
 
 export async function replay(exchange: Exchange): Promise<void> {
   const { member } = exchange;
-  const asked = requestOptions(exchange.query(parameters), exchange);
+  const options = requestOptions(exchange.query(parameters), exchange);
   const replays = replaysIn(await readBody(exchange, MAX_BODY_BYTES));
-  const options = { ...asked, ...adminPrivilege(exchange) };
   const results = await Promise.all(replays.map((command) => member.propose(command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);
   const last = results.at(-1)!;
@@ -122,7 +120,7 @@ export async function replay(exchange: Exchange): Promise<void> {
   exchange.json(200, response);
 }
 
-function followedBy({ member }: Exchange): ApiFollowed {
+function followedBy({ api: { member } }: Exchange): ApiFollowed {
   return followedToJson({ ...member.position(), replication: member.replication(), auth: member.auth() });
 }
 

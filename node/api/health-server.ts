@@ -8,14 +8,14 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { ApiReadiness } from '../../client/types.ts';
 import { LISTEN_BACKLOG } from '../admission/connection-burst.ts';
 import { STANDBY_CHECK } from '../server/status.ts';
-import type { Member } from '../server/types.ts';
+import type { MemberInfo } from '../server/types.ts';
 import type { HttpMetrics } from './context.ts';
 import type { Drain } from './drain.ts';
 import { prestop } from './prestop.ts';
 import { serveInTurns } from './request-turns.ts';
 
 /** The member and its metrics, available once the member has opened its data directory. */
-export type Watched = { readonly member: Member; readonly metrics: HttpMetrics };
+export type Watched = { readonly member: MemberInfo; readonly metrics: HttpMetrics };
 
 export type HealthServerOptions = {
   readonly listen: { readonly host: string; readonly port: number };
@@ -122,7 +122,7 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
  * source. That check fails on all members at once, and a supervisor must still be able to restart or replace members
  * one at a time.
  */
-function ownReadiness(member: Member): ApiReadiness {
+function ownReadiness(member: MemberInfo): ApiReadiness {
   const readiness = member.readiness();
   const checks = readiness.checks.filter(({ name }) => name !== STANDBY_CHECK);
   return checks.length === readiness.checks.length ? readiness : { ready: checks.every(({ ok }) => ok), checks };

@@ -1,8 +1,10 @@
 /** The HTTP API of a member: Express with the routes of routes.ts, plus a fast path for single keys. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
 import { LoadSampler } from '../diagnostics/load-sampler.ts';
-import { assertAdmin, bearerToken, hasAdminToken } from './admin-auth.ts';
+import { AuthorizedMember } from '../server/auth/authorized-member.ts';
+import { adminCredentialsOf, bearerToken, hasAdminToken } from './admin-auth.ts';
 import { ClusterView } from './cluster-view.ts';
 import type { ApiContext, HttpApiOptions } from './context.ts';
 import { invalid } from './errors.ts';
@@ -27,6 +29,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
   const { limits, member, statusOf } = options;
   const api: ApiContext = {
     ...options,
+    authorize: (credentials, request) => new AuthorizedMember(member, credentials, request),
     counts: new RequestCounts(limits),
     streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
     clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
@@ -110,13 +113,18 @@ async function serve(
  */
 async function assertAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
-  try {
-    if (await assertAdmin(api.adminAuth, api.member.auth(), request, api.logger)) exchange.markAsAdmin();
-  } catch (error) {
-    const isOfUser = api.member.auth().isEnabled && bearerToken(request.headers.authorization) !== null;
-    if (!isOfUser) throw error;
-    exchange.assertRoot();
-  }
+  const { check } = await adminCredentialsOf(api.adminAuth, request, api.logger);
+  const hasBearer = bearerToken(request.headers.authorization) !== null;
+  exchange.member.recognizeAdministrator((users) => {
+    try {
+      return check(users);
+    } catch (error) {
+      if (users.isEnabled && hasBearer) return false;
+      throw error;
+    }
+  });
+  if (api.adminAuth.tokenFile !== null || api.adminAuth.certificateNames !== null)
+    exchange.member.require('administer');
 }
 
 /**
@@ -127,8 +135,9 @@ async function assertAdministrator(exchange: Exchange): Promise<void> {
 async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
   const { authorization } = request.headers;
-  if (authorization === undefined || exchange.showsUser) return;
-  if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.logger)) exchange.markAsAdmin();
+  if (authorization === undefined || exchange.member.isUser) return;
+  if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.logger))
+    exchange.member.recognizeAdministrator(() => true);
 }
 
 /** Rejects a malformed request target such as `http://[::1`. Express finds no path in it and calls no route. */

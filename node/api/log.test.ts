@@ -4,7 +4,6 @@ import { request as httpRequest } from 'node:http';
 import test from 'node:test';
 import { RequestError } from '../server/request-error.ts';
 import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
-import type { AuthChange } from '../store/auth/state.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 test('the log stream carries the cluster ID and continues until the server stops', async (t) => {
@@ -36,24 +35,6 @@ test('a log reader holds its slot until it disconnects', async (t) => {
   while (await isTaken());
 });
 
-test('enabling authentication ends the log stream of an unauthorized reader', async (t) => {
-  const { request, member } = await startTestApi(t, { limits: { heartbeatIntervalMs: 20 } });
-  member.logChunks = [Buffer.from('entry')];
-  const reader = (await request('/v1/log?from=1')).body!.getReader();
-  assert.equal((await reader.read()).done, false);
-  const changes: readonly AuthChange[] = [
-    { kind: 'AddUser', name: 'root', passwordHash: null },
-    { kind: 'GrantRole', name: 'root', role: 'root' },
-    { kind: 'Enable', tokenKey: 'AA==' },
-  ];
-  for (const change of changes) {
-    const { kind } = await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 1000 });
-    assert.equal(kind, 'Auth');
-  }
-  assert.equal((await reader.read()).done, true);
-  assert.equal((await request('/v1/log?from=1')).status, 401);
-});
-
 test('the log stream sends no chunk after its reader has lost access', async (t) => {
   const { request, member } = await startTestApi(t);
   const enabled = Promise.withResolvers<void>();
@@ -67,6 +48,7 @@ test('the log stream sends no chunk after its reader has lost access', async (t)
   await changeAuth(member, ...rootUser('root'), ENABLE);
   enabled.resolve();
   assert.equal(await response.text(), 'public');
+  assert.equal((await request('/v1/log?from=1')).status, 401);
 });
 
 test('truncated entries are rejected with the first available index, and from is required', async (t) => {

@@ -35,8 +35,8 @@ export async function compact(exchange: Exchange): Promise<void> {
 export async function hash(exchange: Exchange): Promise<void> {
   const revision = exchange.query(hashParameters).integer('revision', 1);
   if (revision === null) throw invalid("'revision' is missing: specify the revision at which to hash the keys");
-  const { member, clientRequest } = exchange;
-  const agreed = await clientRequest.runIn(member.admission.quorumHashes, () => member.quorumHash(revision));
+  const { api, member, clientRequest } = exchange;
+  const agreed = await clientRequest.runIn(api.member.admission.quorumHashes, () => member.quorumHash(revision));
   const reply: ApiHash = { revision, hash: agreed };
   exchange.json(200, reply);
 }
@@ -53,8 +53,8 @@ export async function snapshot(exchange: Exchange): Promise<void> {
     // Require a quorum. Otherwise the backup would miss all writes since the member lost contact with the leader, with
     // no sign that it is stale.
     if (options.consistency === 'linearizable') {
-      exchange.member.assertHasLeader();
-      await exchange.member.readBarrier(options);
+      exchange.api.member.assertHasLeader();
+      await exchange.api.member.readBarrier(options);
     }
     const source = await openBackupSnapshot(exchange.member);
     try {
@@ -85,5 +85,5 @@ async function sendSnapshot(exchange: Exchange, source: SnapshotSource, isForEtc
   // The request's timeout covers only the time until the response starts.
   exchange.clientRequest.maxQueuedMs = Number.POSITIVE_INFINITY;
   const pieces = isForEtcd ? api.etcdSnapshotOf(source.rows) : source.chunks(0);
-  await sendBytes(response, pacedChunks(pieces, exchange.clientRequest), gone.signal, api.limits.maxStallMs);
+  await sendBytes(exchange, pacedChunks(pieces, exchange.clientRequest), gone.signal);
 }

@@ -1,13 +1,13 @@
 /** Keeps the member's recent events, because users usually open the console only after an incident. */
 import type { ApiMemberEvent } from '../../client/types.ts';
-import type { Member, MemberEvent } from '../server/types.ts';
+import type { MemberEvent, MemberInfo } from '../server/types.ts';
 
 const mostEvents = 100;
 
 export class MemberEvents {
   readonly #events: ApiMemberEvent[] = [];
 
-  constructor(member: Member) {
+  constructor(member: MemberInfo) {
     member.onEvent((event) => {
       this.#events.push(memberEventToJson(event));
       if (this.#events.length > mostEvents) this.#events.shift();

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { RequestError } from '../server/request-error.ts';
 
 export type OpenStream = {
-  heartbeat(): void;
+  heartbeat?(): void;
   end(): void;
   /** Ends the stream when the member loses its leader. Needed if the client would take silence to mean "no changes". */
   leaderLost?(why: RequestError): void;
@@ -64,7 +64,7 @@ export class OpenStreams {
     if (loss !== null && !this.#isEndingAll) void this.#endAll(loss);
     const group = this.#groups[this.#next]!;
     this.#next = (this.#next + 1) % heartbeatGroups;
-    for (const stream of group) stream.heartbeat();
+    for (const stream of group) stream.heartbeat?.();
   }
 
   async #endAll(loss: RequestError): Promise<void> {

@@ -24,7 +24,7 @@ const body: z.ZodType<ApiPrefixLimits> = z
 
 export async function limits(exchange: Exchange): Promise<void> {
   const options = requestOptions(exchange.query(listParameters), exchange);
-  await exchange.member.readBarrier(options);
+  await exchange.api.member.readBarrier(options);
   const response: ApiLimitedPrefixes = { limits: exchange.member.limits().map(limitToJson) };
   exchange.json(200, response);
 }
@@ -40,7 +40,7 @@ export async function setLimit(exchange: Exchange): Promise<void> {
 export async function removeLimit(exchange: Exchange): Promise<void> {
   const query = exchange.query(changeParameters);
   const prefix = prefixOf(query);
-  await exchange.member.readBarrier(requestOptions(query, exchange));
+  await exchange.api.member.readBarrier(requestOptions(query, exchange));
   // Any quota change upgrades the cluster's data format, which is irreversible. So skip it if no quotas exist.
   if (exchange.member.limits().length > 0)
     return change(exchange, query, { prefix, keys: null, bytes: null, writesPerSecond: null });

@@ -1,7 +1,6 @@
 /** Proposes a command with the request's options, and throws if the store rejects it. */
 
 import { refusalOf } from '../server/store-errors.ts';
-import type { WriteOptions } from '../server/types.ts';
 import type { EncodeItems } from '../store/reads/encoded-pages.ts';
 import type { Command, Failed, Result } from '../store/types.ts';
 import type { Exchange } from './exchange.ts';
@@ -34,17 +33,7 @@ export async function propose(
           exchange,
         );
   const isWanted = (): boolean => !response.destroyed;
-  const result = await exchange.member.propose(command, { ...options, ...adminPrivilege(exchange), isWanted, encode });
+  const result = await exchange.member.propose(command, { ...options, isWanted, encode });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;
-}
-
-/**
- * Extra write options for an administrator. With authentication enabled, the store rejects an entry unless it carries
- * the auth revision at which it was authorized. An administrator skips the permission check that normally sets that
- * revision, so it is set here.
- */
-export function adminPrivilege({ api, member }: Exchange): Pick<WriteOptions, 'authRevision'> {
-  const { isEnabled, revision } = member.auth();
-  return isEnabled && member === api.member ? { authRevision: revision } : {};
 }

@@ -24,7 +24,7 @@ export async function watch(exchange: Exchange): Promise<void> {
   if (keys === null)
     throw invalid("specify the keys to watch: 'key', 'prefix' (empty for all keys), or 'from' and 'to'");
   const startRevision = startOf(exchange.request.headers['last-event-id'], query.integer('start_revision', 0));
-  const account = exchange.member.admission.watches.newAccount(exchange.clientRequest.client);
+  const account = exchange.api.member.admission.watches.newAccount(exchange.clientRequest.client);
   const options = {
     account,
     ...keys,
@@ -33,7 +33,7 @@ export async function watch(exchange: Exchange): Promise<void> {
     skipPuts: query.flag('skip_puts', false),
     skipDeletes: query.flag('skip_deletes', false),
   };
-  exchange.member.assertHasLeader();
+  exchange.api.member.assertHasLeader();
   const source = await exchange.member.watch(options);
   const end = Promise.withResolvers<void>();
   let stream: EventStream;

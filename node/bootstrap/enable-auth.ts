@@ -1,4 +1,5 @@
 /** Enables authentication with the root password from the environment, before the member opens its client port. */
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../config/config.ts';
@@ -7,6 +8,7 @@ import { hashPassword } from '../etcd/services/auth/password.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { RequestError } from '../server/request-error.ts';
+import { ANONYMOUS } from '../store/auth/proposer.ts';
 import { type AuthChange, ROOT } from '../store/auth/state.ts';
 import { randomTokenKey } from '../store/auth/token-key.ts';
 
@@ -37,10 +39,11 @@ export async function enableAuth(
     { kind: 'GrantRole', name: ROOT, role: ROOT },
     { kind: 'Enable', tokenKey: randomTokenKey(randomBytes) },
   ];
+  const options = { timeoutMs: config.requestTimeoutMs, proposer: ANONYMOUS };
   while (!signal.aborted && !isClosed(member)) {
     try {
       for (const change of changes) {
-        const result = await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: config.requestTimeoutMs });
+        const result = await member.propose({ kind: 'ChangeAuth', change }, options);
         if (result.kind === 'Failed' && result.code === 'follower') {
           throw refusal('this cluster is read-only. Enable authentication on the primary cluster');
         }

@@ -1,10 +1,12 @@
 /** Bootstraps or joins a cluster through the peer ports, and answers other members that do so. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../config/parse-config.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { RequestError } from '../server/request-error.ts';
+import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import { inquire } from '../transport/inquiry.ts';
@@ -36,7 +38,7 @@ const STRAGGLER_WAIT_MS = 3000;
 /**
  * The timeout for reading the membership, and for changing it. Both together stay below the joining member's timeout.
  */
-const JOIN_STEP = { timeoutMs: 2000 };
+const JOIN_STEP = { timeoutMs: 2000, proposer: BY_MEMBER };
 /** The newest data format of release 0.2.0, whose join requests do not report one. */
 const UNREPORTED_FORMAT = 6;
 

@@ -1,15 +1,17 @@
 /** Replicates the name and client URLs that a member was started with, as etcd does at every start. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { RequestError } from '../server/request-error.ts';
+import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { IDENTITY_FORMAT } from '../store/formats.ts';
 import type { MemberRecord, MembershipChange } from '../store/types.ts';
 
 type Attributes = { readonly name: string; readonly clientUrls: readonly string[] };
 
-const REQUEST = { timeoutMs: 2000 };
+const REQUEST = { timeoutMs: 2000, proposer: BY_MEMBER };
 const RETRY_MS = 100;
 /** The wait while an administrator must act, for example by renaming the member that has the name. */
 const BLOCKED_RETRY_MS = 5000;

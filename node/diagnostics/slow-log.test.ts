@@ -4,6 +4,7 @@ import type { ClientRequest } from '../admission/client-request.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import { systemClock } from '../server/clock.ts';
 import { type Observer, silentObserver } from '../server/observer.ts';
+import { ANONYMOUS } from '../store/auth/proposer.ts';
 import type { Command, Put } from '../store/types.ts';
 import { logSlowRequests, withSlowApplyLog } from './slow-log.ts';
 
@@ -76,7 +77,7 @@ test('a slow batch is described by its first range, without values', () => {
     index: 7 + at,
     term: 1,
     isConfiguration: false,
-    proposal: { origin: 1, sequence: at, timeMs: 0, idempotency: null, user: 'ann', command },
+    proposal: { origin: 1, sequence: at, timeMs: 0, idempotency: null, proposer: ANONYMOUS, user: 'ann', command },
   }));
   observer.batchApplied(0.099, entries, []);
   observer.batchApplied(0.25, entries, []);

@@ -4,9 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
-import { assertAdmin } from '../api/admin-auth.ts';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
-import { NO_AUTH } from '../store/auth/state.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { Code } from './grpc/status.ts';
@@ -28,9 +26,7 @@ test('only administrative methods require the admin token', async (t) => {
   t.after(() => rmSync(directory, { recursive: true }));
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
-  const { client, call } = await startTestEtcd(t, {}, {}, async (request) => {
-    await assertAdmin({ tokenFile, certificateNames: null }, NO_AUTH, request, { error: () => {} });
-  });
+  const { client, call } = await startTestEtcd(t, {}, { adminAuth: { tokenFile, certificateNames: null } });
   for (const [path, [request, response], fields] of calls) {
     const types = [`etcdserverpb.${request}`, `etcdserverpb.${response}`] as const;
     const askWith = (headers: Record<string, string>) =>
@@ -83,9 +79,7 @@ test('kube-apiserver can compact with only its certificate, even if an admin tok
   writeFileSync(tokenFile, 'secret');
   const files = new ReloadingTls(paths, { info: () => undefined, warn: () => undefined });
   const tls = { files, clientCertificates: 'Request' } as const;
-  const { client, call, url } = await startTestEtcd(t, {}, { tls }, async (request) => {
-    await assertAdmin({ tokenFile, certificateNames: 'Any' }, NO_AUTH, request, { error: () => {} });
-  });
+  const { client, call, url } = await startTestEtcd(t, {}, { tls, adminAuth: { tokenFile, certificateNames: 'Any' } });
   await call('KV/Put', 'PutRequest', { key: Buffer.from('a') });
   const [cert, key] = [readFileSync(paths.certPath), readFileSync(paths.keyPath)];
   const apiServer = await GrpcClient.connect(t, url, { rejectUnauthorized: false, cert, key });

@@ -1,9 +1,9 @@
 /** The context shared by all etcd services: the member, limits and common checks. */
 import type { ApiReadiness } from '../../client/types.ts';
-import { AuthorizedMember } from '../server/auth/authorized-member.ts';
+import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import { RequestError } from '../server/request-error.ts';
-import type { Member, MemberPosition } from '../server/types.ts';
+import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
@@ -71,10 +71,8 @@ export type EtcdOptions = {
   readonly hasDiskAlarm?: () => boolean;
   /** Set only if the member was started with etcd's flags. Otherwise, new members join with `quorate node --join`. */
   readonly reconfiguration?: ReconfigurationRules | undefined;
-  /** Rejects callers without administrator credentials, if any are configured. Shared with the HTTP API. */
-  readonly assertAdmin: (request: AdminRequest) => Promise<void>;
-  /** Whether an `authorization` header carries the admin token. */
-  readonly hasAdminToken: (authorization: string | undefined) => Promise<boolean>;
+  /** Shared with the HTTP API. */
+  readonly adminCredentialsOf: (request: AdminRequest) => Promise<AdminCredentials>;
   readonly tokens: Tokens;
   /** `--require-auth`: only administrators are served while authentication is disabled. */
   readonly requiresAuth?: boolean;
@@ -86,8 +84,8 @@ export type EtcdOptions = {
 };
 
 export class EtcdContext {
-  /** The member without permission checks. Use `memberOf` for operations on behalf of a caller. */
-  readonly member: Member;
+  /** Use `memberOf` for operations. */
+  readonly member: MemberInfo;
   readonly limits: EtcdLimits;
   readonly policies: EtcdPolicies;
   readonly version: string;
@@ -97,8 +95,8 @@ export class EtcdContext {
   readonly #requiresAuth: boolean;
   readonly #hasDiskAlarm: () => boolean;
   readonly #readiness: EtcdOptions['readiness'];
-  readonly #assertAdmin: EtcdOptions['assertAdmin'];
-  readonly #hasAdminToken: EtcdOptions['hasAdminToken'];
+  readonly #unchecked: Member;
+  readonly #adminCredentialsOf: EtcdOptions['adminCredentialsOf'];
   #identity: { readonly clusterId: string; readonly memberId: number; readonly wire: Identity } | null = null;
 
   constructor({
@@ -108,8 +106,7 @@ export class EtcdContext {
     policies,
     version,
     peerScheme,
-    assertAdmin,
-    hasAdminToken,
+    adminCredentialsOf,
     tokens,
     reconfiguration,
     requiresAuth = false,
@@ -118,8 +115,8 @@ export class EtcdContext {
     this.#hasDiskAlarm = hasDiskAlarm;
     this.#requiresAuth = requiresAuth;
     this.#readiness = readiness;
-    this.#assertAdmin = assertAdmin;
-    this.#hasAdminToken = hasAdminToken;
+    this.#adminCredentialsOf = adminCredentialsOf;
+    this.#unchecked = member;
     this.member = member;
     this.limits = limits;
     this.policies = policies;
@@ -138,7 +135,7 @@ export class EtcdContext {
   memberOf(call: Call): AuthorizedMember {
     // Cache the wrapper for the whole call, because the caller's identity cannot change during a stream.
     call.kept ??= new AuthorizedMember(
-      this.member,
+      this.#unchecked,
       {
         token: () => call.token,
         certificateName: () => call.certificateName,
@@ -160,23 +157,21 @@ export class EtcdContext {
    * @throws GrpcError, RequestError
    */
   async assertAdministrator(call: Call): Promise<void> {
-    const authorization = call.metadata('authorization');
-    if (this.member.auth().isEnabled) {
-      if (await this.#hasAdminToken(authorization)) this.memberOf(call).becomeRoot();
-      return;
-    }
-    try {
-      await this.#assertAdmin({ headers: { authorization }, socket: call.socket });
-      this.memberOf(call).admitAdministrator();
-    } catch (error) {
-      // Use neither of etcd's usual messages. "user name is empty" would mislead, because there are no users. Clients
-      // treat "invalid auth token" as an expired token, so etcdctl would retry a snapshot forever.
-      if (error instanceof RequestError && error.code === 'unauthenticated') {
+    const headers = { authorization: call.metadata('authorization') };
+    const { hasToken, check } = await this.#adminCredentialsOf({ headers, socket: call.socket });
+    this.memberOf(call).recognizeAdministrator((users) => {
+      if (users.isEnabled) return hasToken;
+      try {
+        check(users);
+        return true;
+      } catch (error) {
+        if (!(error instanceof RequestError && error.code === 'unauthenticated')) throw error;
+        // Use neither of etcd's usual messages. "user name is empty" would mislead, because there are no users. Clients
+        // treat "invalid auth token" as an expired token, so etcdctl would retry a snapshot forever.
         call.noteRejectedToken(error.message);
         throw new GrpcError(Code.Unauthenticated, `etcdserver: ${error.message}`);
       }
-      throw error;
-    }
+    });
   }
 
   /** Rejects the call on a learner, which serves only local reads. @throws GrpcError, RequestError */

@@ -1,9 +1,11 @@
 /** Tests that every kind of event stream leaves iterations of the event loop to other work. */
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { until } from '../../test/harness/until.ts';
 import { Http1Output } from '../http2/http1-output.ts';
+import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
 
@@ -21,7 +23,7 @@ for (const [kind, open] of Object.entries(kinds)) {
   test(`${kind} skip iterations of the event loop after an event that is slow to send`, async (t) => {
     const etcd = await startTestEtcd(t);
     const { member } = etcd;
-    const write = () => member.propose(put('jobs/1', 'v'), { timeoutMs: 5000 });
+    const write = () => member.propose(put('jobs/1', 'v'), { timeoutMs: 5000, proposer: BY_MEMBER });
     await write();
     const responses = await Promise.all(Array.from({ length: STREAMS }, () => open(etcd)));
     await until(() => member.watchesOpen === STREAMS);

@@ -1,6 +1,8 @@
 /** Tests responses that span many encoded pages, over gRPC, the JSON gateway and the HTTP API. */
+
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import type { Command } from '../store/types.ts';
 import { protoRoot } from './proto/reflected.ts';
@@ -21,7 +23,8 @@ const REWRITE = {
 
 async function filled(t: TestContext): Promise<TestEtcd> {
   const etcd = await startTestEtcd(t);
-  const propose = (command: Command): Promise<unknown> => etcd.member.propose(command, { timeoutMs: 5000 });
+  const propose = (command: Command): Promise<unknown> =>
+    etcd.member.propose(command, { timeoutMs: 5000, proposer: BY_MEMBER });
   await propose({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 });
   await propose(put('z', 'old'));
   for (let from = 0; from < PAIRS.length; from += 100) {
@@ -97,7 +100,8 @@ test('the HTTP API returns complete results', async (t) => {
 test('a long list of leases is complete', async (t) => {
   const { member, call, request } = await startTestEtcd(t);
   const ids = Array.from({ length: 1001 }, (_, n) => BigInt(n + 1));
-  for (const id of ids) await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 60 }, { timeoutMs: 5000 });
+  for (const id of ids)
+    await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 60 }, { timeoutMs: 5000, proposer: BY_MEMBER });
   assert.deepEqual(
     (await call('Lease/LeaseLeases', 'LeaseLeasesRequest', {}))['leases'],
     ids.map((ID) => ({ ID })),

@@ -1,15 +1,15 @@
 /** Ends streams that require a leader (`hasleader`) when the member loses its leader. */
-import type { Member } from '../server/types.ts';
+import type { MemberInfo } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
 
 export class LeaderMonitor {
-  readonly #member: Member;
+  readonly #member: MemberInfo;
   readonly #electionTimeoutMs: number;
   readonly #calls = new Set<Call>();
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(member: Member, electionTimeoutMs: number) {
+  constructor(member: MemberInfo, electionTimeoutMs: number) {
     this.#member = member;
     this.#electionTimeoutMs = electionTimeoutMs;
   }

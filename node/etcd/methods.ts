@@ -109,7 +109,10 @@ function guarded(method: Method, etcd: EtcdContext): Method {
         kind: 'ServerStream',
         run: async (message, call, send) => {
           await etcd.assertAdministrator(call);
-          return method.run(message, call, send);
+          return method.run(message, call, (chunk, more) => {
+            etcd.memberOf(call).recheck();
+            return send(chunk, more);
+          });
         },
       };
     case 'Pipelined':

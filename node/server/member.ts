@@ -54,11 +54,12 @@ import type {
   Member,
   MemberEvent,
   MemberPosition,
+  ProposalOptions,
+  Proposed,
   ReadOptions,
   RequestOptions,
   Watch,
   WatchOptions,
-  WriteOptions,
 } from './types.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 import { WriteAdmission } from './writes/write-admission.ts';
@@ -211,6 +212,10 @@ export class LocalMember implements Member {
     return this.replica?.state.store?.auth ?? NO_AUTH;
   }
 
+  servingAuth(): AuthState {
+    return (this.replica ?? this.#serving()).state.servingStore().auth;
+  }
+
   onEvent(listener: (event: MemberEvent) => void): () => void {
     return this.#lifecycle.onEvent(listener);
   }
@@ -224,7 +229,7 @@ export class LocalMember implements Member {
     return this.#readStore(replica, options, (store) => store.reads.revisionAt(wallMs, options));
   }
 
-  propose(command: Command, options: WriteOptions): Promise<Result> {
+  propose(command: Command, options: ProposalOptions): Promise<Result> {
     return this.#writes.propose(command, options);
   }
 
@@ -233,11 +238,15 @@ export class LocalMember implements Member {
     return store === null ? [] : this.#writes.quotas.status(store.usage);
   }
 
-  async raiseFormat(format: number, options: RequestOptions): Promise<void> {
+  async raiseFormat(format: number, options: RequestOptions & Proposed): Promise<void> {
     const { reads, state } = this.#serving();
     if (state.clusterFormat >= format) return;
     try {
-      await this.#callLeader('raiseFormat', { format, timeoutMs: options.timeoutMs }, options);
+      await this.#callLeader(
+        'raiseFormat',
+        { format, timeoutMs: options.timeoutMs, proposer: options.proposer },
+        options,
+      );
     } catch (error) {
       throw error instanceof UnknownCall ? notKnownToAll(state.clusterFormat, format) : error;
     }
@@ -300,17 +309,18 @@ export class LocalMember implements Member {
     return this.replica?.state.store?.laggingWatches(limit) ?? [];
   }
 
-  async keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }> {
+  async keepAlive(lease: LeaseId, options: RequestOptions & Proposed): Promise<{ readonly ttlSeconds: number }> {
+    const { proposer } = options;
     const replica = this.#serving();
     if (replica.leader.isSelf) {
       try {
-        return await this.#leaderCalls.keepAlive(lease);
+        return await this.#leaderCalls.keepAlive(lease, proposer);
       } catch (error) {
         if (options.mayForward === false || !isNotLeader(error)) throw error;
       }
     }
-    if (options.mayForward !== false) return this.#renewals.renew(lease, options.timeoutMs);
-    return this.#callLeader('keepAlive', { lease: lease.toString() }, options);
+    if (options.mayForward !== false) return this.#renewals.renew(lease, options.timeoutMs, proposer);
+    return this.#callLeader('keepAlive', { lease: lease.toString(), proposer }, options);
   }
 
   async timeToLive(
@@ -367,7 +377,7 @@ export class LocalMember implements Member {
   async changeMembership(
     change: MembershipChange,
     expectedConfigIndex: number | null,
-    options: RequestOptions,
+    options: RequestOptions & Proposed,
   ): Promise<{ readonly id: number; readonly configIndex: number }> {
     if ('name' in change) assertValidName(change.name, hasEtcdIds(this.replica?.state.membership ?? { members: [] }));
     if ('peerAddress' in change) assertValidPeerAddress(change.peerAddress);
@@ -376,12 +386,16 @@ export class LocalMember implements Member {
     const command = { kind: 'ChangeMembership', change, expectedConfigIndex: expectedConfigIndex ?? 0 } as const;
     if (hasDetails(change)) await this.raiseFormat(firstFormatOf(command), options);
     assertKnownToAll(command, this.#serving().state.clusterFormat);
-    const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs };
+    const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs, proposer: options.proposer };
     return this.#callLeader('changeMembership', body, options);
   }
 
-  async transferLeader(to: number | null, options: RequestOptions): Promise<number> {
-    return this.#callLeader('transferLeader', { to, timeoutMs: options.timeoutMs }, options);
+  async transferLeader(to: number | null, options: RequestOptions & Proposed): Promise<number> {
+    return this.#callLeader(
+      'transferLeader',
+      { to, timeoutMs: options.timeoutMs, proposer: options.proposer },
+      options,
+    );
   }
 
   async membersWithoutSpace(options: RequestOptions): Promise<readonly number[]> {

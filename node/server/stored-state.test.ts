@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Entry, EntryKind } from '../raft/types.ts';
+import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { encodeProposal } from '../store/codec/codec.ts';
 import { Store } from '../store/store.ts';
 import {
@@ -16,7 +17,14 @@ import type { Command } from '../store/types.ts';
 import { initializeState, snapshotHeaderOf } from './stored-state.ts';
 
 function logged(index: number, command: Command): Entry {
-  const data = encodeProposal({ origin: 1, sequence: index, timeMs: 0, idempotency: null, command });
+  const data = encodeProposal({
+    origin: 1,
+    sequence: index,
+    timeMs: 0,
+    idempotency: null,
+    proposer: BY_MEMBER,
+    command,
+  });
   return { term: 1, index, kind: EntryKind.Normal, data };
 }
 

@@ -1,7 +1,4 @@
-/**
- * The member interface that `api/` uses for both HTTP and gRPC: every call that a client can cause, in the store's
- * types.
- */
+/** The interfaces between a member and its client APIs, in the store's types. */
 
 import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/types.ts';
 import type { Admission } from '../admission/admission.ts';
@@ -24,6 +21,7 @@ import type {
   Membership,
   MembershipChange,
   Prescan,
+  Proposer,
   Range,
   RangeResult,
   Result,
@@ -59,8 +57,6 @@ export type WriteOptions = RequestOptions & {
   readonly prescan?: Prescan;
   /** The cost (writes/write-cost.ts) of the scans that applying the write needs. */
   readonly scanCost?: number;
-  /** See `Proposal.authRevision`. */
-  readonly authRevision?: number;
   /** See `Proposal.user`. It is omitted from the entry unless all members support it. */
   readonly user?: string;
   readonly idempotency?: { readonly key: string; readonly fingerprint: Buffer };
@@ -69,6 +65,9 @@ export type WriteOptions = RequestOptions & {
   /** Called if the write is applied, but its result remains to be read. */
   readonly onResultDeferred?: () => void;
 };
+
+export type Proposed = { readonly proposer: Proposer };
+export type ProposalOptions = WriteOptions & Proposed;
 
 export type ReadOptions = RequestOptions & {
   readonly consistency: 'linearizable' | 'serializable';
@@ -108,7 +107,8 @@ export type InitialSnapshot = {
   release(): Promise<void>;
 };
 
-export interface Member {
+/** The member's own condition. It needs no permission, and includes no keys. */
+export interface MemberInfo {
   readonly admission: Admission;
   status(): Promise<MemberStatus>;
   readiness(): ApiReadiness;
@@ -122,34 +122,14 @@ export interface Member {
   assertHasLeader(): void;
   /** The users and roles that this member has applied. Empty while it has no state. */
   auth(): AuthState;
+  /** Like `auth`, for deciding whether data may leave this member. @throws RequestError while it has no state */
+  servingAuth(): AuthState;
   onEvent(listener: (event: MemberEvent) => void): () => void;
-
-  /** The revision at a time on the leader's wall clock. Rejects with `future_revision` for a time in the future. */
-  revisionAt(wallMs: number, options: ReadOptions): Promise<RevisionAt>;
-
-  /** Executes a linearizable write. A `Failed` result means that nothing was changed. Throws `RequestError`. */
-  propose(command: Command, options: WriteOptions): Promise<Result>;
-  /**
-   * Upgrades the cluster's data format to at least `format`. Rejects with `invalid_request` if a member does not
-   * support that format.
-   */
-  raiseFormat(format: number, options: RequestOptions): Promise<void>;
   /**
    * The cluster's role in replication between clusters (such as primary or standby), as far as this member has applied
    * it.
    */
   replication(): Replication;
-  /** The prefix quotas and their usage, according to this member's applied state. */
-  limits(): readonly PrefixStatus[];
-  range(range: Range, options: ReadOptions): Promise<RangeResult>;
-  /** Executes a read-only transaction on a consistent state, without a log entry. */
-  read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed>;
-  /** One page of a key's changes, newest first. */
-  history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory>;
-  /** Resolves when this member has erased all history compacted so far. */
-  erased(): Promise<void>;
-  /** Erases compacted history and reclaims its disk space. Rejects with `no_space` if the disk is too full for that. */
-  defragment(): Promise<void>;
   /**
    * Resolves once this member has applied everything that was committed when it started, so that clients never see
    * older data than before a restart. A member without a leader or without state does not wait. Rejects with
@@ -158,11 +138,31 @@ export interface Member {
   caughtUp(options: RequestOptions): Promise<void>;
   /** Resolves once this member has applied everything that was committed at the time of the call. */
   readBarrier(options: RequestOptions): Promise<void>;
-  watch(options: WatchOptions): Promise<Watch>;
-  /** The slow watches on this member that lag most, in descending order. */
-  laggingWatches(limit: number): readonly LaggingWatch[];
+  /** The members whose disks are almost full, according to the leader. */
+  membersWithoutSpace(options: RequestOptions): Promise<readonly number[]>;
+  /** The IDs of the members that are marked corrupt in this member's applied state. See `MarkCorrupt`. */
+  corruptMembers(): readonly number[];
+  /** The IDs of the members that have the NOSPACE alarm in this member's applied state. See `MarkOverQuota`. */
+  membersOverQuota(): readonly number[];
+  /** Identifies the history of the applied state. */
+  lineage(): Lineage;
+}
 
-  keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }>;
+interface KeyOperations<By> {
+  /** Executes a linearizable write. A `Failed` result means that nothing was changed. Throws `RequestError`. */
+  propose(command: Command, options: WriteOptions & By): Promise<Result>;
+  range(range: Range, options: ReadOptions): Promise<RangeResult>;
+  /** Executes a read-only transaction on a consistent state, without a log entry. */
+  read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed>;
+  /** One page of a key's changes, newest first. */
+  history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory>;
+  /** The revision at a time on the leader's wall clock. Rejects with `future_revision` for a time in the future. */
+  revisionAt(wallMs: number, options: ReadOptions): Promise<RevisionAt>;
+  watch(options: WatchOptions): Promise<Watch>;
+}
+
+interface LeaseOperations<By> {
+  keepAlive(lease: LeaseId, options: RequestOptions & By): Promise<{ readonly ttlSeconds: number }>;
   timeToLive(
     lease: LeaseId,
     options: RequestOptions,
@@ -170,7 +170,9 @@ export interface Member {
   leases(options: ReadOptions): Promise<readonly Lease[]>;
   /** Encodes the keys attached to a lease, or to any lease if `lease` is null. An unknown lease has no keys. */
   leaseKeys<Page extends Sized>(lease: LeaseId | null, encode: EncodeKeys<Page>, options: ReadOptions): Promise<Page[]>;
+}
 
+interface AdminOperations<By> {
   cluster(options: RequestOptions): Promise<{ readonly clusterId: string; readonly membership: ShownMembership }>;
   bootstrap(record: BootstrapRecord): Promise<BootstrapRecord>;
   join(record: JoinRecord): Promise<void>;
@@ -178,24 +180,29 @@ export interface Member {
   changeMembership(
     change: MembershipChange,
     expectedConfigIndex: number | null,
-    options: RequestOptions,
+    options: RequestOptions & By,
   ): Promise<{ readonly id: number; readonly configIndex: number }>;
   /** Transfers leadership to `to`, or to the most up-to-date voter. Resolves to the new leader. */
-  transferLeader(to: number | null, options: RequestOptions): Promise<number>;
-  /** The members whose disks are almost full, according to the leader. */
-  membersWithoutSpace(options: RequestOptions): Promise<readonly number[]>;
-  /** The IDs of the members that are marked corrupt in this member's applied state. See `MarkCorrupt`. */
-  corruptMembers(): readonly number[];
-  /** The IDs of the members that have the NOSPACE alarm in this member's applied state. See `MarkOverQuota`. */
-  membersOverQuota(): readonly number[];
+  transferLeader(to: number | null, options: RequestOptions & By): Promise<number>;
+  /**
+   * Upgrades the cluster's data format to at least `format`. Rejects with `invalid_request` if a member does not
+   * support that format.
+   */
+  raiseFormat(format: number, options: RequestOptions & By): Promise<void>;
+  /** The prefix quotas and their usage, according to this member's applied state. */
+  limits(): readonly PrefixStatus[];
+  /** Resolves when this member has erased all history compacted so far. */
+  erased(): Promise<void>;
+  /** Erases compacted history and reclaims its disk space. Rejects with `no_space` if the disk is too full for that. */
+  defragment(): Promise<void>;
+  /** The slow watches on this member that lag most, in descending order. */
+  laggingWatches(limit: number): readonly LaggingWatch[];
   /** The hash of this member's keys at a revision. 0 means the newest. */
   hash(revision: number, request?: ClientRequest): Promise<StateHash>;
   /** The hash of all keys at a revision on which a quorum of members agrees. */
   quorumHash(revision: number): Promise<string>;
   /** Opens a consistent snapshot for a backup. The caller must close it. */
   openSnapshot(): Promise<SnapshotSource>;
-  /** Identifies the history of the applied state. */
-  lineage(): Lineage;
   /**
    * Streams the committed entries from an index on, encoded by storage/log/chunk-codec.ts. The stream follows the
    * reader's pace until this member stops or the signal is aborted. It fails with `entries_gone`, at the start or
@@ -203,3 +210,13 @@ export interface Member {
    */
   readLog(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>>;
 }
+
+/**
+ * The operations that need a permission. auth/operations.ts says which.
+ *
+ * @typeParam By the additional options of the operations that take effect in the log or on the leader
+ */
+export type Operations<By = unknown> = KeyOperations<By> & LeaseOperations<By> & AdminOperations<By>;
+
+/** A member without permission checks. Request handlers get an `AuthorizedMember` instead. */
+export type Member = MemberInfo & Operations<Proposed>;

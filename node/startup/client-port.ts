@@ -5,7 +5,7 @@
 import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
 import type { ApiReadiness } from '../../client/types.ts';
-import { type AdminAuth, assertAdmin, hasAdminToken } from '../api/admin-auth.ts';
+import { type AdminAuth, adminCredentialsOf } from '../api/admin-auth.ts';
 import type { Drain } from '../api/drain.ts';
 import type { HealthServer } from '../api/health-server.ts';
 import { createHttpApi } from '../api/http-api.ts';
@@ -124,8 +124,7 @@ export async function startClientPort({
       limits: etcdLimits(config),
       policies: config,
       requiresAuth: config.requireAuth,
-      assertAdmin: async (request) => void (await assertAdmin(adminAuth, member.auth(), request, logger)),
-      hasAdminToken: (authorization) => hasAdminToken(authorization, adminAuth.tokenFile, logger),
+      adminCredentialsOf: (request) => adminCredentialsOf(adminAuth, request, logger),
       tokens,
       log: logger,
       observe: grpcMetrics(metrics),

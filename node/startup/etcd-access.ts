@@ -77,8 +77,8 @@ function authorize(exchange: Exchange, { path, access }: Route): void {
       `${path} is disabled on a member that was started as etcd: use ${flag}`,
     );
   }
-  if (FOR_USERS.has(path)) exchange.assertUser();
-  else if (access === 'Administrator') exchange.assertRoot();
+  if (FOR_USERS.has(path)) exchange.member.require('describeCluster');
+  else if (access === 'Administrator') exchange.member.require('administer');
 }
 
 function isOverTls(request: IncomingMessage): boolean {

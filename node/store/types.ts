@@ -247,6 +247,15 @@ export type Command =
 
 export type CommandOf<Kind extends Command['kind']> = Extract<Command, { readonly kind: Kind }>;
 
+/** On whose authority a command or a call to the leader takes effect. See auth/proposer.ts. */
+export type Proposer =
+  /** A member, for its own work. */
+  | { readonly kind: 'Member' }
+  /** A client that was admitted because authentication was disabled. */
+  | { readonly kind: 'Anonymous' }
+  /** A user or an administrator, who was authorized at this auth revision. */
+  | { readonly kind: 'User'; readonly authRevision: number };
+
 /** The content of a log entry. The proposing member uses `origin` and `sequence` to find the waiting request. */
 export type Proposal = {
   /** 48 random bits that each process generates at startup. */
@@ -260,11 +269,7 @@ export type Proposal = {
     /** SHA-256 of the request, 32 bytes. */
     readonly fingerprint: Buffer;
   } | null;
-  /**
-   * The auth revision at which the command was authorized. The command is rejected if that revision has changed by the
-   * time it is applied. Absent if no user requested the command.
-   */
-  readonly authRevision?: number | undefined;
+  readonly proposer: Proposer;
   /**
    * The requesting user or, if authentication is disabled, the name in the client certificate. Absent if unknown, or if
    * the cluster format is below `AUTHORS_FORMAT`.

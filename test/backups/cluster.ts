@@ -1,4 +1,5 @@
 /** A cluster as the backup commands see it. The member simulation covers consensus. */
+
 import type { ArchivedCluster } from '../../backup/log/member-logs.ts';
 import type { TakeOptions } from '../../backup/snapshots/take.ts';
 import { QuorateError } from '../../client/errors.ts';
@@ -6,6 +7,7 @@ import type { LogStream } from '../../client/streams.ts';
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import { encodeLogChunk } from '../../node/storage/log/chunk-codec.ts';
 import { EngineSnapshotSource } from '../../node/storage/snapshot-source.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { encodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { LINEAGE_ROW } from '../../node/store/rows/lineage-row.ts';
 import { put } from '../../node/store/testing/store-under-test.ts';
@@ -91,7 +93,14 @@ export class Cluster implements ArchivedCluster {
   }
 
   async #propose(command: Command): Promise<void> {
-    const proposal = { origin: this.#random.pick(this.#origins), sequence: 1, timeMs: 0, idempotency: null, command };
+    const proposal = {
+      origin: this.#random.pick(this.#origins),
+      sequence: 1,
+      timeMs: 0,
+      idempotency: null,
+      proposer: BY_MEMBER,
+      command,
+    };
     this.state = await this.#states.apply(this.state, this.state.term, proposal);
   }
 }

@@ -1,6 +1,8 @@
 /** Tests docs/guides/remote-learners.md: failover and planned switchover to remote learners. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
@@ -35,7 +37,7 @@ test('a planned switchover makes three learners the voters in one change, with n
     const last = await put(scene, scene.leader()!, 'before');
     const voters = there.map(({ memberId }) => memberId!);
     const moved = await scene.ask(scene.leader()!, (member) =>
-      member.changeMembership({ kind: 'ReplaceVoters', voters }, null, { timeoutMs: TIMEOUT_MS }),
+      member.changeMembership({ kind: 'ReplaceVoters', voters }, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     assert.ok('response' in moved, JSON.stringify(moved));
     await scene.until('one of them leads', () => there.some(({ member }) => member?.replica?.leader.isSelf === true));
@@ -51,7 +53,10 @@ async function addLearner(scene: Scenario, machine: Machine): Promise<void> {
   const { name, address: peerAddress } = machine;
   const incarnation = machine.incarnation!;
   const added = await scene.ask(leader, (member) =>
-    member.changeMembership({ kind: 'AddLearner', name, peerAddress, incarnation }, null, { timeoutMs: TIMEOUT_MS }),
+    member.changeMembership({ kind: 'AddLearner', name, peerAddress, incarnation }, null, {
+      timeoutMs: TIMEOUT_MS,
+      proposer: BY_MEMBER,
+    }),
   );
   assert.ok('response' in added, JSON.stringify(added));
   const peers = [{ id: leader.memberId!, peerAddress: leader.address, incarnation: leader.incarnation! }];
@@ -63,7 +68,9 @@ async function addLearner(scene: Scenario, machine: Machine): Promise<void> {
 
 /** @returns the revision of the put */
 async function put(scene: Scenario, machine: Machine, key: string): Promise<number> {
-  const response = await scene.ask(machine, (member) => member.propose(putOf(key, 'x', 0n), { timeoutMs: TIMEOUT_MS }));
+  const response = await scene.ask(machine, (member) =>
+    member.propose(putOf(key, 'x', 0n), { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
+  );
   assert.ok('response' in response && 'revision' in response.response, JSON.stringify(response));
   return response.response.revision;
 }

@@ -1,12 +1,14 @@
 /** Tests the backend quota and its NOSPACE alarm across restarts and a leader change. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import type { Command } from '../../node/store/types.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { scenario } from './scenario.ts';
 
-const OPTIONS = { timeoutMs: 3000 };
+const OPTIONS = { timeoutMs: 3000, proposer: BY_MEMBER };
 const QUOTA_BYTES = 20_000;
 
 test('a write beyond the quota stops growth on all members until space is freed and the alarm is disarmed', () =>

@@ -1,8 +1,10 @@
 /**
  * Tests members whose engine stalls writes while the disk keeps working, so that applied changes accumulate in memory.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
@@ -39,7 +41,7 @@ function put(scene: Scenario, machine: Machine, name: string): Promise<{ respons
         lease: 0n,
         returnPrevious: false,
       },
-      { timeoutMs: TIMEOUT_MS },
+      { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER },
     ),
   );
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import type { Put } from '../../node/store/types.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
@@ -17,7 +18,8 @@ function nextPut(): Put {
 async function queuedMsOfWrites(scene: Scenario, machine: Machine, scanCost: number): Promise<number> {
   const outcome = await scene.ask(machine, async (member) => {
     const request = member.admission.begin(testClient(member.admission), 'Put');
-    for (let n = 0; n < 6; n += 1) await member.propose(nextPut(), { timeoutMs: 5000, request, scanCost });
+    for (let n = 0; n < 6; n += 1)
+      await member.propose(nextPut(), { timeoutMs: 5000, request, scanCost, proposer: BY_MEMBER });
     request.end('OK');
     return request.queuedMs;
   });

@@ -1,6 +1,8 @@
 /** Tests the time in log entries, which expires idempotency keys. It advances only while there is a leader. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import type { Command } from '../../node/store/types.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
@@ -15,7 +17,7 @@ function put(scene: Scenario, machine: Machine, name: string): Promise<object> {
     lease: 0n,
     returnPrevious: false,
   };
-  return scene.ask(machine, (member) => member.propose(command, { timeoutMs: 2 * OUTAGE_MS }));
+  return scene.ask(machine, (member) => member.propose(command, { timeoutMs: 2 * OUTAGE_MS, proposer: BY_MEMBER }));
 }
 
 test('leader time does not advance during a quorum outage, even if a write waits for the next leader', () =>

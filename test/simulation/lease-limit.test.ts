@@ -2,12 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
 import type { Member } from '../../node/server/types.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { scenario } from './scenario.ts';
 
 /** Requests leases on a new connection, and returns the number of refusals. */
 async function grantLeases(member: Member, count: number): Promise<number> {
   const request = member.admission.begin(testClient(member.admission), 'LeaseGrant');
-  const grant = () => member.propose({ kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 }, { timeoutMs: 5000, request });
+  const grant = () =>
+    member.propose({ kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 }, { timeoutMs: 5000, request, proposer: BY_MEMBER });
   const outcomes = await Promise.allSettled(Array.from({ length: count }, grant));
   request.end('OK');
   const refusals = outcomes.filter((outcome) => outcome.status === 'rejected');

@@ -1,6 +1,8 @@
 /** Tests leases across leader changes. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
@@ -9,7 +11,7 @@ test('a lease keeps its remaining TTL across leadership transfers', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const { world } = scene.cluster;
     const granted = await scene.ask(scene.leader()!, (member) =>
-      member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 6 }, { timeoutMs: TIMEOUT_MS }),
+      member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 6 }, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     assert.ok('response' in granted);
     const grantedMs = world.nowMs;
@@ -17,7 +19,9 @@ test('a lease keeps its remaining TTL across leadership transfers', () =>
     for (let changes = 0; changes < 3; changes++) {
       await scene.sleep(1_500);
       const before = scene.leader()!;
-      const handedOver = await scene.ask(before, (member) => member.transferLeader(null, { timeoutMs: TIMEOUT_MS }));
+      const handedOver = await scene.ask(before, (member) =>
+        member.transferLeader(null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
+      );
       assert.ok('response' in handedOver, JSON.stringify(handedOver));
       await scene.until('another one leads', () => scene.leader() !== null && scene.leader() !== before);
       assert.ok(hasLease());
@@ -36,7 +40,9 @@ test('leases that expire together are revoked as fast as their entries are appli
       const ids = Array.from({ length: 50 }, (_, n) => BigInt(first + n));
       await scene.ask(leader, (member) =>
         Promise.all(
-          ids.map((id) => member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 3 }, { timeoutMs: TIMEOUT_MS })),
+          ids.map((id) =>
+            member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 3 }, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
+          ),
         ),
       );
     }
@@ -54,7 +60,7 @@ test('a lease restarts its TTL after each leader that loses quorum, and expires 
   scenario({ founders: 2, machines: 2 }, async (scene) => {
     const { world, machines } = scene.cluster;
     const granted = await scene.ask(scene.leader()!, (member) =>
-      member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 3 }, { timeoutMs: TIMEOUT_MS }),
+      member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 3 }, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     assert.ok('response' in granted);
     const hasLease = (): boolean => scene.leader()?.member?.replica?.state.store?.lease(7n) !== null;
@@ -79,7 +85,10 @@ test('leases that expire together are revoked in batches, even across a leader c
     const leaseCount = (): number => scene.leader()?.member?.replica?.state.store?.stats().leaseCount ?? -1;
     const grant = (id: number) =>
       scene.ask(scene.leader()!, (member) =>
-        member.propose({ kind: 'LeaseGrant', id: BigInt(id), ttlSeconds: 20 }, { timeoutMs: TIMEOUT_MS }),
+        member.propose(
+          { kind: 'LeaseGrant', id: BigInt(id), ttlSeconds: 20 },
+          { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER },
+        ),
       );
     for (let id = 1; id <= 2000; id += 50) await Promise.all(Array.from({ length: 50 }, (_, n) => grant(id + n)));
     assert.equal(leaseCount(), 2000);
@@ -87,7 +96,7 @@ test('leases that expire together are revoked in batches, even across a leader c
     await scene.until('the first have ended', () => leaseCount() < 2000);
     assert.ok(leaseCount() >= 1000, `${leaseCount()} leases are left`);
     const before = scene.leader()!;
-    await scene.ask(before, (member) => member.transferLeader(null, { timeoutMs: TIMEOUT_MS }));
+    await scene.ask(before, (member) => member.transferLeader(null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }));
     await scene.until('another one leads', () => scene.leader() !== null && scene.leader() !== before);
     assert.ok(leaseCount() > 0);
     await scene.until('all have ended', () => leaseCount() === 0);
@@ -96,7 +105,7 @@ test('leases that expire together are revoked in batches, even across a leader c
 
 test('a fenced cluster refuses lease renewals on every member until the fence is lifted', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
-    const options = { timeoutMs: TIMEOUT_MS };
+    const options = { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER };
     const leader = scene.leader()!;
     const renewals = () =>
       Promise.all(

@@ -1,7 +1,9 @@
 /** Tests member removal in cases that depend on message order. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Message } from '../../node/raft/types.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { IDENTITY_FORMAT } from '../../node/store/formats.ts';
 import type { Machine } from './machine/machine.ts';
 import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';
@@ -35,7 +37,10 @@ for (const runsAsEtcd of [false, true]) {
         if (isNews) stays.disk.stall(ELECTION_TIMEOUT_MS);
       };
       void scene.ask(stays, (member) =>
-        member.changeMembership({ kind: 'Remove', id: leaves.memberId! }, null, { timeoutMs: TIMEOUT_MS }),
+        member.changeMembership({ kind: 'Remove', id: leaves.memberId! }, null, {
+          timeoutMs: TIMEOUT_MS,
+          proposer: BY_MEMBER,
+        }),
       );
       await scene.until('it has applied its own removal', () => !votersOf(leaves).includes(leaves.memberId!));
       assert.deepEqual(votersOf(stays), [1, 2], 'the one that stays will not remember that it needs nobody');
@@ -63,7 +68,7 @@ test('one of two voters makes progress when the other accepts its removal and ne
     };
     const change = { kind: 'Remove', id: leaves.memberId! } as const;
     const removed = await scene.ask(stays, (member) =>
-      member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS }),
+      member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     assert.ok('response' in removed, JSON.stringify(removed));
     assert.equal(leaves.process, null);
@@ -79,7 +84,7 @@ for (const runsAsEtcd of [false, true]) {
       for (const machine of [leader, other]) scene.cut(machine, leaves);
       const change = { kind: 'Remove', id: leaves.memberId! } as const;
       const removed = await scene.ask(leader, (member) =>
-        member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS }),
+        member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
       );
       assert.ok('response' in removed);
       await scene.until('both know', () => votersOf(leader).length === 2 && votersOf(other).length === 2);
@@ -108,7 +113,10 @@ for (const [what, wanted] of [
       const [asked] = othersThan(leader, scene) as [Machine];
       const voters = wanted(asked.memberId!, leader.memberId!);
       const responded = await scene.ask(asked, (member) =>
-        member.changeMembership({ kind: 'ReplaceVoters', voters }, null, { timeoutMs: TIMEOUT_MS }),
+        member.changeMembership({ kind: 'ReplaceVoters', voters }, null, {
+          timeoutMs: TIMEOUT_MS,
+          proposer: BY_MEMBER,
+        }),
       );
       assert.ok('response' in responded, JSON.stringify(responded));
       assert.equal(responded.response.configIndex, scene.cluster.newestMembership()?.configIndex);
@@ -121,7 +129,7 @@ test('a follower responds to a request for its own removal', () =>
     const [asked] = othersThan(scene.leader()!, scene) as [Machine];
     const change = { kind: 'Remove', id: asked.memberId! } as const;
     const responded = await scene.ask(asked, (member) =>
-      member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS }),
+      member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     assert.ok('response' in responded, JSON.stringify(responded));
     await scene.until('it is parked', () => phaseOf(asked) === 'Removed');
@@ -134,7 +142,9 @@ test('a membership read waits until a membership change is locally durable', () 
     const replica = other.member!.replica!;
     const change = { kind: 'AddUnclaimed', peerAddress: 'new:2380' } as const;
     const before = replica.state.store!.membership;
-    void scene.ask(leader, (member) => member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS }));
+    void scene.ask(leader, (member) =>
+      member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
+    );
     await scene.until('it has applied the change', () => replica.state.store!.membership !== before);
     assert.equal(replica.state.membership, before, 'it is being made durable');
     other.disk.stall(ELECTION_TIMEOUT_MS / 2);
@@ -146,7 +156,7 @@ test('a membership read waits until a membership change is locally durable', () 
 test('a publication never raises the format, and survives a power loss of all members', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const [follower] = othersThan(scene.leader()!, scene) as [Machine];
-    const options = { timeoutMs: TIMEOUT_MS };
+    const options = { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER };
     const change = { kind: 'Publish', id: follower.memberId!, name: 'new', clientUrls: ['http://new:1'] } as const;
     const publish = () => scene.ask(follower, (member) => member.changeMembership(change, null, options));
     assert.ok('code' in (await publish()));

@@ -1,6 +1,8 @@
 /** Tests that a member stops at an entry in a newer format and leaves no request hanging. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { NEWEST_FORMAT } from '../../node/store/formats.ts';
 import { scenario } from './scenario.ts';
 
@@ -9,7 +11,7 @@ test('a member that parks on a newer format responds to pending requests and can
     const machine = scene.leader()!;
     const { member } = machine;
     const outcome = await scene.ask(machine, (asked) =>
-      asked.propose({ kind: 'RaiseFormat', format: NEWEST_FORMAT + 1 }, { timeoutMs: 1000 }),
+      asked.propose({ kind: 'RaiseFormat', format: NEWEST_FORMAT + 1 }, { timeoutMs: 1000, proposer: BY_MEMBER }),
     );
     assert.deepEqual(outcome, { code: 'outcome_unknown' });
     await scene.until('parked', () => member!.phase.state === 'Parked');

@@ -1,12 +1,14 @@
 /** Tests prefix quotas with clients on all members, one of which is killed during the test. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { firstFormatOf } from '../../node/store/commands.ts';
 import type { SetLimit } from '../../node/store/types.ts';
 import { putOf } from './actors/writer.ts';
 import { type Scenario, scenario } from './scenario.ts';
 
-const OPTIONS = { timeoutMs: 1000 };
+const OPTIONS = { timeoutMs: 1000, proposer: BY_MEMBER };
 const KEYS = 20;
 const WRITES_PER_SECOND = 100;
 const CLIENTS = 30;

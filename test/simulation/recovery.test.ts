@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
@@ -77,7 +78,7 @@ async function loseQuorum(scene: Scenario): Promise<Machine> {
 
 async function put(scene: Scenario, machine: Machine): Promise<string> {
   const response = await scene.ask(machine, (member) =>
-    member.propose(putOf('after', 'x', 0n), { timeoutMs: TIMEOUT_MS }),
+    member.propose(putOf('after', 'x', 0n), { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
   );
   return 'response' in response ? 'acknowledged' : response.code;
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { ALL_KEYS } from './actors/workload.ts';
 import { putOf } from './actors/writer.ts';
@@ -111,7 +112,7 @@ async function write(scene: Scenario, count: number): Promise<number> {
   for (let at = 0; at < count; at++) {
     await scene.until('a leader', () => scene.leader() !== null);
     const put = await scene.ask(scene.leader()!, (member) =>
-      member.propose(putOf(`k${at % 5}`, `${at}`, 0n), { timeoutMs: TIMEOUT_MS }),
+      member.propose(putOf(`k${at % 5}`, `${at}`, 0n), { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     assert.ok('response' in put && 'revision' in put.response, JSON.stringify(put));
     revision = put.response.revision as number;

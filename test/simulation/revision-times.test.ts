@@ -2,8 +2,10 @@
  * Tests that a timestamp maps to the same revision on all members, across a leader change, at no cost to an idle
  * cluster.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { type Scenario, scenario } from './scenario.ts';
 
 /** Longer than the interval between two recorded timestamps. */
@@ -13,7 +15,9 @@ const READ = { timeoutMs: 1000, consistency: 'linearizable' } as const;
 async function put(scene: Scenario, value: string): Promise<number> {
   const flags = { lease: 0n, returnPrevious: false };
   const command = { kind: 'Put', key: Buffer.from('key'), value: Buffer.from(value), ...flags } as const;
-  const outcome = await scene.ask(scene.leader()!, (member) => member.propose(command, { timeoutMs: 1000 }));
+  const outcome = await scene.ask(scene.leader()!, (member) =>
+    member.propose(command, { timeoutMs: 1000, proposer: BY_MEMBER }),
+  );
   assert.ok('response' in outcome && outcome.response.kind === 'Put');
   return outcome.response.revision;
 }
@@ -30,7 +34,7 @@ test('every member maps a time to its revision, and an idle cluster records no t
         assert.deepEqual([outcome.response.revision, outcome.response.firstRevision], [revision, revision]);
       }
       const leader = scene.leader()!;
-      await scene.ask(leader, (member) => member.transferLeader(null, { timeoutMs: 1000 }));
+      await scene.ask(leader, (member) => member.transferLeader(null, { timeoutMs: 1000, proposer: BY_MEMBER }));
       await scene.until('another leads', () => scene.isSettled() && scene.leader() !== leader);
     }
     await scene.sleep(A_WHILE_MS);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import { type Scenario, scenario } from './scenario.ts';
 
@@ -47,7 +48,10 @@ function writerOf(scene: Scenario): (bytes: number) => Promise<void> {
   return async (bytes) => {
     for (let written = 0; written < bytes; written += VALUE_BYTES) {
       const put = putOf('key', String(puts++).padEnd(VALUE_BYTES, '.'), 0n);
-      assert.ok('response' in (await scene.ask(leader, (member) => member.propose(put, { timeoutMs: 5_000 }))));
+      assert.ok(
+        'response' in
+          (await scene.ask(leader, (member) => member.propose(put, { timeoutMs: 5_000, proposer: BY_MEMBER }))),
+      );
     }
   };
 }

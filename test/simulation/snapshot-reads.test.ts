@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LocalMember } from '../../node/server/member.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { keysUnder } from './actors/prefixes.ts';
 import { ALL_KEYS } from './actors/workload.ts';
@@ -18,7 +19,10 @@ test('reads succeed while a snapshot replaces the state that they read', () =>
     const appliedBefore = behind.member!.replica!.state.store!.appliedIndex;
     for (let at = 0; leader.member!.replica!.raftStatus().firstIndex <= appliedBefore + 1; at++) {
       const written = await scene.ask(scene.leader() ?? leader, (member) =>
-        member.propose(putOf(`k${at % 5}`, `${at}${'.'.repeat(200)}`, 0n), { timeoutMs: TIMEOUT_MS }),
+        member.propose(putOf(`k${at % 5}`, `${at}${'.'.repeat(200)}`, 0n), {
+          timeoutMs: TIMEOUT_MS,
+          proposer: BY_MEMBER,
+        }),
       );
       assert.ok('response' in written, JSON.stringify(written));
     }
@@ -56,7 +60,10 @@ for (const [what, ask] of Object.entries(askedOfAllKeys)) {
       );
       const outcome = await scene.ask(machine, async (member) => {
         for (const success of [puts, deletes]) {
-          await member.propose({ kind: 'Txn', compares: [], success, failure: [] }, { timeoutMs: TIMEOUT_MS });
+          await member.propose(
+            { kind: 'Txn', compares: [], success, failure: [] },
+            { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER },
+          );
         }
         const asked = ask(member);
         void scene.sleep(0.1).then(() => member.stop());

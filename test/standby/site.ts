@@ -3,6 +3,7 @@
  * same store plus CORRUPT alarms and restores that keep the cluster ID.
  */
 
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
 import { FORMAT } from '../../node/store/formats.ts';
@@ -100,7 +101,7 @@ export class Site {
       const { store, now: previous } = this;
       const before = store.replication;
       const proposal = decodeProposal(
-        encodeProposal({ origin: 1, sequence: 1, timeMs: 0, idempotency: null, command }),
+        encodeProposal({ origin: 1, sequence: 1, timeMs: 0, idempotency: null, proposer: BY_MEMBER, command }),
       );
       const [result] = await applyBatch(store, [
         { index: store.appliedIndex + 1, term: 1, isConfiguration: false, proposal },

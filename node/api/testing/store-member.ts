@@ -15,7 +15,7 @@ import {
 } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
 import { asRequestErrors, withRequestErrors } from '../../server/store-errors.ts';
-import type { Member, MemberEvent, MemberPosition, WriteOptions } from '../../server/types.ts';
+import type { Member, MemberEvent, MemberPosition, ProposalOptions } from '../../server/types.ts';
 import { type PrefixStatus, QuotaGuard } from '../../server/writes/quota-guard.ts';
 import type { AuthState } from '../../store/auth/state.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
@@ -169,6 +169,10 @@ export class StoreMember implements Member {
     return this.store.auth;
   }
 
+  servingAuth(): AuthState {
+    return this.store.auth;
+  }
+
   replication(): Replication {
     return this.store.replication;
   }
@@ -314,10 +318,9 @@ export class StoreMember implements Member {
     return asRequestErrors(async () => respond());
   }
 
-  async #apply(command: Command, options: WriteOptions): Promise<Result> {
+  async #apply(command: Command, options: ProposalOptions): Promise<Result> {
     const index = this.store.appliedIndex + 1;
     const idempotency = options.idempotency ?? null;
-    const auth = options.authRevision === undefined ? null : { authRevision: options.authRevision };
     const user = options.user === undefined ? null : { user: options.user };
     this.#sequence += 1;
     const isUnnamed = command.kind === 'LeaseGrant' && command.id === 0n;
@@ -327,7 +330,7 @@ export class StoreMember implements Member {
       sequence: this.#sequence,
       timeMs: Date.now(),
       idempotency,
-      ...auth,
+      proposer: options.proposer,
       ...user,
       command: named,
     };

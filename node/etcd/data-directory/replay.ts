@@ -3,6 +3,7 @@
  * as etcd. One difference remains: etcd checks alarms and permissions at apply time, and Quorate checks them earlier.
  * This file adds those checks.
  */
+import { clientIn } from '../../store/auth/proposer.ts';
 import { putAuth } from '../../store/auth/state-codec.ts';
 import type { Engine } from '../../store/engine.ts';
 import { LARGE_TXN_FORMAT } from '../../store/formats.ts';
@@ -131,7 +132,7 @@ class Replayer {
             sequence: 0,
             timeMs: 0,
             idempotency: null,
-            authRevision: store.auth.revision,
+            proposer: clientIn(store.auth),
             command,
           },
         })),

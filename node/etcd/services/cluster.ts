@@ -125,7 +125,7 @@ async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): 
 /** Applies `--strict-reconfig-check`. @param removed the member to remove, or null for an addition */
 async function assertHealthy(etcd: EtcdContext, removed: number | null, call: Call): Promise<void> {
   if (etcd.reconfiguration?.strictReconfigCheck !== true) return;
-  etcd.memberOf(call).assertRoot();
+  etcd.memberOf(call).require('administer');
   // Use the local copy of the membership, so that a member without a quorum can respond at once.
   const status = await etcd.member.status();
   if (status.state === 'Parked' || status.membership === null) return;
@@ -146,7 +146,7 @@ async function assertBelowMaxLearners(etcd: EtcdContext, call: Call): Promise<vo
 
 async function membersForRoot(etcd: EtcdContext, call: Call): Promise<readonly MemberMessage[]> {
   const { members } = await listed(etcd, call);
-  etcd.memberOf(call).assertRoot();
+  etcd.memberOf(call).require('administer');
   return members;
 }
 
@@ -156,9 +156,9 @@ async function listed(etcd: EtcdContext, call: Call): Promise<Members> {
 }
 
 async function listedHere(etcd: EtcdContext, call: Call): Promise<Members> {
-  etcd.memberOf(call).assertUser();
-  const header = headerMessage(etcd.header());
   const status = await etcd.member.status();
+  etcd.memberOf(call).require('describeCluster');
+  const header = headerMessage(etcd.header());
   const membership = status.state === 'Parked' ? null : status.membership;
   return { header, members: membership === null ? [] : membersOf(etcd, membership) };
 }
@@ -199,10 +199,10 @@ function peerAddressOf(url: string, ownScheme: string): string {
 
 async function idOf(etcd: EtcdContext, etcdId: bigint, call: Call): Promise<number> {
   const member = etcd.memberOf(call);
-  const known = ownMemberId(member.position().membership, etcdId);
+  const known = ownMemberId(etcd.member.position().membership, etcdId);
   // This member may not have applied the addition yet.
   const id = known ?? ownMemberId((await member.cluster({ timeoutMs: call.timeoutMs })).membership, etcdId);
   if (id !== null && id !== 0) return id;
-  member.assertRoot();
+  member.require('administer');
   throw etcdError('memberNotFound');
 }

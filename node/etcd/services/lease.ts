@@ -74,7 +74,7 @@ export function leaseMethods(etcd: EtcdContext): Methods {
  * lease.
  */
 function refusal(etcd: EtcdContext, call: Call, error: GrpcError): GrpcError {
-  etcd.memberOf(call).assertUser();
+  etcd.memberOf(call).require('describeLease');
   return error;
 }
 
@@ -86,7 +86,7 @@ async function keepAlive(etcd: EtcdContext, id: bigint, call: Call): Promise<Kee
   try {
     const member = etcd.memberOf(call);
     // The store cannot encode a negative ID, so no lease has one.
-    if (id < 0n) member.assertUser();
+    if (id < 0n) member.require('describeLease');
     else ({ ttlSeconds } = await member.keepAlive(id, { timeoutMs: call.timeoutMs, request: call.request }));
   } catch (error) {
     if (!isGone(error)) throw error;

@@ -1,4 +1,5 @@
 /** Starts a member with authentication enabled, and makes calls as root. */
+import { readFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import type { TestApiOptions } from '../../api/testing/start-test-api.ts';
 import { SimpleTokens, type Tokens } from '../../server/auth/user-tokens.ts';
@@ -28,10 +29,19 @@ export async function enableAuth(
 ): Promise<TestAuth> {
   const etcd = await startTestEtcd(t, policies, { ...options, tokens });
   const { call, client } = etcd;
-  await call('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password: 'secret' });
-  await call('Auth/RoleAdd', 'AuthRoleAddRequest', { name: 'root' });
-  await call('Auth/UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'root', role: 'root' });
-  await call('Auth/AuthEnable', 'AuthEnableRequest', {});
+  const tokenFile = options.adminAuth?.tokenFile;
+  const asAdmin = tokenFile ? bearer((await readFile(tokenFile, 'utf8')).trim()) : {};
+  for (const [name, request] of [
+    ['UserAdd', { name: 'root', password: 'secret' }],
+    ['RoleAdd', { name: 'root' }],
+    ['UserGrantRole', { user: 'root', role: 'root' }],
+    ['AuthEnable', {}],
+  ] as const) {
+    const type = `etcdserverpb.Auth${name.replace(/^Auth/, '')}`;
+    const types = [`${type}Request`, `${type}Response`] as const;
+    const { code, message } = await client.outcome(`/etcdserverpb.Auth/${name}`, types, request, asAdmin);
+    if (code !== 0) throw new Error(`${code} ${message}`);
+  }
   const as: TestAuth['as'] = (token, path, requestType, request) =>
     client.outcome(
       `/etcdserverpb.${path}`,

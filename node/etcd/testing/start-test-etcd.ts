@@ -1,6 +1,6 @@
 /** Starts the client port on a member without Raft, and a client for it. */
 import type { TestContext } from 'node:test';
-import { hasAdminToken } from '../../api/admin-auth.ts';
+import { adminCredentialsOf } from '../../api/admin-auth.ts';
 import { Drain } from '../../api/drain.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
 import type { StoreMember } from '../../api/testing/store-member.ts';
@@ -20,6 +20,8 @@ export const testLimits: EtcdLimits = {
   watchProgressIntervalMs: 5000,
 };
 
+const NO_ADMINS = { tokenFile: null, certificateNames: null };
+
 export const testPolicies: EtcdPolicies = { anonymousStatus: true, bcryptCost: 4, grpcGateway: true };
 
 export type TestEtcd = TestApi & {
@@ -36,7 +38,6 @@ export async function startTestEtcd(
   t: TestContext,
   limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits & Pick<EtcdOptions, 'reconfiguration'>> = {},
   options: TestApiOptions = {},
-  assertAdmin: EtcdOptions['assertAdmin'] = async () => {},
   meter?: EtcdOptions['meter'],
 ): Promise<TestEtcd> {
   const faults: { fields: object; event: string }[] = [];
@@ -56,9 +57,8 @@ export async function startTestEtcd(
           ...(limits.reconfiguration && { reconfiguration: limits.reconfiguration }),
           version: '3.7.4',
           peerScheme: 'http',
-          assertAdmin,
-          hasAdminToken: (authorization) =>
-            hasAdminToken(authorization, options.adminAuth?.tokenFile ?? null, { error: () => {} }),
+          adminCredentialsOf: (request) =>
+            adminCredentialsOf(options.adminAuth ?? NO_ADMINS, request, { error: () => {} }),
           tokens: options.tokens ?? new SimpleTokens(),
           log: { error: (fields, event) => void faults.push({ fields, event }) },
           observe: (path, code) => void calls.push(`${path} ${code}`),
@@ -108,8 +108,7 @@ export function contextOf(member: StoreMember): EtcdContext {
     policies: testPolicies,
     version: '',
     peerScheme: 'http',
-    assertAdmin: async () => {},
-    hasAdminToken: async () => false,
+    adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
     log: { error: () => undefined },
   });

@@ -43,7 +43,7 @@ const peer: MemberSample['peers'][number] = {
 
 async function start(t: TestContext, options: Partial<EtcdMetricsOptions> = {}, limits: Partial<EtcdLimits> = {}) {
   const metrics = createEtcdMetrics({ level: 'basic', version: VERSION, ...options });
-  const etcd = await startTestEtcd(t, limits, {}, undefined, metrics.calls);
+  const etcd = await startTestEtcd(t, limits, {}, metrics.calls);
   /** Returns the value of every series. */
   const scrape = async (changes: Partial<RunningStatus> = {}): Promise<ReadonlyMap<string, number>> => {
     const status = { ...((await etcd.member.status()) as RunningStatus), ...changes };

@@ -1,55 +1,20 @@
 /**
- * Wraps a member with the permissions of one caller. All client requests go through it, on every protocol. While
- * authentication is disabled, everything is allowed, unless `--require-auth` is set. Otherwise, calls require an
- * authenticated user or the root role, with a few exceptions such as `status`.
- *
- * A lagging member may not know yet that a permission was revoked. A write therefore carries the auth revision that
- * authorized it, and is checked against the current revision at apply time. A read is authorized again when it
- * completes.
+ * The one place that checks a client's permissions, on every protocol. It gives a caller the operations of a member,
+ * each checked as the table in operations.ts says. While authentication is disabled, everything is allowed, unless
+ * `--require-auth` is set.
  */
 
-import type { ApiReadiness } from '../../../client/types.ts';
-import type { Admission } from '../../admission/admission.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
-import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
-import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
-import { type AuthState, ROOT } from '../../store/auth/state.ts';
-import { isMemberCommand } from '../../store/commands.ts';
-import type { Lineage } from '../../store/lineage.ts';
-import { mainRangeOf } from '../../store/main-range.ts';
+import { ANY_USER, isRoot, type Need, type Needs, permits, toAccess } from '../../store/auth/authorization.ts';
+import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
+import type { AuthState, User } from '../../store/auth/state.ts';
 import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
-import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
-import type { RevisionAt } from '../../store/reads/revision-at.ts';
-import type { StateHash } from '../../store/reads/store-reads.ts';
-import { type Replication, sourceOf } from '../../store/replication/state.ts';
-import type {
-  Command,
-  Failed,
-  Keys,
-  LaggingWatch,
-  Lease,
-  LeaseId,
-  MembershipChange,
-  Range,
-  RangeResult,
-  Result,
-  Txn,
-  TxnResult,
-  WatchOptions,
-} from '../../store/types.ts';
+import { sourceOf } from '../../store/replication/state.ts';
+import type { Keys, Lease, LeaseId, Proposer } from '../../store/types.ts';
 import { MappedWatch } from '../mapped-watch.ts';
-import type { MemberStatus } from '../member-status.ts';
 import { RequestError } from '../request-error.ts';
-import type {
-  Member,
-  MemberEvent,
-  MemberPosition,
-  ReadOptions,
-  RequestOptions,
-  Watch,
-  WriteOptions,
-} from '../types.ts';
-import type { PrefixStatus } from '../writes/quota-guard.ts';
+import type { Member, Operations, ReadOptions, RequestOptions, Watch } from '../types.ts';
+import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import type { Tokens } from './user-tokens.ts';
 
@@ -65,189 +30,87 @@ export type Credentials = {
   readonly areRequired?: boolean;
 };
 
-export class AuthorizedMember implements Member {
-  readonly #inner: Member;
+/** Whether the caller is an administrator in this state. @throws if it must be one and is not */
+export type AdminCheck = (state: AuthState) => boolean;
+
+export type AdminCredentials = { readonly hasToken: boolean; readonly check: AdminCheck };
+
+/** One request for an operation of the table. */
+type Invocation = { readonly name: keyof Operations; readonly rule: Rule<unknown[]>; readonly args: unknown[] };
+type HandlerWork = keyof typeof HANDLER_NEEDS;
+
+/** A call to the leader is repeated if users or roles change between its check and its effect. */
+const MAX_LEADER_ATTEMPTS = 3;
+
+class Caller {
+  readonly #member: Member;
   readonly #credentials: Credentials;
   /** Receives the caller's name and keys, for diagnostics. */
   readonly #request: ClientRequest;
   #watchCount = 0;
-  /**
-   * The authenticated user of this call or stream. The name is cached, so that a stream continues after its token
-   * expires.
-   */
+  /** The authenticated user's name. It is cached, so that a stream continues after its token expires. */
   #userName: string | null = null;
-  #isAdministrator = false;
+  #adminCheck: AdminCheck | null = null;
+  /** The checks that `recheck` repeats. */
+  #lasting: Map<string, () => void> | null = null;
 
-  constructor(inner: Member, credentials: Credentials, request: ClientRequest) {
-    this.#request = request;
-    this.#inner = inner;
+  static {
+    for (const [name, rule] of Object.entries(OPERATIONS) as [keyof Operations, Rule<unknown[]>][]) {
+      if (name in Caller.prototype) continue;
+      Object.defineProperty(Caller.prototype, name, {
+        value(this: Caller, ...args: unknown[]): unknown {
+          return this.#perform({ name, rule, args });
+        },
+      });
+    }
+  }
+
+  constructor(member: Member, credentials: Credentials, request: ClientRequest) {
+    this.#member = member;
     this.#credentials = credentials;
+    this.#request = request;
   }
 
-  get admission(): Admission {
-    return this.#inner.admission;
+  /** Whether the caller has administrator credentials that are valid now. */
+  get isAdministrator(): boolean {
+    return this.#adminCheck?.(this.#member.auth()) === true;
   }
 
-  /** The user's name, or null while authentication is disabled. @throws RequestError */
-  get userName(): string | null {
-    const state = this.#inner.auth();
-    return state.isEnabled ? this.#nameIn(state, false) : null;
+  /** Whether the request identifies a user. Also true if the member requires none. */
+  get isUser(): boolean {
+    try {
+      this.#check(this.#member.auth(), ANY_USER);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
-  /** Gives root's permissions to a caller that presented the admin token instead of root's credentials. */
-  becomeRoot(): void {
-    this.#userName = ROOT;
-    this.#isAdministrator = true;
+  /** Grants all permissions in the states in which `check` passes. A certificate's standing depends on the users. */
+  recognizeAdministrator(check: AdminCheck): void {
+    check(this.#member.auth());
+    this.#adminCheck = check;
   }
 
-  /** Exempts the caller from `--require-auth`. It grants nothing while authentication is enabled. */
-  admitAdministrator(): void {
-    this.#isAdministrator = true;
+  /** Checks the permission for a handler's own work, now and in each `recheck`. @throws RequestError */
+  require<W extends HandlerWork>(work: W, ...args: Parameters<(typeof HANDLER_NEEDS)[W]>): void {
+    const needs = (HANDLER_NEEDS[work] as (...args: unknown[]) => Needs)(...args);
+    this.#checkUntilEnd(work, () => this.#check(this.#member.auth(), needs));
   }
 
-  /** @throws RequestError unless the caller is an authenticated user */
-  assertUser(): void {
-    this.#check(userNeeds);
-  }
-
-  /** @throws RequestError unless the caller has the root role */
-  assertRoot(): void {
-    this.#check(rootNeeds);
-  }
-
-  status(): Promise<MemberStatus> {
-    return this.#inner.status();
-  }
-
-  readiness(): ApiReadiness {
-    return this.#inner.readiness();
-  }
-
-  position(): MemberPosition {
-    return this.#inner.position();
-  }
-
-  assertHasLeader(): void {
-    this.#inner.assertHasLeader();
-  }
-
-  auth(): AuthState {
-    return this.#inner.auth();
-  }
-
-  onEvent(listener: (event: MemberEvent) => void): () => void {
-    return this.#inner.onEvent(listener);
-  }
-
-  async revisionAt(wallMs: number, options: ReadOptions): Promise<RevisionAt> {
-    return this.#read(userNeeds, () => this.#inner.revisionAt(wallMs, options));
-  }
-
-  propose(command: Command, options: WriteOptions): Promise<Result> {
-    this.#recordRange(mainRangeOf(command));
-    const state = this.#inner.auth();
-    if (state.isEnabled) return this.#proposeAuthorized(state, command, options);
-    if (this.#awaitsAuth) return Promise.reject(authRequired());
-    const user = this.#credentials.certificateName();
-    // Without an auth revision, the store would take the command for a member's own.
-    const stamped = isMemberCommand(command) ? { ...options, authRevision: 0 } : options;
-    return this.#inner.propose(command, user === null ? stamped : { ...stamped, user });
-  }
-
-  async #proposeAuthorized(state: AuthState, command: Command, options: WriteOptions): Promise<Result> {
-    const needs = needsOf(command);
-    this.#check(needs);
-    for (const lease of needs.leases) await this.#checkLease(lease, options);
-    // The checks above have set the user name.
-    const user = this.#userName!;
-    return this.#inner.propose(command, { ...options, authRevision: state.revision, user });
-  }
-
-  async raiseFormat(format: number, options: RequestOptions): Promise<void> {
-    await this.#checkRootNow(options);
-    return this.#inner.raiseFormat(format, options);
-  }
-
-  replication(): Replication {
-    return this.#inner.replication();
-  }
-
-  limits(): readonly PrefixStatus[] {
-    this.#check(rootNeeds);
-    return this.#inner.limits();
-  }
-
-  range(range: Range, options: ReadOptions): Promise<RangeResult> {
-    this.#recordRange(range);
-    return this.#read(needsOf(range), () => this.#inner.range(range, options));
-  }
-
-  async read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed> {
-    this.#recordRange(mainRangeOf(txn));
-    return this.#read(needsOf(txn), () => this.#inner.read(txn, options));
-  }
-
-  /** Read permission for a key includes seeing who wrote it. */
-  async history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory> {
-    this.#recordRange(alone(key));
-    return this.#read(toAll([alone(key)], 'Read'), () => this.#inner.history(key, page, options));
-  }
-
-  async erased(): Promise<void> {
-    this.#check(rootNeeds);
-    await this.#inner.erased();
-  }
-
-  async defragment(): Promise<void> {
-    this.#check(rootNeeds);
-    await this.#inner.defragment();
-  }
-
-  caughtUp(options: RequestOptions): Promise<void> {
-    return this.#inner.caughtUp(options);
-  }
-
-  async readBarrier(options: RequestOptions): Promise<void> {
-    await this.#inner.readBarrier(options);
-  }
-
-  async watch(options: WatchOptions): Promise<Watch> {
-    this.#recordRange(options);
-    // The traffic of a stream with several watches belongs to no single range.
-    if (++this.#watchCount > 1) this.#request.range = null;
-    const needs = toAll([options], 'Read');
-    this.#check(needs);
-    const watch = await this.#inner.watch(options);
-    // The watch ends when the caller loses read permission for the watched keys.
-    return new MappedWatch(watch, { beforeBatch: () => this.#check(needs) });
-  }
-
-  laggingWatches(limit: number): readonly LaggingWatch[] {
-    this.#check(rootNeeds);
-    return this.#inner.laggingWatches(limit);
-  }
-
-  async keepAlive(lease: LeaseId, options: RequestOptions): Promise<{ readonly ttlSeconds: number }> {
-    this.#check(userNeeds);
-    if (this.#inner.auth().isEnabled) await this.#checkLease(lease, options);
-    return this.#inner.keepAlive(lease, options);
-  }
-
-  async timeToLive(
-    lease: LeaseId,
-    options: RequestOptions,
-  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number }> {
-    return this.#read(userNeeds, () => this.#inner.timeToLive(lease, options));
+  /** Repeats the checks that last for the whole request. Call before sending a response or a chunk. */
+  recheck(): void {
+    if (this.#lasting !== null) for (const check of this.#lasting.values()) check();
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
-    const leases = await this.#read(userNeeds, () => this.#inner.leases(options));
+    const leases = await this.#read(invocationOf('leases', options));
     // As in etcd, list all leases or none, because a filtered list would look complete.
     if (!this.#mayDoAll) await this.leaseKeys(null, () => [], { ...options, consistency: 'serializable' });
-    return leases;
+    return leases as readonly Lease[];
   }
 
-  async leaseKeys<Page extends Sized>(
+  leaseKeys<Page extends Sized>(
     lease: LeaseId | null,
     encode: EncodeKeys<Page>,
     options: ReadOptions,
@@ -256,113 +119,129 @@ export class AuthorizedMember implements Member {
       this.#checkAttached(keys, 'Read', lease);
       return encode(keys);
     };
-    return this.#read(userNeeds, () => this.#inner.leaseKeys(lease, checkAndEncode, options));
+    return this.#read(invocationOf('leaseKeys', lease, checkAndEncode, options)) as Promise<Page[]>;
   }
 
-  async cluster(options: RequestOptions): ReturnType<Member['cluster']> {
-    return this.#read(userNeeds, () => this.#inner.cluster(options));
-  }
-
-  /** Requires no permission, because only a member without a cluster can bootstrap, and such a member has no users. */
-  bootstrap(record: BootstrapRecord): Promise<BootstrapRecord> {
-    return this.#inner.bootstrap(record);
-  }
-
-  join(record: JoinRecord): Promise<void> {
-    return this.#inner.join(record);
-  }
-
-  async recover(record: RecoveryRecord): Promise<void> {
-    this.#check(rootNeeds);
-    await this.#inner.recover(record);
-  }
-
-  async changeMembership(
-    change: MembershipChange,
-    expectedConfigIndex: number | null,
-    options: RequestOptions,
-  ): Promise<{ readonly id: number; readonly configIndex: number }> {
-    await this.#checkRootNow(options);
-    return this.#inner.changeMembership(change, expectedConfigIndex, options);
-  }
-
-  async transferLeader(to: number | null, options: RequestOptions): Promise<number> {
-    await this.#checkRootNow(options);
-    return this.#inner.transferLeader(to, options);
-  }
-
-  async membersWithoutSpace(options: RequestOptions): Promise<readonly number[]> {
-    this.#check(userNeeds);
-    return this.#inner.membersWithoutSpace(options);
-  }
-
-  corruptMembers(): readonly number[] {
-    return this.#inner.corruptMembers();
-  }
-
-  membersOverQuota(): readonly number[] {
-    return this.#inner.membersOverQuota();
-  }
-
-  async hash(revision: number, request?: ClientRequest): Promise<StateHash> {
-    return this.#read(rootNeeds, () => this.#inner.hash(revision, request));
-  }
-
-  async quorumHash(revision: number): Promise<string> {
-    return this.#read(rootNeeds, () => this.#inner.quorumHash(revision));
-  }
-
-  async openSnapshot(): Promise<SnapshotSource> {
-    this.#check(rootNeeds);
-    const source = await this.#inner.openSnapshot();
-    try {
-      this.#check(rootNeeds);
-      return source;
-    } catch (error) {
-      await source.close();
-      throw error;
+  #perform(invocation: Invocation): unknown {
+    const { rule, args } = invocation;
+    if (rule.range !== undefined) this.#recordRange(rule.range(...args));
+    switch (rule.effect) {
+      case 'Local':
+        if (rule.needs !== null) this.#check(this.#member.auth(), invocation);
+        return this.#run(invocation);
+      case 'Read':
+        return this.#read(invocation);
+      case 'Watch':
+      case 'Stream':
+        return this.#open(invocation);
+      case 'Log':
+        return this.#propose(invocation);
+      case 'Leader':
+        return this.#callLeader(invocation);
     }
   }
 
-  lineage(): Lineage {
-    return this.#inner.lineage();
+  /** @param more added to the options, which are the last argument */
+  #run({ name, args }: Invocation, more?: { readonly proposer: Proposer; readonly user?: string }): Promise<unknown> {
+    if (more !== undefined) args[args.length - 1] = { ...(args.at(-1) as RequestOptions), ...more };
+    return Reflect.apply(this.#member[name], this.#member, args);
   }
 
-  async readLog(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
-    this.#check(rootNeeds);
-    return this.#inner.readLog(from, signal);
-  }
-
-  async #read<T>(needs: Needs, read: () => Promise<T>): Promise<T> {
-    const before = this.#inner.auth();
-    this.#check(needs);
-    const result = await read();
-    // The read has waited for the quorum, so any revocation from before it started has been applied by now.
-    if (this.#inner.auth() !== before) this.#check(needs);
+  async #read(invocation: Invocation): Promise<unknown> {
+    const before = this.#member.auth();
+    this.#check(before, invocation);
+    const result = await this.#run(invocation);
+    // The applied state is now at least as new as the state that was read.
+    const after = this.#member.servingAuth();
+    if (after !== before) this.#check(after, invocation);
     return result;
   }
 
-  /**
-   * Checks for the root role against linearizable auth state. Used for calls that are not checked again at apply time.
-   */
-  async #checkRootNow(options: RequestOptions): Promise<void> {
-    this.#check(rootNeeds);
-    await this.#inner.readBarrier(options);
-    this.#check(rootNeeds);
+  async #open(invocation: Invocation): Promise<unknown> {
+    const isWatch = invocation.rule.effect === 'Watch';
+    // The traffic of a stream with several watches belongs to no single range.
+    if (isWatch && ++this.#watchCount > 1) this.#request.range = null;
+    const needs = needsOf(invocation);
+    this.#check(this.#member.auth(), needs);
+    const source = (await this.#run(invocation)) as { close?(): unknown };
+    const check = (): void => this.#check(this.#member.servingAuth(), needs);
+    try {
+      // A refusal ends only one watch, and not the others of its stream.
+      if (isWatch) check();
+      else this.#checkUntilEnd(invocation.name, check);
+    } catch (error) {
+      await source.close?.();
+      throw error;
+    }
+    return isWatch ? new MappedWatch(source as Watch, { beforeBatch: check }) : source;
   }
 
-  /** @throws RequestError unauthenticated, permission_denied */
-  #check({ rank, keys }: Needs, describe: (keys: Keys) => string = describeKeys): void {
-    const state = this.#inner.auth();
+  /** Not an async function, so that a write without authentication costs no extra promise. */
+  #propose(invocation: Invocation): Promise<unknown> {
+    const state = this.#member.auth();
+    if (state.isEnabled) return this.#runAuthorized(state, invocation);
+    try {
+      if (this.#awaitsAuth && !this.isAdministrator) throw authRequired();
+      this.#check(state, invocation);
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
+    return this.#runAs(clientIn(state), this.#credentials.certificateName(), invocation);
+  }
+
+  async #callLeader(invocation: Invocation): Promise<unknown> {
+    const needs = needsOf(invocation);
+    this.#check(this.#member.auth(), needs);
+    for (let attempt = 1; ; attempt += 1) {
+      // A leader of release 0.3.0 or older ignores the proposer, so administration starts from the newest state.
+      if (attempt > 1 || needs.rank === 'Root') await this.#member.readBarrier(optionsOf(invocation));
+      const isLast = attempt === MAX_LEADER_ATTEMPTS;
+      const state = this.#member.auth();
+      // A burst of changes to other users must not let a lease expire. The member then vouches for the renewal, having
+      // checked it in a state that was current during the request.
+      const proposer = isLast && needs.rank === 'User' ? BY_MEMBER : clientIn(state);
+      try {
+        return await this.#runAuthorized(state, invocation, proposer);
+      } catch (error) {
+        if (isLast || !(error instanceof RequestError && error.code === 'auth_outdated')) throw error;
+      }
+    }
+  }
+
+  /** The proposer is fixed before any wait, so that it names the state in which the caller was checked. */
+  async #runAuthorized(state: AuthState, invocation: Invocation, proposer = clientIn(state)): Promise<unknown> {
+    const needs = needsOf(invocation);
+    this.#check(state, needs);
+    for (const lease of needs.leases) if (!this.#mayDoAll) await this.#checkLease(lease, optionsOf(invocation));
+    return this.#runAs(proposer, this.#userName, invocation);
+  }
+
+  #runAs(proposer: Proposer, user: string | null, invocation: Invocation): Promise<unknown> {
+    return this.#run(invocation, user === null ? { proposer } : { proposer, user });
+  }
+
+  #checkUntilEnd(name: string, check: () => void): void {
+    check();
+    this.#lasting ??= new Map();
+    this.#lasting.set(name, check);
+  }
+
+  /**
+   * @param asked the needs, or an invocation, whose needs are computed only if authentication is enabled
+   * @throws RequestError unauthenticated, permission_denied
+   */
+  #check(state: AuthState, asked: Needs | Invocation, describe: (keys: Keys) => string = describeKeys): void {
+    if (this.#adminCheck?.(state)) return;
     if (!state.isEnabled) {
       // A standby cannot enable authentication. It serves the reads that its source would serve.
-      if (this.#awaitsAuth && sourceOf(this.#inner.replication()) === null) throw authRequired();
+      if (this.#awaitsAuth && sourceOf(this.#member.replication()) === null) throw authRequired();
       return;
     }
-    const name = this.#nameIn(state, keys.length > 0);
-    if (rank === 'Root' && !isRoot(state, name)) throw rootRequired(name);
-    const missing = keys.find((need) => !permits(state, name, need));
-    if (missing !== undefined) throw permissionDenied(name, missing.right, describe(missing));
+    const { rank, keys, exempts } = 'rule' in asked ? needsOf(asked) : asked;
+    const user = this.#userIn(state, keys.length > 0);
+    if (rank === 'Root' && !isRoot(state, user.name) && !exempts?.(user)) throw rootRequired(user.name);
+    const missing = keys.find((need) => !permits(state, user.name, need));
+    if (missing !== undefined) throw permissionDenied(user.name, missing.right, describe(missing));
   }
 
   /**
@@ -372,39 +251,39 @@ export class AuthorizedMember implements Member {
    * @param lease the lease that the keys are attached to, or null for the keys of all leases
    */
   #checkAttached(keys: readonly Buffer[], right: Need['right'], lease: LeaseId | null): void {
-    this.#check(toAll(keys.map(alone), right), () => describeAttachedKey(lease));
+    const needs = toAccess(
+      keys.map((key) => ({ key, rangeEnd: null })),
+      right,
+    );
+    this.#check(this.#member.servingAuth(), needs, () => describeAttachedKey(lease));
   }
 
-  /**
-   * Checks the permission to attach keys to a lease, renew it or revoke it. That requires write permission for all its
-   * keys.
-   */
+  /** Attaching keys to a lease, renewing it and revoking it require write permission for all its keys. */
   async #checkLease(lease: LeaseId, options: RequestOptions): Promise<void> {
-    if (this.#mayDoAll) return;
     const check = (keys: readonly Buffer[]): Sized => {
       this.#checkAttached(keys, 'Write', lease);
       return [];
     };
     // One permission usually covers all keys of a lease. Its keep-alives then need not wait for a large read.
     const maySkip = (span: Keys): boolean => {
-      const state = this.#inner.auth();
-      return !state.isEnabled || permits(state, this.#nameIn(state, true), { ...span, right: 'Write' });
+      const state = this.#member.auth();
+      return !state.isEnabled || permits(state, this.#userIn(state, true).name, { ...span, right: 'Write' });
     };
-    await this.#inner.leaseKeys(lease, check, { ...options, maySkip, consistency: 'linearizable' });
+    await this.#member.leaseKeys(lease, check, { ...options, maySkip, consistency: 'linearizable' });
   }
 
   get #awaitsAuth(): boolean {
-    return this.#credentials.areRequired === true && !this.#isAdministrator;
+    return this.#credentials.areRequired === true;
   }
 
   get #mayDoAll(): boolean {
-    const state = this.#inner.auth();
-    return !state.isEnabled || isRoot(state, this.#nameIn(state, false));
+    const state = this.#member.auth();
+    return !state.isEnabled || this.isAdministrator || isRoot(state, this.#userIn(state, false).name);
   }
 
   #recordRange(range: Keys | null): void {
     this.#request.range ??= range;
-    if (!this.#inner.auth().isEnabled) this.#recordUser(this.#credentials.certificateName());
+    if (!this.#member.auth().isEnabled) this.#recordUser(this.#credentials.certificateName());
   }
 
   #recordUser(name: string | null): void {
@@ -412,11 +291,11 @@ export class AuthorizedMember implements Member {
     this.#request.client.user = name;
   }
 
-  #nameIn(state: AuthState, concernsKeys: boolean): string {
+  #userIn(state: AuthState, concernsKeys: boolean): User {
     if (this.#userName !== null) {
-      const present = state.users.some(({ name }) => name === this.#userName);
-      if (!present) throw unauthenticated('the user was deleted');
-      return this.#userName;
+      const known = state.users.find(({ name }) => name === this.#userName);
+      if (known === undefined) throw unauthenticated('the user was deleted');
+      return known;
     }
     const { token: given, certificateName, nowMs, tokens } = this.#credentials;
     const token = given();
@@ -427,19 +306,31 @@ export class AuthorizedMember implements Member {
     if (!user) throw unauthenticated('authentication is enabled: send a token from POST /v3/auth/authenticate');
     this.#userName = user.name;
     this.#recordUser(user.name);
-    return user.name;
+    return user;
   }
 }
 
-const userNeeds: Needs = { rank: 'User', keys: [], leases: [] };
-const rootNeeds: Needs = { rank: 'Root', keys: [], leases: [] };
+/** TypeScript cannot see the methods that the static block creates from the table. */
+export type AuthorizedMember = Caller & Operations;
+export const AuthorizedMember = Caller as new (...args: ConstructorParameters<typeof Caller>) => AuthorizedMember;
 
-function toAll(ranges: readonly Keys[], right: Need['right']): Needs {
-  return { ...userNeeds, keys: ranges.map(({ key, rangeEnd }) => ({ key, rangeEnd, right })) };
+/** Whether the error says that the caller lacks a permission. */
+export function isRefusal(error: unknown): error is RequestError {
+  return (
+    error instanceof RequestError && ['unauthenticated', 'auth_outdated', 'permission_denied'].includes(error.code)
+  );
 }
 
-function alone(key: Buffer): Keys {
-  return { key, rangeEnd: null };
+function invocationOf(name: keyof Operations, ...args: unknown[]): Invocation {
+  return { name, rule: OPERATIONS[name] as Rule<unknown[]>, args };
+}
+
+function needsOf({ rule: { needs }, args }: Invocation): Needs {
+  return typeof needs === 'function' ? needs(...args) : needs!;
+}
+
+function optionsOf({ args }: Invocation): RequestOptions {
+  return args.at(-1) as RequestOptions;
 }
 
 function authRequired(): RequestError {

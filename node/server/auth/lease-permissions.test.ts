@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { StoreMember } from '../../api/testing/store-member.ts';
+import { clientIn } from '../../store/auth/proposer.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
@@ -10,8 +11,7 @@ import { SimpleTokens } from './user-tokens.ts';
 
 test('a keep-alive does not scan the keys of a large lease, but still needs permission for all of them', async () => {
   const member = await StoreMember.open();
-  const propose = (command: Command) =>
-    member.propose(command, { timeoutMs: 1000, authRevision: member.auth().revision });
+  const propose = (command: Command) => member.propose(command, { timeoutMs: 1000, proposer: clientIn(member.auth()) });
   const changes: AuthChange[] = [
     ...['root', 'app'].flatMap((name): AuthChange[] => [
       { kind: 'AddUser', name, passwordHash: null },

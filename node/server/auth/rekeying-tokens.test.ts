@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import test from 'node:test';
 import { StoreMember } from '../../api/testing/store-member.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { certificatesNeedRoot, randomTokenKey, tokenKeyFrom } from '../../store/auth/token-key.ts';
 import { RekeyingTokens } from './rekeying-tokens.ts';
 import { SimpleTokens } from './user-tokens.ts';
@@ -21,7 +22,7 @@ for (const [cluster, tokenKey, passwordHash, isRestored, isReplaced] of [
       { kind: 'GrantRole', name: 'root', role: 'root' },
       { kind: 'Enable', tokenKey },
     ] as const) {
-      await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 1000 });
+      await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 1000, proposer: BY_MEMBER });
     }
     const before = member.auth();
     const root = before.users[0]!;

@@ -3,6 +3,7 @@
  * start with the same key, so they derive it, but so can any reader of the snapshot. The first member that needs the key
  * replaces it with a random one.
  */
+import { clientIn } from '../../store/auth/proposer.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { mayHaveDerivedKey, replacementKey } from '../../store/auth/token-key.ts';
 import { acceptsWrites } from '../../store/replication/state.ts';
@@ -65,7 +66,7 @@ export class RekeyingTokens implements Tokens {
     const { member, randomBytes, timeoutMs } = this.#dependencies;
     // Every release replaces the key when it applies `Enable`. The auth revision lets only one member's entry succeed.
     const change = { kind: 'Enable', tokenKey: replacementKey(state, randomBytes) } as const;
-    const result = await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs, authRevision: state.revision });
+    const result = await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs, proposer: clientIn(state) });
     if (result.kind === 'Failed' && result.code !== 'auth_outdated') throw refusalOf(result);
   }
 }

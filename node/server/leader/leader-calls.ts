@@ -2,10 +2,12 @@
  * Handles the calls that only the leader can serve (peers/member-calls.ts), from this member or from others:
  * keep-alives, the remaining TTL of a lease, membership changes and leadership transfers.
  */
+
 import { NO_MEMBER } from '../../raft/types.ts';
+import { refuseIfOutdated } from '../../store/auth/proposer.ts';
 import { acceptsWrites, whyReadOnly } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
-import type { LeaseId, Membership, MembershipChange } from '../../store/types.ts';
+import type { LeaseId, Membership, MembershipChange, Proposer } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Conditions } from '../conditions.ts';
 import { notKnownToAll } from '../format-guard.ts';
@@ -37,7 +39,7 @@ const APPLY_GRACE_MS = 10_000;
 export class LeaderCalls {
   readonly #deps: LeaderCallsDependencies;
   readonly handlers: LeaderCallHandlers = {
-    keepAlive: ({ lease }) => this.keepAlive(BigInt(lease)),
+    keepAlive: ({ lease, proposer }) => this.keepAlive(BigInt(lease), proposer),
     keepAlives: (body) => this.#keepAlives(body),
     leaseRemaining: (body) => this.#leaseRemaining(body),
     changeMembership: (body) => this.#changeMembership(body),
@@ -50,15 +52,15 @@ export class LeaderCalls {
     this.#deps = dependencies;
   }
 
-  async keepAlive(id: LeaseId): Promise<{ readonly ttlSeconds: number }> {
-    const ttlSeconds = await renew(await this.#confirmed(), id);
+  async keepAlive(id: LeaseId, proposer: Proposer): Promise<{ readonly ttlSeconds: number }> {
+    const ttlSeconds = await renew(await this.#confirmed(), id, proposer);
     if (ttlSeconds === null) throw leaseNotFound(id);
     return { ttlSeconds };
   }
 
-  async #keepAlives({ leases }: CallBody<'keepAlives'>): Promise<CallResult<'keepAlives'>> {
+  async #keepAlives({ leases, proposer }: CallBody<'keepAlives'>): Promise<CallResult<'keepAlives'>> {
     const confirmed = await this.#confirmed();
-    return Promise.all(leases.map((id) => renew(confirmed, BigInt(id))));
+    return Promise.all(leases.map((id) => renew(confirmed, BigInt(id), proposer)));
   }
 
   async #leaseRemaining({ lease }: CallBody<'leaseRemaining'>): Promise<CallResult<'leaseRemaining'>> {
@@ -87,6 +89,7 @@ export class LeaderCalls {
   async #transferLeader(body: CallBody<'transferLeader'>): Promise<CallResult<'transferLeader'>> {
     const replica = this.#deps.serving();
     if (!replica.leader.isSelf) throw replica.leader.notLeader();
+    assertCurrent(replica.state.servingStore(), body.proposer);
     const to = body.to ?? mostUpToDateVoter(replica.raftStatus());
     if (to === replica.id) return to;
     const hasBegun = to !== NO_MEMBER && (await replica.leadership.transfer(to));
@@ -107,18 +110,20 @@ export class LeaderCalls {
     throw new RequestError('transfer_failed', `member ${to} did not become leader in time`);
   }
 
-  async #raiseFormat({ format, timeoutMs }: CallBody<'raiseFormat'>): Promise<null> {
+  async #raiseFormat({ format, timeoutMs, proposer }: CallBody<'raiseFormat'>): Promise<null> {
     const { store } = await this.#confirmed();
     if (store.format >= format) return null;
     const replica = this.#deps.serving();
     const common = replica.peers.commonFormat(replica.state.membership as Membership);
     if (common === null || common < format) throw notKnownToAll(common ?? store.format, format);
-    await replica.writes.submit({ kind: 'RaiseFormat', format }, { timeoutMs, mayForward: false });
+    const options = { timeoutMs, mayForward: false, proposer };
+    const result = await replica.writes.submit({ kind: 'RaiseFormat', format }, options);
+    if (result.kind === 'Failed') throw refusalOf(result);
     return null;
   }
 
   async #changeMembership(body: CallBody<'changeMembership'>): Promise<CallResult<'changeMembership'>> {
-    const { change, timeoutMs } = body;
+    const { change, timeoutMs, proposer } = body;
     const replica = this.#deps.serving();
     const deadlineMs = this.#deps.clock.nowMs() + timeoutMs;
     const leftMs = (): number => deadlineMs - this.#deps.clock.nowMs();
@@ -135,14 +140,14 @@ export class LeaderCalls {
     // Transfer leadership first. If the leader simply removed itself, the others would have to wait for an election
     // timeout. A change that replaces all voters has no successor yet, so this member then proposes the change itself.
     if (to !== NO_MEMBER) {
-      const successor = await this.#transferLeader({ to, timeoutMs: leftMs() });
+      const successor = await this.#transferLeader({ to, timeoutMs: leftMs(), proposer });
       this.#deps.observer.log('info', 'leader_transferred_before_removal', { to: successor });
       return replica.leader.ask('changeMembership', { ...body, timeoutMs: leftMs() }, { timeoutMs: leftMs() });
     }
     const expectedConfigIndex = body.expectedConfigIndex ?? membership.configIndex;
     const result = await replica.writes.submitConfiguration(
       { kind: 'ChangeMembership', expectedConfigIndex, change },
-      { timeoutMs: leftMs() },
+      { timeoutMs: leftMs(), proposer },
     );
     if (result.kind === 'Failed') throw refusalOf(result);
     if (result.kind !== 'Membership') throw new Error(`unexpected result ${result.kind} for a membership change`);
@@ -157,12 +162,19 @@ export class LeaderCalls {
 }
 
 /** Renews a lease and returns its TTL in seconds, or null if it is gone or expiring. */
-async function renew({ store, duties }: Confirmed, id: LeaseId): Promise<number | null> {
+async function renew({ store, duties }: Confirmed, id: LeaseId, proposer: Proposer): Promise<number | null> {
+  assertCurrent(store, proposer);
   // Only the cluster that accepts writes may renew leases. Otherwise, after a switchover to a standby cluster, one
   // client in each cluster could hold the same lock.
   if (!acceptsWrites(store.replication)) throw new RequestError('follower', whyReadOnly(store.replication));
   const lease = store.lease(id);
   return lease !== null && (await duties.leases.renew(lease)) ? lease.ttlSeconds : null;
+}
+
+/** Checks the proposer of a call that takes effect without a log entry. */
+function assertCurrent({ auth }: Store, proposer: Proposer): void {
+  const refusal = refuseIfOutdated(auth, proposer);
+  if (refusal !== null) throw refusalOf(refusal);
 }
 
 export function leaseNotFound(id: LeaseId): RequestError {

@@ -1,6 +1,7 @@
 /** Manages this member's leadership: the leader's duties and leadership transfers. */
 
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Scrubber } from '../disk/scrubber.ts';
@@ -93,7 +94,7 @@ export class Leadership {
       observer,
       compactor: this.#compactor,
       leaderTimeMs: () => writes.leaderTimeMs,
-      propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted }),
+      propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted, proposer: BY_MEMBER }),
       membership: () => state.membership as Membership,
       hashes,
       isScrubDue: () => this.#deps.scrubber.isDue('hashes'),

@@ -1,5 +1,6 @@
 /** Forwards keep-alives to a remote leader. All that arrive in one event loop iteration share one call. */
-import type { LeaseId } from '../../store/types.ts';
+import { authRevisionOf } from '../../store/auth/proposer.ts';
+import type { LeaseId, Proposer } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import { UnknownCall } from '../peers/calls.ts';
 import type { CallBody, CallResult } from '../peers/member-calls.ts';
@@ -14,6 +15,7 @@ type AskLeader = <N extends 'keepAlive' | 'keepAlives'>(
 type Waiting = {
   readonly lease: LeaseId;
   readonly timeoutMs: number;
+  readonly proposer: Proposer;
   readonly resolve: (renewed: { readonly ttlSeconds: number }) => void;
   readonly reject: (error: unknown) => void;
 };
@@ -28,9 +30,9 @@ export class LeaseRenewals {
     this.#askLeader = askLeader;
   }
 
-  renew(lease: LeaseId, timeoutMs: number): Promise<{ readonly ttlSeconds: number }> {
+  renew(lease: LeaseId, timeoutMs: number, proposer: Proposer): Promise<{ readonly ttlSeconds: number }> {
     return new Promise((resolve, reject) => {
-      this.#arrived.push({ lease, timeoutMs, resolve, reject });
+      this.#arrived.push({ lease, timeoutMs, proposer, resolve, reject });
       if (this.#arrived.length === 1) this.#clock.soon(this.#send);
     });
   }
@@ -38,16 +40,16 @@ export class LeaseRenewals {
   readonly #send = (): void => {
     const arrived = this.#arrived;
     this.#arrived = [];
-    // Group keep-alives by timeout, so that no caller waits longer than it asked to. Most callers use the same timeout.
-    const [{ timeoutMs }] = arrived as [Waiting];
-    if (arrived.every((waiting) => waiting.timeoutMs === timeoutMs)) return void this.#ask(arrived, timeoutMs);
-    for (const [sharedMs, waiting] of Map.groupBy(arrived, (one) => one.timeoutMs)) void this.#ask(waiting, sharedMs);
+    // A call has one timeout and one proposer. Most callers have the same ones.
+    const groups = Map.groupBy(arrived, ({ timeoutMs, proposer }) => `${timeoutMs} ${authRevisionOf(proposer)}`);
+    for (const waiting of groups.values()) void this.#ask(waiting);
   };
 
-  async #ask(waiting: readonly Waiting[], timeoutMs: number): Promise<void> {
+  async #ask(waiting: readonly Waiting[]): Promise<void> {
+    const [{ timeoutMs, proposer }] = waiting as [Waiting];
     try {
       const leases = waiting.map(({ lease }) => lease.toString());
-      const renewed = await this.#askLeader('keepAlives', { leases }, timeoutMs);
+      const renewed = await this.#askLeader('keepAlives', { leases, proposer }, timeoutMs);
       waiting.forEach(({ lease, resolve, reject }, n) => {
         const ttlSeconds = renewed[n] ?? null;
         if (ttlSeconds === null) reject(leaseNotFound(lease));
@@ -61,8 +63,8 @@ export class LeaseRenewals {
 
   /** Renews each lease with its own call, which an older leader requires during an upgrade. */
   #askOneByOne(waiting: readonly Waiting[]): void {
-    for (const { lease, timeoutMs, resolve, reject } of waiting) {
-      this.#askLeader('keepAlive', { lease: lease.toString() }, timeoutMs).then(resolve, reject);
+    for (const { lease, timeoutMs, proposer, resolve, reject } of waiting) {
+      this.#askLeader('keepAlive', { lease: lease.toString(), proposer }, timeoutMs).then(resolve, reject);
     }
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
 import { RequestError } from '../request-error.ts';
 import { type CallHandlers, Calls, UnknownCall } from './calls.ts';
@@ -28,7 +29,7 @@ async function responseTo(method: string, body: unknown): Promise<unknown> {
 function outcomeOf(reply: unknown): Promise<unknown> {
   const sent: Call[] = [];
   const calls = new Calls(Math.random, (_to, frame) => void sent.push(frame as Call), handlers);
-  const response = calls.ask(PEER, 'keepAlive', { lease: '5' }, 1000);
+  const response = calls.ask(PEER, 'keepAlive', { lease: '5', proposer: BY_MEMBER }, 1000);
   calls.receiveReply(PEER, { kind: 'CallReply', id: sent[0]!.id, body: reply });
   return response;
 }
@@ -69,7 +70,7 @@ test('a response to a call from before a restart is not matched to a new call', 
     );
   void live(0.1).ask(PEER, 'hash', { revision: 1 }, 1000);
   const restarted = live(0.2);
-  const response = restarted.ask(PEER, 'transferLeader', { to: 5, timeoutMs: 1 }, 1000);
+  const response = restarted.ask(PEER, 'transferLeader', { to: 5, timeoutMs: 1, proposer: BY_MEMBER }, 1000);
   const [before, now] = sent as [Call, Call];
   restarted.receiveReply(PEER, { kind: 'CallReply', id: before.id, body: { ok: 'a hash' } });
   restarted.receiveReply(PEER, { kind: 'CallReply', id: now.id, body: { ok: 5 } });

@@ -5,30 +5,34 @@
  * Members of the previous release make these calls too, so none may be changed or removed. The caller of a new call
  * must handle `UnknownCall`, as lease-renewals.ts does.
  */
+
 import * as z from 'zod';
 import type { MemberId } from '../../raft/types.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { CompactionChecksum } from '../../store/rows/compaction.ts';
-import type { MembershipChange } from '../../store/types.ts';
+import type { MembershipChange, Proposer } from '../../store/types.ts';
 
 type Call<Body, Reply> = { readonly body: Body; readonly response: Reply };
+/** A call with an effect, which the leader rejects with `auth_outdated` as the store rejects a command. */
+type ProposedCall<Body, Reply> = Call<Body & { readonly proposer: Proposer }, Reply>;
 
 /** Members of release 0.1.0 ignore `isThrottled`. */
 export type HashRequest = { readonly revision: number; readonly isThrottled?: boolean };
 
 export type MemberCalls = {
   // Calls to the leader.
-  readonly keepAlive: Call<{ readonly lease: string }, { readonly ttlSeconds: number }>;
+  readonly keepAlive: ProposedCall<{ readonly lease: string }, { readonly ttlSeconds: number }>;
   /** Renews many leases. The response has each lease's TTL in request order, or null for a lease that is gone. */
-  readonly keepAlives: Call<{ readonly leases: readonly string[] }, readonly (number | null)[]>;
+  readonly keepAlives: ProposedCall<{ readonly leases: readonly string[] }, readonly (number | null)[]>;
   readonly leaseRemaining: Call<{ readonly lease: string }, { readonly remainingMs: number }>;
-  readonly changeMembership: Call<
+  readonly changeMembership: ProposedCall<
     { readonly change: MembershipChange; readonly expectedConfigIndex: number | null; readonly timeoutMs: number },
     { readonly id: MemberId; readonly configIndex: number }
   >;
   /** Transfers leadership to a member, or to the best candidate if `to` is null. The response is the new leader. */
-  readonly transferLeader: Call<{ readonly to: MemberId | null; readonly timeoutMs: number }, MemberId>;
+  readonly transferLeader: ProposedCall<{ readonly to: MemberId | null; readonly timeoutMs: number }, MemberId>;
   /** Raises the cluster format to one that a request needs. */
-  readonly raiseFormat: Call<{ readonly format: number; readonly timeoutMs: number }, null>;
+  readonly raiseFormat: ProposedCall<{ readonly format: number; readonly timeoutMs: number }, null>;
   readonly membersWithoutSpace: Call<null, readonly MemberId[]>;
   /** Reports whether the calling member's disk is almost full. */
   readonly reportSpace: Call<boolean, null>;
@@ -49,6 +53,13 @@ export type CallResult<N extends CallName> = MemberCalls[N]['response'];
 
 const integer = z.int();
 const lease = z.string().regex(/^-?\d+$/);
+/** Releases up to 0.3.0 neither send nor read this field. Their members check a client before they make the call. */
+const proposer = z
+  .union([
+    z.object({ kind: z.enum(['Member', 'Anonymous']) }),
+    z.object({ kind: z.literal('User'), authRevision: integer }),
+  ])
+  .default(BY_MEMBER);
 const peerUrls = z.exactOptional(z.array(z.string()).min(1));
 const change = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('AddLearner'), name: z.string(), peerAddress: z.string(), incarnation: z.string() }),
@@ -72,15 +83,15 @@ export const callSchemas: {
     readonly response: z.ZodType<MemberCalls[N]['response']>;
   };
 } = {
-  keepAlive: { body: z.object({ lease }), response: z.object({ ttlSeconds: z.number() }) },
-  keepAlives: { body: z.object({ leases: z.array(lease) }), response: z.array(z.number().nullable()) },
+  keepAlive: { body: z.object({ lease, proposer }), response: z.object({ ttlSeconds: z.number() }) },
+  keepAlives: { body: z.object({ leases: z.array(lease), proposer }), response: z.array(z.number().nullable()) },
   leaseRemaining: { body: z.object({ lease }), response: z.object({ remainingMs: z.number() }) },
   changeMembership: {
-    body: z.object({ change, expectedConfigIndex: integer.nullable(), timeoutMs: z.number() }),
+    body: z.object({ change, expectedConfigIndex: integer.nullable(), timeoutMs: z.number(), proposer }),
     response: z.object({ id: integer, configIndex: integer }),
   },
-  transferLeader: { body: z.object({ to: integer.nullable(), timeoutMs: z.number() }), response: integer },
-  raiseFormat: { body: z.object({ format: integer, timeoutMs: z.number() }), response: z.null() },
+  transferLeader: { body: z.object({ to: integer.nullable(), timeoutMs: z.number(), proposer }), response: integer },
+  raiseFormat: { body: z.object({ format: integer, timeoutMs: z.number(), proposer }), response: z.null() },
   membersWithoutSpace: { body: z.null(), response: z.array(integer) },
   reportSpace: { body: z.boolean(), response: z.null() },
   hash: { body: z.object({ revision: integer, isThrottled: z.exactOptional(z.boolean()) }), response: z.string() },

@@ -3,6 +3,7 @@ import test from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type Entry, EntryKind } from '../../raft/types.ts';
 import type { DataDirectory, DurableConfiguration, RaftLog } from '../../storage/types.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { Engine } from '../../store/engine.ts';
 import { NO_CLIENTS } from '../../store/execute/responses.ts';
@@ -63,6 +64,7 @@ function logged(index: number, sizeBytes: number): Entry {
     sequence: index,
     timeMs: 0,
     idempotency: null,
+    proposer: BY_MEMBER,
     command: put(`k${index}`, 'x'.repeat(sizeBytes)),
   };
   return { term: 1, index, kind: EntryKind.Normal, data: encodeProposal(proposal) };
@@ -158,7 +160,7 @@ test('a snapshot is installed even if it was accepted while a membership change 
   });
   const change = { kind: 'AddLearner', name: 'n4', peerAddress: 'n4:1', incarnation: 'i4' } as const;
   const command = { kind: 'ChangeMembership', expectedConfigIndex: 1, change } as const;
-  const data = encodeProposal({ origin: 1, sequence: 2, timeMs: 0, idempotency: null, command });
+  const data = encodeProposal({ origin: 1, sequence: 2, timeMs: 0, idempotency: null, proposer: BY_MEMBER, command });
   state.apply([{ term: 1, index: 2, kind: EntryKind.Configuration, data }]);
   state.snapshotAccepted();
   writer.append({

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { EntryKind } from '../../raft/types.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import { NO_CLIENTS } from '../../store/execute/responses.ts';
 import { Store } from '../../store/store.ts';
@@ -49,7 +50,14 @@ test('the results of a batch are limited in size, and the remaining entries foll
   const success = Array.from({ length: 10 }, (_, n) => range(`k${n}`));
   const all: Txn = { kind: 'Txn', compares: [], success, failure: [] };
   const first = subject.store.appliedIndex + 1;
-  const data = encodeProposal({ origin: 1, sequence: 1, timeMs: 0, idempotency: null, command: all });
+  const data = encodeProposal({
+    origin: 1,
+    sequence: 1,
+    timeMs: 0,
+    idempotency: null,
+    proposer: BY_MEMBER,
+    command: all,
+  });
   applier.apply(Array.from({ length: 5 }, (_, n) => ({ index: first + n, term: 1, kind: EntryKind.Normal, data })));
   await applier.between(async () => {});
   while (applier.isApplying) await setImmediate();

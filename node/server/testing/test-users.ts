@@ -1,5 +1,7 @@
 /** Users and roles for tests of authorization. */
+
 import assert from 'node:assert/strict';
+import { clientIn } from '../../store/auth/proposer.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
 import type { Command, Result } from '../../store/types.ts';
 import type { Member } from '../types.ts';
@@ -7,7 +9,7 @@ import { PATIENT } from './test-cluster.ts';
 
 /** Proposes a command with all permissions, and asserts that it succeeds. */
 export async function proposeAsRoot(member: Member, command: Command): Promise<Result> {
-  const result = await member.propose(command, { ...PATIENT, authRevision: member.auth().revision });
+  const result = await member.propose(command, { ...PATIENT, proposer: clientIn(member.auth()) });
   assert.notEqual(result.kind, 'Failed', JSON.stringify(result, ['code', 'message']));
   return result;
 }

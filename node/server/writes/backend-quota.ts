@@ -3,12 +3,13 @@
  * own quota. If the write does not fit, the member raises the replicated NOSPACE alarm, and from then on every member
  * rejects writes that grow the store until an administrator disarms it.
  */
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { COMMANDS, payloadBytes } from '../../store/commands.ts';
 import { RECORD_BYTES } from '../../store/rows/retained-size.ts';
 import type { Command } from '../../store/types.ts';
 import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
-import type { Member, RequestOptions } from '../types.ts';
+import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
 
 const REMEDY =
   'the cluster rejects puts until you disarm the NOSPACE alarm. Delete keys or raise --quota-backend-bytes, then run ' +
@@ -37,7 +38,7 @@ export class BackendQuota {
 
   /** Raises the alarm and only then rejects the write, so that a client that sees the error also finds the alarm. */
   async refuse(sizeBytes: number, { timeoutMs }: RequestOptions): Promise<never> {
-    this.#raising ??= this.#raiseAlarm(sizeBytes, { timeoutMs }).finally(() => {
+    this.#raising ??= this.#raiseAlarm(sizeBytes, { timeoutMs, proposer: BY_MEMBER }).finally(() => {
       this.#raising = null;
     });
     await this.#raising;
@@ -49,7 +50,7 @@ export class BackendQuota {
   }
 
   /** Proposes the alarm. If that fails, for example without a leader, the next rejected write tries again. */
-  async #raiseAlarm(sizeBytes: number, options: RequestOptions): Promise<void> {
+  async #raiseAlarm(sizeBytes: number, options: ProposalOptions): Promise<void> {
     const member = this.#member;
     const fields = { size_bytes: sizeBytes, quota_bytes: this.#limitBytes };
     try {

@@ -1,8 +1,10 @@
 /** Tests that an older member never receives an entry that it does not know, which would stop it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import { firstFormatOf } from '../../store/commands.ts';
 import { AUTHORS_FORMAT, NEWEST_FORMAT, OLDEST_FORMAT } from '../../store/formats.ts';
@@ -18,7 +20,7 @@ import { WritePath } from './write-path.ts';
 const puts = Array.from({ length: 129 }, (_, n) => put(`k${n}`, ''));
 const commands: readonly Command[] = [...everyCommand, { kind: 'Txn', compares: [], success: puts, failure: [] }];
 
-const OPTIONS = { timeoutMs: 1000 };
+const OPTIONS = { timeoutMs: 1000, proposer: BY_MEMBER };
 
 /** The write path of a leader, and its proposals to the core. */
 function leaderIn(clusterFormat: number): { readonly path: WritePath; readonly proposed: Proposal[] } {
@@ -72,7 +74,7 @@ test('an entry carries a prescan only if all members support that', () => {
   const prescan = { revision: 1, firstFailures: new Map(), result: 'Fits' } as const;
   for (const format of [6, 7]) {
     const { path, proposed } = leaderIn(format);
-    void path.submit(commands[0]!, { ...OPTIONS, prescan });
+    void path.submit(commands[0]!, { ...OPTIONS, prescan, proposer: BY_MEMBER });
     path.handOver();
     assert.deepEqual(proposed[0]!.prescan, format === 7 ? prescan : undefined);
   }
@@ -84,7 +86,7 @@ test('an entry records its user only if all members support authors', () => {
     [AUTHORS_FORMAT, 'ann'],
   ] as const) {
     const { path, proposed } = leaderIn(format);
-    path.submit(put('a', '1'), { ...OPTIONS, user: 'ann' }).catch(() => undefined);
+    path.submit(put('a', '1'), { ...OPTIONS, user: 'ann', proposer: BY_MEMBER }).catch(() => undefined);
     path.handOver();
     assert.deepEqual(
       proposed.map((proposal) => proposal.user),

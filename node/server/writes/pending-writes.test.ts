@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LimitError, overloaded } from '../../admission/limit-error.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
@@ -49,6 +50,7 @@ const proposalOf = (origin: number, sequence: number): Proposal => ({
   sequence,
   timeMs: 0,
   idempotency: null,
+  proposer: BY_MEMBER,
   command: { kind: 'Compact', revision: 1 },
 });
 

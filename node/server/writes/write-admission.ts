@@ -7,7 +7,7 @@ import type { Store } from '../../store/store.ts';
 import type { Command, DeleteRange, Result, Txn } from '../../store/types.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';
 import type { Replica } from '../replica.ts';
-import type { Member, RequestOptions, WriteOptions } from '../types.ts';
+import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
 import { BackendQuota } from './backend-quota.ts';
 import { withDefaults } from './command-defaults.ts';
 import { LeaseLimit } from './lease-limit.ts';
@@ -41,7 +41,7 @@ export class WriteAdmission {
         : new BackendQuota(backendQuotaBytes, member, (...event) => dependencies.observer.log(...event));
   }
 
-  propose(command: Command, options: WriteOptions): Promise<Result> {
+  propose(command: Command, options: ProposalOptions): Promise<Result> {
     try {
       const replica = this.#deps.serving();
       if (command.kind === 'Txn' && firstFormatOf(command) > Math.max(FORMAT, replica.state.clusterFormat)) {
@@ -75,7 +75,7 @@ export class WriteAdmission {
    * Upgrades the cluster's data format for a large transaction, then proposes it. Any user may trigger this, because
    * the administrator has already agreed to it by raising `--max-txn-operations`.
    */
-  async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
+  async #proposeAfterRaisingFormat(command: Command, options: ProposalOptions): Promise<Result> {
     await this.#member.raiseFormat(firstFormatOf(command), options);
     return this.propose(command, options);
   }
@@ -84,7 +84,7 @@ export class WriteAdmission {
     command: Txn | DeleteRange,
     request: ClientRequest,
     { thresholds }: Store,
-    options: WriteOptions,
+    options: ProposalOptions,
   ): Promise<Result> {
     const replica = this.#deps.serving();
     const txn: Txn = command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
@@ -103,7 +103,7 @@ export class WriteAdmission {
    * Proposes a command subject to quotas. This is a separate function, so that other writes do not allocate its
    * closures.
    */
-  #proposeWithin(store: Store, replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
+  #proposeWithin(store: Store, replica: Replica, command: Command, options: ProposalOptions): Promise<Result> {
     const newestVersions = (keys: readonly Buffer[]) =>
       this.#deps.readStore(replica, options, (present) => present.newestVersions(keys));
     // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
@@ -113,7 +113,7 @@ export class WriteAdmission {
     );
   }
 
-  #submit(replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
+  #submit(replica: Replica, command: Command, options: ProposalOptions): Promise<Result> {
     const writes = putsLongKey(command)
       ? withIndexLimit(replica.writes, this.#deps.engine, this.#deps.options.admission.budgetBytes)
       : replica.writes;

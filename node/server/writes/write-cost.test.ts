@@ -3,6 +3,7 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../admission/client.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { replayOf } from '../../store/testing/replays.ts';
 import { del, put as putKey, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
@@ -27,7 +28,11 @@ for (const [name, flood, admitted] of floods) {
     };
     const send = (client: Client, command: Command): void => {
       client.usage.calls += 1;
-      void submitInTurn(admission.writes, writes, command, { timeoutMs: 1, request: admission.begin(client, 'Put') });
+      void submitInTurn(admission.writes, writes, command, {
+        timeoutMs: 1,
+        request: admission.begin(client, 'Put'),
+        proposer: BY_MEMBER,
+      });
     };
     const careless = testClient(admission);
     for (let n = 0; n < 1000; n += 1) send(careless, flood);
@@ -48,7 +53,11 @@ test('small writes of a busy connection pass a full queue only while few writes 
   client.usage.calls = 100;
   const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
   for (let n = 0; n < 100; n += 1) {
-    void submitInTurn(admission.writes, writes, put(10), { timeoutMs: 1, request: admission.begin(client, 'Put') });
+    void submitInTurn(admission.writes, writes, put(10), {
+      timeoutMs: 1,
+      request: admission.begin(client, 'Put'),
+      proposer: BY_MEMBER,
+    });
   }
   assert.deepEqual([writes.pendingCount, admission.writes.waitingCount], [64, 36]);
 });
@@ -61,7 +70,7 @@ test('small puts take turns while their range is being deleted', async () => {
     const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
     for (let n = 0; n < 50; n += 1) {
       const command = putKey(`${prefix}${n}`, '');
-      const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Put') };
+      const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Put'), proposer: BY_MEMBER };
       void submitInTurn(admission.writes, writes, command, withSplitCost(options, command, subject.store));
     }
     return writes.pendingCount;
@@ -78,7 +87,12 @@ test("a standby's replays keep their order when the queue is full", () => {
   const log: Command[] = [];
   const writes = { pendingCount: 0, submit: (command: Command) => new Promise<Result>(() => void log.push(command)) };
   const replays = [replayOf('c', 1, 2), replayOf('c', 2, 3)];
-  void submitInTurn(admission.writes, writes, replays[0]!, { timeoutMs: 1, request, scanCost: 1 << 20 });
-  void submitInTurn(admission.writes, writes, replays[1]!, { timeoutMs: 1, request });
+  void submitInTurn(admission.writes, writes, replays[0]!, {
+    timeoutMs: 1,
+    request,
+    scanCost: 1 << 20,
+    proposer: BY_MEMBER,
+  });
+  void submitInTurn(admission.writes, writes, replays[1]!, { timeoutMs: 1, request, proposer: BY_MEMBER });
   assert.deepEqual(log, replays);
 });

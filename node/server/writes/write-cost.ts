@@ -7,7 +7,7 @@ import type { FairQueue } from '../../admission/fair-queue.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Keys, Result } from '../../store/types.ts';
-import type { WriteOptions } from '../types.ts';
+import type { ProposalOptions } from '../types.ts';
 
 /** Costs are in bytes. Applying an operation takes about as long as replicating this many. */
 const OPERATION_COST = 1 << 10;
@@ -20,14 +20,14 @@ const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32, pendingWrites: 64 };
 
 export type Submitter = {
   readonly pendingCount: number;
-  submit(command: Command, options: WriteOptions): Promise<Result>;
+  submit(command: Command, options: ProposalOptions): Promise<Result>;
 };
 
 export function submitInTurn(
   queue: FairQueue,
   writes: Submitter,
   command: Command,
-  options: WriteOptions,
+  options: ProposalOptions,
   delayTurn?: () => Promise<void> | undefined,
 ): Promise<Result> {
   const { request } = options;
@@ -54,7 +54,7 @@ export function submitInTurn(
 }
 
 /** A put into a large range that was just deleted first converts hundreds of its keys (rows/range-tombstones.ts). */
-export function withSplitCost(options: WriteOptions, command: Command, store: Store | null): WriteOptions {
+export function withSplitCost(options: ProposalOptions, command: Command, store: Store | null): ProposalOptions {
   const splits = store?.countSplits(command) ?? 0;
   return splits === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + splits * RANGE_COST };
 }

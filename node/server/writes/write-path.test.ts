@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { FORMAT } from '../../store/formats.ts';
 import type { Command } from '../../store/types.ts';
@@ -70,13 +71,22 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
     path,
     leader,
     sent,
-    submit: (key: string) => void path.submit(put(key), { timeoutMs: 1000 }),
+    submit: (key: string) => void path.submit(put(key), { timeoutMs: 1000, proposer: BY_MEMBER }),
     submitLarge: (key: string, isWanted = () => true) =>
-      void path.submit(put(key, LARGE_BYTES), { timeoutMs: 1000, isWanted }).catch(() => undefined),
+      void path
+        .submit(put(key, LARGE_BYTES), { timeoutMs: 1000, isWanted, proposer: BY_MEMBER })
+        .catch(() => undefined),
     forward: (key: string, valueBytes = 1, from = FOLLOWER) => {
       sequence += 1;
       const command = put(key, valueBytes);
-      const data = encodeProposal({ origin: from, sequence, timeMs: 0, idempotency: null, command });
+      const data = encodeProposal({
+        origin: from,
+        sequence,
+        timeMs: 0,
+        idempotency: null,
+        proposer: BY_MEMBER,
+        command,
+      });
       path.forwarded(from, { kind: 'ForwardedProposals', term: TERM, proposals: [{ sequence, data }] });
     },
     /** Hands over the queued writes and returns the resulting proposals. */

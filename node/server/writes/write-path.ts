@@ -16,7 +16,7 @@ import type { KnownLeader } from '../leader/known-leader.ts';
 import { LeaderTime } from '../leader/leader-time.ts';
 import type { Observer, ProposalRefusal } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
-import type { WriteOptions } from '../types.ts';
+import type { ProposalOptions } from '../types.ts';
 import { BatchesInFlight } from './batches-in-flight.ts';
 import { type Forwarded, ForwardedWrites } from './forwarded-writes.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
@@ -103,7 +103,7 @@ export class WritePath {
    * Submits a write. The write path avoids async functions where it can, because each one costs promises and
    * microtasks.
    */
-  submit(command: Command, options: WriteOptions): Promise<Result> {
+  submit(command: Command, options: ProposalOptions): Promise<Result> {
     return new Promise((resolve, reject) => {
       if (this.#closed !== null) throw closed(this.#closed);
       const pending = this.#pending(command, options, resolve, reject);
@@ -121,7 +121,7 @@ export class WritePath {
    * Submits a membership change as one Configuration entry. It is never forwarded or queued, because the caller's
    * safety checks hold only for this leader.
    */
-  submitConfiguration(command: ChangeMembership, options: WriteOptions): Promise<Result> {
+  submitConfiguration(command: ChangeMembership, options: ProposalOptions): Promise<Result> {
     const { raft, leader, observer, schedule } = this.#deps;
     return new Promise((resolve, reject) => {
       if (this.#closed !== null) throw closed(this.#closed);
@@ -256,19 +256,24 @@ export class WritePath {
    * The check is safe even if this member lags. The format only increases, so it is at least as high when the new entry
    * is applied.
    */
-  #pending(command: Command, options: WriteOptions, resolve: Pending['resolve'], reject: Pending['reject']): Pending {
+  #pending(
+    command: Command,
+    options: ProposalOptions,
+    resolve: Pending['resolve'],
+    reject: Pending['reject'],
+  ): Pending {
     const format = this.#deps.clusterFormat();
     assertKnownToAll(command, format);
     const { origin } = this.#own;
     const sequence = this.#own.nextSequence();
     const idempotency = options.idempotency ?? null;
-    const { authRevision } = options;
+    const { proposer } = options;
     const user = format < AUTHORS_FORMAT ? undefined : options.user;
     const prescan = format < PRESCAN_FORMAT ? undefined : options.prescan;
     const nowMs = this.#deps.clock.nowMs();
     return {
       sequence,
-      data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, authRevision, user, prescan, command }),
+      data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, proposer, user, prescan, command }),
       deadlineMs: nowMs + (options.maxWaitMs ?? options.timeoutMs),
       timeoutMs: options.timeoutMs,
       sinceMs: nowMs,

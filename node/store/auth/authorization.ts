@@ -5,7 +5,7 @@
 import { isUserCommand } from '../commands.ts';
 import { isOpenEnded, keyAfter } from '../key-range.ts';
 import type { Command, Keys, Txn, TxnOperation } from '../types.ts';
-import { type AuthState, type Permission, type PermissionType, ROOT } from './state.ts';
+import { type AuthState, type Permission, type PermissionType, ROOT, type User } from './state.ts';
 
 export type Need = Keys & { readonly right: 'Read' | 'Write' };
 
@@ -15,10 +15,19 @@ export type Needs = {
   readonly keys: readonly Need[];
   /** Leases that the command revokes or attaches keys to. The user needs write permission for all their keys. */
   readonly leases: readonly bigint[];
+  /** Whether this user can do without the root role. */
+  readonly exempts?: (user: User) => boolean;
 };
 
+export const ANY_USER: Needs = { rank: 'User', keys: [], leases: [] };
+export const ROOT_ROLE: Needs = { ...ANY_USER, rank: 'Root' };
+
+export function toAccess(ranges: readonly Keys[], right: Need['right']): Needs {
+  return { ...ANY_USER, keys: ranges.map(({ key, rangeEnd }) => ({ key, rangeEnd, right })) };
+}
+
 export function needsOf(command: Command): Needs {
-  if (!isUserCommand(command)) return { rank: 'Root', keys: [], leases: [] };
+  if (!isUserCommand(command)) return ROOT_ROLE;
   switch (command.kind) {
     case 'Put':
     case 'DeleteRange':
@@ -30,7 +39,7 @@ export function needsOf(command: Command): Needs {
       return { rank: 'User', keys, leases: [...leases] };
     }
     case 'LeaseGrant':
-      return { rank: 'User', keys: [], leases: [] };
+      return ANY_USER;
     case 'LeaseRevoke':
       return { rank: 'User', keys: [], leases: [command.id] };
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
+import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { proposals } from '../testing/arbitraries.ts';
 import { put } from '../testing/store-under-test.ts';
@@ -13,6 +14,7 @@ const example: Proposal = {
   timeMs: 1000,
   idempotency: { key: 'k', fingerprint: Buffer.alloc(32, 9) },
   command: put('a', 'b', { lease: 7n }),
+  proposer: BY_MEMBER,
 };
 
 test('a proposal survives an encoding round trip', () => {
@@ -82,4 +84,22 @@ test('decoding does not copy values', () => {
   const { command } = decodeProposal(data);
   assert.ok(command.kind === 'Put' && command.value !== 'Keep');
   assert.equal(command.value.buffer, data.buffer);
+});
+
+test('an entry names its proposer in a way that every release enforces', () => {
+  const compact = { kind: 'Compact', revision: 1 } as const;
+  const revoke = { kind: 'LeaseRevoke', id: 1n } as const;
+  const header = '00'.repeat(18);
+  for (const [hex, proposer, command] of [
+    [`0100${header}0501`, BY_MEMBER, compact],
+    [`0102${header}000501`, ANONYMOUS, compact],
+    [`0102${header}070501`, { kind: 'User', authRevision: 7 }, compact],
+  ] as const) {
+    const proposal = { origin: 0, sequence: 0, timeMs: 0, idempotency: null, proposer, command };
+    assert.equal(encodeProposal(proposal).toString('hex'), hex);
+    assert.deepEqual(decodeProposal(Buffer.from(hex, 'hex')), proposal);
+  }
+  // Earlier releases stored a client's command without an auth revision while authentication was disabled.
+  const released = encodeProposal({ ...example, idempotency: null, proposer: BY_MEMBER, command: revoke });
+  assert.deepEqual(decodeProposal(released).proposer, ANONYMOUS);
 });

@@ -4,9 +4,10 @@
  *   0 version · 1 flags · 2 leader time (6 bytes) · 8 origin (6) · 14 sequence (6) · 20 [idempotency] [auth revision] [user] [prescan] command
  */
 
-import { payloadBytes } from '../commands.ts';
+import { ANONYMOUS, authRevisionOf, BY_MEMBER } from '../auth/proposer.ts';
+import { isMemberCommand, payloadBytes } from '../commands.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import type { Command, Proposal } from '../types.ts';
+import type { Command, Proposal, Proposer } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter, Slab } from './byte-writer.ts';
 import { readCommand, writeCommand } from './command-codec.ts';
@@ -29,7 +30,8 @@ const FINGERPRINT_BYTES = 32;
 const proposals = new Slab();
 
 export function encodeProposal(proposal: Proposal): Buffer {
-  const { idempotency, authRevision, user, prescan, command } = proposal;
+  const { idempotency, user, prescan, command } = proposal;
+  const authRevision = authRevisionOf(proposal.proposer);
   const writer = new ByteWriter(160 + expectedBytes(command), proposals);
   writer.u8(VERSION);
   writer.u8(
@@ -69,12 +71,27 @@ export function decodeProposal(data: Uint8Array): Proposal {
   const sequence = reader.u48();
   const idempotency =
     (flags & HAS_IDEMPOTENCY) !== 0 ? { key: reader.text(), fingerprint: reader.raw(FINGERPRINT_BYTES) } : null;
-  const authRevision = (flags & HAS_AUTH_REVISION) !== 0 ? { authRevision: reader.varint() } : null;
+  const authRevision = (flags & HAS_AUTH_REVISION) !== 0 ? reader.varint() : null;
   const user = (flags & HAS_USER) !== 0 ? { user: reader.text() } : null;
   const prescan = (flags & HAS_PRESCAN) !== 0 ? { prescan: readPrescan(reader) } : null;
   const command = readCommand(reader);
   reader.end();
-  return { origin, sequence, timeMs, idempotency, ...authRevision, ...user, ...prescan, command };
+  return {
+    origin,
+    sequence,
+    timeMs,
+    idempotency,
+    proposer: proposerOf(authRevision, command),
+    ...user,
+    ...prescan,
+    command,
+  };
+}
+
+/** Releases up to 0.3.0 stored no auth revision for anonymous clients, so only the command tells them from members. */
+function proposerOf(authRevision: number | null, command: Command): Proposer {
+  if (authRevision === null) return isMemberCommand(command) ? BY_MEMBER : ANONYMOUS;
+  return authRevision === 0 ? ANONYMOUS : { kind: 'User', authRevision };
 }
 
 /** Reads only the origin, so it also works for commands of newer releases. Null if the data holds no proposal. */

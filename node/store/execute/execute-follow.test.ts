@@ -203,7 +203,15 @@ test('a copy of the users keeps the certificate policy of a standby that has aut
       { kind: 'Attach', source: SOURCE, epoch: 1 },
       { kind: 'SetUsers', epoch: 1, previous: 5, auth: copied },
     ] as const) {
-      assert.equal(codeOf(await subject.apply({ kind: 'Replicate', wallMs: 0, change }, { authRevision: 5 })), null);
+      assert.equal(
+        codeOf(
+          await subject.apply(
+            { kind: 'Replicate', wallMs: 0, change },
+            { proposer: { kind: 'User', authRevision: 5 } },
+          ),
+        ),
+        null,
+      );
     }
     const { auth } = subject.store;
     assert.deepEqual([auth.revision, certificatesNeedRoot(auth)], [9, needsRoot]);

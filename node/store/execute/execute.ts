@@ -4,8 +4,8 @@
  */
 
 import { applyAuthChange } from '../auth/change.ts';
-import type { AuthState } from '../auth/state.ts';
-import { failsIfCorrupt, failsIfFollowing, growsStore, isMemberCommand } from '../commands.ts';
+import { refuseIfOutdated } from '../auth/proposer.ts';
+import { failsIfCorrupt, failsIfFollowing, growsStore } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
@@ -58,7 +58,7 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Executed | nu
   draft.authorship = authorshipOf(proposal, draft);
   draft.prescan = proposal.prescan ?? null;
   const { idempotency, command } = proposal;
-  const refusal = refuseByAuth(draft.auth, proposal);
+  const refusal = refuseIfOutdated(draft.auth, proposal.proposer);
   if (refusal !== null) return refusal;
   if (idempotency !== null) {
     const known = draft.storedResults.find(idempotency);
@@ -100,13 +100,6 @@ function authorshipOf({ user, command }: Proposal, draft: Draft): Authorship | n
   if (user !== undefined) return command.kind === 'Replay' ? null : { user, wallMs: draft.wallMs };
   const isNoted = command.kind === 'LeaseExpire' && draft.cluster.format >= AUTHORS_FORMAT;
   return isNoted ? { user: null, wallMs: draft.wallMs } : null;
-}
-
-/** Rejects a command if users or roles have changed since a member authorized it. */
-function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Failed | null {
-  if (!auth.isEnabled || authRevision === auth.revision) return null;
-  if (authRevision === undefined && isMemberCommand(command)) return null;
-  return failed('auth_outdated', 'users or roles changed while the request was in flight, so it had no effect');
 }
 
 function execute(draft: Draft, command: Command, index: number): Result | Plan | Promise<Result | Plan> {

@@ -1,6 +1,9 @@
 /** Random commands over a small set of keys, so that they interact. */
+
 import fc from '../../../test/fast-check.ts';
+import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
+import { isMemberCommand } from '../commands.ts';
 import { deletionOf } from '../rows/row-values.ts';
 import type {
   Command,
@@ -10,6 +13,7 @@ import type {
   MembershipChange,
   PrefixLimit,
   Proposal,
+  Proposer,
   Range,
   Txn,
   TxnOperation,
@@ -238,7 +242,7 @@ export const prefixLimits: fc.Arbitrary<PrefixLimit> = record({
   writesPerSecond: maybePositive,
 });
 
-const plainProposals: fc.Arbitrary<Proposal> = record({
+const plainProposals: fc.Arbitrary<Omit<Proposal, 'proposer'>> = record({
   origin: fc.integer({ min: 0, max: 2 ** 48 - 1 }),
   sequence: fc.integer({ min: 0, max: 2 ** 48 - 1 }),
   timeMs: fc.integer({ min: 0, max: 2 ** 48 - 1 }),
@@ -271,9 +275,14 @@ export const proposals: fc.Arbitrary<Proposal> = fc
   .tuple(plainProposals, fc.option(fc.maxSafeNat()), fc.option(fc.string()))
   .map(([proposal, authRevision, user]) => ({
     ...proposal,
-    ...(authRevision === null ? {} : { authRevision }),
+    proposer: proposerFor(proposal.command, authRevision),
     ...(user === null ? {} : { user }),
   }));
+
+function proposerFor(command: Command, authRevision: number | null): Proposer {
+  if (authRevision) return { kind: 'User', authRevision };
+  return authRevision === null && isMemberCommand(command) ? BY_MEMBER : ANONYMOUS;
+}
 
 /** @param startRevision the start revisions to choose from; 0 means from now */
 export function watches(startRevision: fc.Arbitrary<number>): fc.Arbitrary<WatchOptions> {

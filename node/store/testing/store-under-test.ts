@@ -1,5 +1,7 @@
 /** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
 
+import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
+import { isMemberCommand } from '../commands.ts';
 import type { Row } from '../engine.ts';
 import type { UnreadResponse } from '../execute/responses.ts';
 import { FORMAT } from '../formats.ts';
@@ -117,7 +119,15 @@ export async function applyBatch(
 
 export function entry(index: number, command: Command | null, extra: Partial<Proposal> = {}): CommittedEntry {
   const isConfiguration = command?.kind === 'ChangeMembership';
-  const proposal = command && { origin: 1, sequence: index, timeMs: 0, idempotency: null, ...extra, command };
+  const proposal = command && {
+    origin: 1,
+    sequence: index,
+    timeMs: 0,
+    idempotency: null,
+    proposer: isMemberCommand(command) ? BY_MEMBER : ANONYMOUS,
+    ...extra,
+    command,
+  };
   return { index, term: 1, isConfiguration, proposal };
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import type { MembershipChange } from '../../../node/store/types.ts';
 import { Cluster } from '../cluster.ts';
 import { quietPlan } from '../scenario.ts';
@@ -18,7 +19,9 @@ test('a learner whose wiped machine was given its old member ID is removed and a
     const [first, second] = cluster.machines as [Machine, Machine];
     const change = async (wanted: MembershipChange): Promise<void> => {
       const ask = () =>
-        call(world, first, MAX_WAIT_MS, (member) => member.changeMembership(wanted, null, { timeoutMs: MAX_WAIT_MS }));
+        call(world, first, MAX_WAIT_MS, (member) =>
+          member.changeMembership(wanted, null, { timeoutMs: MAX_WAIT_MS, proposer: BY_MEMBER }),
+        );
       while ((await ask()).kind !== 'Answered') await sleep(world, 20);
     };
     const confuse = async (): Promise<void> => {

@@ -2,6 +2,7 @@
  * The cluster administrator. It replaces lost members and, if the plan says so, makes random membership changes. Like
  * the operator, it uses only the public API and the state that it has just read.
  */
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import { IDENTITY_FORMAT } from '../../../node/store/formats.ts';
 import type { MemberRecord, Membership, MembershipChange } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
@@ -124,8 +125,8 @@ export class Admin {
     const change = { kind: 'Publish', id, name, clientUrls: [`http://${name}:${this.#random.integer(1, 9)}`] } as const;
     await sleep(world, this.#random.between(0, 20));
     const response = await call(world, this.#cluster.someMachine(this.#random), MAX_WAIT_MS, async (member) => {
-      await member.raiseFormat(IDENTITY_FORMAT, { timeoutMs: TIMEOUT_MS });
-      return member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS });
+      await member.raiseFormat(IDENTITY_FORMAT, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER });
+      return member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER });
     });
     world.trace.add(`member ${id} Publish ${describe(response)}`);
     world.count(`Publish ${response.kind}`);
@@ -148,7 +149,7 @@ export class Admin {
     this.#losses.isChanging = true;
     world.trace.add(`admin ${machine.name} ${JSON.stringify(change)}`);
     const response = await call(world, machine, MAX_WAIT_MS, (member) =>
-      member.changeMembership(change, view.configIndex, { timeoutMs: TIMEOUT_MS }),
+      member.changeMembership(change, view.configIndex, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
     );
     world.trace.add(`admin ${change.kind} ${describe(response)}`);
     world.count(`${change.kind} ${response.kind}`);

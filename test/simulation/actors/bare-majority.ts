@@ -3,8 +3,10 @@
  * majority must elect a leader and make progress alone, because the removed members and any minority may be gone
  * permanently.
  */
+
 import { EntryKind } from '../../../node/raft/types.ts';
 import { membershipAfter } from '../../../node/server/pending-membership.ts';
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import { configurationOf } from '../../../node/store/execute/membership.ts';
 import type { Membership, MembershipChange } from '../../../node/store/types.ts';
 import { isQuorum } from '../checkers/invariants.ts';
@@ -89,7 +91,9 @@ export class BareMajority {
       ? { kind: 'Remove', id: ids[0]! }
       : { kind: 'ReplaceVoters', voters: remaining };
     world.trace.add(`${leader.name} is asked for ${JSON.stringify(change)} before the power fails`);
-    void call(world, leader, TIMEOUT_MS, (member) => member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS }));
+    void call(world, leader, TIMEOUT_MS, (member) =>
+      member.changeMembership(change, null, { timeoutMs: TIMEOUT_MS, proposer: BY_MEMBER }),
+    );
     if (this.#random.chance(0.7)) this.#withholdCommitFromOthers(leader);
   }
 

@@ -67,8 +67,7 @@ function etcdOptions(member: LocalMember): EtcdOptions {
     policies: { anonymousStatus: false, bcryptCost: 4, grpcGateway: false },
     version: 'simulated',
     peerScheme: 'http',
-    assertAdmin: async () => {},
-    hasAdminToken: async () => false,
+    adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
     log: { error: () => {} },
   };

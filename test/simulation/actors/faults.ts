@@ -1,5 +1,7 @@
 /** Injects faults during a run, each kind at its own rate, until stopped. */
+
 import type { Message } from '../../../node/raft/types.ts';
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import type { Cluster } from '../cluster.ts';
 import type { DiskOperation } from '../machine/disk.ts';
 import { DATA_DIRECTORY, type Machine } from '../machine/machine.ts';
@@ -298,6 +300,6 @@ export class Faults {
 
   async #transfer(): Promise<void> {
     const leader = this.#cluster.machines.find(({ member }) => member?.replica?.leader.isSelf);
-    leader?.member?.transferLeader(null, { timeoutMs: 1_000 }).catch(() => {});
+    leader?.member?.transferLeader(null, { timeoutMs: 1_000, proposer: BY_MEMBER }).catch(() => {});
   }
 }

@@ -2,6 +2,7 @@
  * Makes a cluster follow a fictitious source. The source's revisions are generated in advance and sent to any running
  * member until all are acknowledged. Then the cluster stops following.
  */
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import { firstFormatOf } from '../../../node/store/commands.ts';
 import { deletionOf } from '../../../node/store/rows/row-values.ts';
 import type { Command, Follow, KeyEvent, Replay, Result } from '../../../node/store/types.ts';
@@ -63,7 +64,7 @@ export class ForeignHistory {
     for (;;) {
       const machine = this.#cluster.someMachine(this.#random);
       const raised = await call(world, machine, MAX_WAIT_MS, (member) =>
-        member.raiseFormat(format, { timeoutMs: 1_000 }),
+        member.raiseFormat(format, { timeoutMs: 1_000, proposer: BY_MEMBER }),
       );
       const result = raised.kind === 'Answered' ? await this.#propose(command) : null;
       if (result?.kind === 'Follow') return;
@@ -83,7 +84,7 @@ export class ForeignHistory {
     const machine = this.#cluster.someMachine(this.#random);
     const timeoutMs = this.#random.pick([200, 1_000, 3_000]);
     const response = await call(this.#cluster.world, machine, MAX_WAIT_MS, (member) =>
-      member.propose(command, { timeoutMs }),
+      member.propose(command, { timeoutMs, proposer: BY_MEMBER }),
     );
     return response.kind === 'Answered' ? response.value : null;
   }

@@ -2,11 +2,12 @@
  * Raises and disarms the NOSPACE alarm while clients write. It uses member ID 0, whose alarm does not depend on the
  * membership. backend-quota.test.ts covers members that raise their own alarm.
  */
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import { COMMANDS } from '../../../node/store/commands.ts';
 import type { Cluster } from '../cluster.ts';
 import { call, MAX_WAIT_MS, sleep } from './calls.ts';
 
-const OPTIONS = { timeoutMs: 1_000 };
+const OPTIONS = { timeoutMs: 1_000, proposer: BY_MEMBER };
 
 export class QuotaAlarm {
   /** Whether the faults have ended. The actor then only disarms, because an earlier proposal can still be committed. */

@@ -1,7 +1,9 @@
 /**
  * The writes of one client. Each write puts unique values, is retried when that is safe, and is recorded if rejected.
  */
+
 import { createHash } from 'node:crypto';
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import type { Command, DeleteRangeResult, Keys, LeaseId, Put, Result } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
@@ -40,7 +42,11 @@ export class Writer {
     let mayHaveHappened = false;
     for (let attempt = 1; ; attempt++) {
       const machine = only ?? this.#cluster.someMachine(this.#random);
-      const options = { timeoutMs: drawTimeoutMs(this.#random), ...(isIdempotent ? { idempotency } : {}) };
+      const options = {
+        timeoutMs: drawTimeoutMs(this.#random),
+        ...(isIdempotent ? { idempotency } : {}),
+        proposer: BY_MEMBER,
+      };
       world.trace.add(`client ${this.#name} ${machine.name} ${command.kind} ${values}`);
       const response = await call(world, machine, MAX_WAIT_MS, (member) =>
         serve(member, ({ call: { request } }) => member.propose(command, { ...options, request })),

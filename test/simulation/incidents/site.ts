@@ -2,9 +2,11 @@
  * The machines of an incident. Administrators can break Raft's assumptions, so the Raft invariants do not apply here. A
  * site instead checks what clients see.
  */
+
 import type { ParkedReason } from '../../../client/types.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
 import { silentObserver } from '../../../node/server/observer.ts';
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import { call, MAX_WAIT_MS, sleep } from '../actors/calls.ts';
 import { putOf } from '../actors/writer.ts';
 import { LogMirror } from '../checkers/log-mirror.ts';
@@ -18,7 +20,7 @@ import type { World } from '../world.ts';
 /** Longer than the simulated network needs to dial an address again. */
 export const REDIAL_MS = 2_000;
 const DEADLINE_MS = 30_000;
-const REQUEST = { timeoutMs: 2_000 };
+const REQUEST = { timeoutMs: 2_000, proposer: BY_MEMBER };
 
 export class Site {
   readonly world: World;

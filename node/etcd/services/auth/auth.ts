@@ -1,7 +1,7 @@
 /** `etcdserverpb.Auth`: users, roles and tokens. */
 import { randomBytes } from 'node:crypto';
+import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
 import { RequestError } from '../../../server/request-error.ts';
-import { isRoot } from '../../../store/auth/authorization.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
 import { randomTokenKey } from '../../../store/auth/token-key.ts';
 import { ENABLED_AT_FORMAT } from '../../../store/formats.ts';
@@ -43,6 +43,7 @@ export function authMethods(etcd: EtcdContext): Methods {
       () => ({ kind: 'Disable' }),
       ({ isEnabled }) => !isEnabled,
     ),
+    // This needs no user, because a client must know whether authentication is enabled before it logs in.
     '/etcdserverpb.Auth/AuthStatus': read(etcd, 'AuthStatus', ({ isEnabled, revision }) => ({
       enabled: isEnabled,
       authRevision: revision,
@@ -53,12 +54,11 @@ export function authMethods(etcd: EtcdContext): Methods {
       return { kind: 'AddUser', name: request.name, passwordHash: await hashOf(etcd, request, call) };
     }),
     '/etcdserverpb.Auth/UserGet': read<Named>(etcd, 'AuthUserGet', (state, { name }, caller) => {
-      // Users may read their own record.
-      if (!mayAdminister(state, caller) && caller !== name) throw etcdError('permissionDenied');
+      caller.require('getUser', name);
       return { roles: userOf(state, name).roles };
     }),
     '/etcdserverpb.Auth/UserList': read(etcd, 'AuthUserList', (state, _request, caller) => {
-      assertAdministers(state, caller);
+      caller.require('administer');
       return { users: state.users.map(({ name }) => name) };
     }),
     '/etcdserverpb.Auth/UserDelete': change<Named>(etcd, 'AuthUserDelete', ({ name }) => ({
@@ -86,12 +86,11 @@ export function authMethods(etcd: EtcdContext): Methods {
     })),
     '/etcdserverpb.Auth/RoleAdd': change<Named>(etcd, 'AuthRoleAdd', ({ name }) => ({ kind: 'AddRole', name })),
     '/etcdserverpb.Auth/RoleGet': read<{ role: string }>(etcd, 'AuthRoleGet', (state, { role }, caller) => {
-      const own = caller === null ? [] : userOf(state, caller).roles;
-      if (!mayAdminister(state, caller) && !own.includes(role)) throw etcdError('permissionDenied');
+      caller.require('getRole', role);
       return { perm: permissionsOf(roleOf(state, role)) };
     }),
     '/etcdserverpb.Auth/RoleList': read(etcd, 'AuthRoleList', (state, _request, caller) => {
-      assertAdministers(state, caller);
+      caller.require('administer');
       return { roles: state.roles.map(({ name }) => name) };
     }),
     '/etcdserverpb.Auth/RoleDelete': change<{ role: string }>(etcd, 'AuthRoleDelete', ({ role }) => ({
@@ -124,12 +123,15 @@ export function authMethods(etcd: EtcdContext): Methods {
  * carry an outdated revision. To accept them, the cluster must record the revision at which authentication was enabled,
  * and only the newer format can store that.
  */
-async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthChange> {
+async function toEnable(etcd: EtcdContext, call: Call): Promise<AuthChange> {
   if (!etcd.tokens.canIssue) {
-    await etcd.member.raiseFormat(ENABLED_AT_FORMAT, { timeoutMs }).catch((error: unknown) => {
-      // The upgrade is rejected while some members run an older release. Enable authentication anyway.
-      if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
-    });
+    await etcd
+      .memberOf(call)
+      .raiseFormat(ENABLED_AT_FORMAT, { timeoutMs: call.timeoutMs })
+      .catch((error: unknown) => {
+        // The upgrade is rejected while some members run an older release. Enable authentication anyway.
+        if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
+      });
   }
   return { kind: 'Enable', tokenKey: randomTokenKey(randomBytes) };
 }
@@ -148,30 +150,27 @@ function change<Request extends object>(
   const response = reflected<HeaderOnly>(`etcdserverpb.${messages}Response`);
   return unary(request.decode, response.encode, async (asked, call) => {
     // Check the role first, so that unauthorized callers cannot trigger password hashing.
-    etcd.memberOf(call).assertRoot();
-    if (isSoAlready?.(await presentState(etcd, call))) return { header: headerMessage(etcd.header()) };
+    etcd.memberOf(call).require('administer');
+    if (isSoAlready?.(await presentState(etcd, call))) {
+      etcd.memberOf(call).recheck();
+      return { header: headerMessage(etcd.header()) };
+    }
     const { revision } = await write(etcd, { kind: 'ChangeAuth', change: await toChange(asked, call) }, 'Auth', call);
     return { header: headerMessage(etcd.header(revision)) };
   });
 }
 
-/**
- * Defines a method that reads users or roles.
- * @param look a function that builds the response. Its `caller` is null while authentication is disabled and reads are
- * unrestricted.
- */
+/** Defines a method that reads users or roles. @param look checks the caller and builds the response, without waiting */
 function read<Request extends object>(
   etcd: EtcdContext,
   messages: string,
-  look: (state: AuthState, request: Request, caller: string | null) => object,
+  look: (state: AuthState, request: Request, caller: AuthorizedMember) => object,
 ): Method {
   const request = reflected<Request>(`etcdserverpb.${messages}Request`);
   const response = reflected<HeaderOnly>(`etcdserverpb.${messages}Response`);
   return unary(request.decode, response.encode, async (asked, call) => {
-    const state = await presentState(etcd, call);
-    // `AuthStatus` needs no user, because a client must know whether authentication is enabled before it logs in.
-    const caller = messages === 'AuthStatus' ? null : etcd.memberOf(call).userName;
-    return { header: headerMessage(etcd.header()), ...look(state, asked, caller) };
+    await etcd.member.readBarrier({ timeoutMs: call.timeoutMs });
+    return { header: headerMessage(etcd.header()), ...look(etcd.member.auth(), asked, etcd.memberOf(call)) };
   });
 }
 
@@ -211,14 +210,6 @@ async function logIn(etcd: EtcdContext, name: string, password: string, call: Ca
 async function presentState(etcd: EtcdContext, call: Call): Promise<AuthState> {
   await etcd.member.readBarrier({ timeoutMs: call.timeoutMs });
   return etcd.member.auth();
-}
-
-function mayAdminister(state: AuthState, caller: string | null): boolean {
-  return caller === null || isRoot(state, caller);
-}
-
-function assertAdministers(state: AuthState, caller: string | null): void {
-  if (!mayAdminister(state, caller)) throw etcdError('permissionDenied');
 }
 
 /**

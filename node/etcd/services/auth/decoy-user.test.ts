@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Worker } from 'node:worker_threads';
+import { changeAuth } from '../../../server/testing/test-users.ts';
 import { type AuthState, NO_AUTH, type User } from '../../../store/auth/state.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { decoyUserFor } from './decoy-user.ts';
@@ -40,8 +41,7 @@ test('a login with a name that has no password fails after the same work as for 
   const options = { no_password: true };
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'by-certificate', options });
   const change = { kind: 'ChangePassword', name: 'root', passwordHash: OF_ETCD } as const;
-  const { revision: authRevision } = etcd.member.auth();
-  await etcd.member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 5000, authRevision });
+  await changeAuth(etcd.member, change);
   // Each bcrypt comparison is one message to a worker thread.
   const { mock } = t.mock.method(Worker.prototype, 'postMessage');
   for (const [name, password] of [

@@ -2,10 +2,12 @@
  * Tests the authorization of every gRPC method, gateway path and HTTP route with authentication enabled. A call that is
  * missing from the tables fails the test.
  */
+
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { routes } from '../../../api/routes.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
+import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import type { AuthChange, PermissionType } from '../../../store/auth/state.ts';
 import { encodeReplays } from '../../../store/codec/replays-codec.ts';
 import { replayOf } from '../../../store/testing/replays.ts';
@@ -215,7 +217,7 @@ async function startWithUsers(
   const kind = new SimpleTokens();
   const etcd = await startTestEtcd(t, {}, { tokens: kind });
   const propose = async (command: Command): Promise<void> => {
-    const result = await etcd.member.propose(command, { timeoutMs: 5000 });
+    const result = await etcd.member.propose(command, { timeoutMs: 5000, proposer: BY_MEMBER });
     if (result.kind === 'Failed') throw new Error(result.message);
   };
   const change = (one: AuthChange): Promise<void> => propose({ kind: 'ChangeAuth', change: one });

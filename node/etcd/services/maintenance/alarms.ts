@@ -5,8 +5,7 @@
  * - NOSPACE for a nearly full disk is tracked by the leader, and clears automatically.
  */
 
-import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
-import type { Member } from '../../../server/types.ts';
+import type { MemberInfo } from '../../../server/types.ts';
 import { etcdMemberId, ownMemberId } from '../../../store/etcd-ids.ts';
 import type { MarkCorrupt, MarkOverQuota } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -31,33 +30,30 @@ const NOSPACE = 1;
 const CORRUPT = 2;
 
 export async function alarm(etcd: EtcdContext, request: AlarmRequest, call: Call): Promise<AlarmResponse> {
-  const member = etcd.memberOf(call);
-  const found = await respond(etcd, member, request, call);
-  const { membership } = member.position();
+  const found = await respond(etcd, request, call);
+  const { membership } = etcd.member.position();
   const alarms = found.map((one) => ({ ...one, memberID: etcdMemberId(membership, one.memberID) }));
   return { header: headerMessage(etcd.header()), alarms };
 }
 
-async function respond(
-  etcd: EtcdContext,
-  member: AuthorizedMember,
-  request: AlarmRequest,
-  call: Call,
-): Promise<readonly Alarm[]> {
+async function respond(etcd: EtcdContext, request: AlarmRequest, call: Call): Promise<readonly Alarm[]> {
+  const { member } = etcd;
+  const caller = etcd.memberOf(call);
   switch (request.action) {
     case GET: {
-      member.assertUser();
+      caller.require('describeCluster');
       await member.readBarrier({ timeoutMs: call.timeoutMs });
-      const raised = await raisedAlarms(etcd.member, call.timeoutMs);
+      const raised = await raisedAlarms(member, call.timeoutMs);
+      caller.recheck();
       const memberId = ownMemberId(member.position().membership, request.memberID);
       return raised.filter((one) => isAsked(request, one.alarm) && (memberId === 0 || one.memberID === memberId));
     }
     case DEACTIVATE:
-      member.assertRoot();
       await etcd.assertAdministrator(call);
-      return disarm(member, request, call);
+      caller.require('administer');
+      return disarm(etcd, request, call);
     default:
-      member.assertRoot();
+      caller.require('administer');
       throw new GrpcError(
         Code.InvalidArgument,
         'etcdserver: alarms are raised automatically and cannot be activated by request',
@@ -65,13 +61,15 @@ async function respond(
   }
 }
 
-async function disarm(member: AuthorizedMember, request: AlarmRequest, { timeoutMs }: Call): Promise<readonly Alarm[]> {
+async function disarm(etcd: EtcdContext, request: AlarmRequest, call: Call): Promise<readonly Alarm[]> {
+  const { member } = etcd;
+  const { timeoutMs } = call;
   const memberId = ownMemberId(member.position().membership, request.memberID);
   if (memberId === null) return [];
   const members = [memberId];
   const disarmed: Alarm[] = [];
   const propose = async (kind: number, command: MarkCorrupt | MarkOverQuota): Promise<void> => {
-    const result = await member.propose(command, { timeoutMs });
+    const result = await etcd.memberOf(call).propose(command, { timeoutMs });
     if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
     if (result.kind !== 'Corrupt' && result.kind !== 'OverQuota') {
       throw new Error(`unexpected result ${result.kind} for disarming an alarm`);
@@ -93,13 +91,13 @@ function isAsked(request: AlarmRequest, kind: number): boolean {
 }
 
 /** The active alarms: those in this member's applied state, and the full disks that the leader knows of. */
-export async function raisedAlarms(member: Member, timeoutMs: number): Promise<readonly Alarm[]> {
+export async function raisedAlarms(member: MemberInfo, timeoutMs: number): Promise<readonly Alarm[]> {
   const fullDisks = await member.membersWithoutSpace({ timeoutMs });
   const others = fullDisks.filter((id) => !member.membersOverQuota().includes(id));
   return [...others.map((memberID) => ({ memberID, alarm: NOSPACE })), ...replicatedAlarms(member)];
 }
 
-export function replicatedAlarms(member: Member): readonly Alarm[] {
+export function replicatedAlarms(member: MemberInfo): readonly Alarm[] {
   return [
     ...member.membersOverQuota().map((memberID) => ({ memberID, alarm: NOSPACE })),
     ...member.corruptMembers().map((memberID) => ({ memberID, alarm: CORRUPT })),

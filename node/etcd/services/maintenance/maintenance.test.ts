@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import test from 'node:test';
 import { RequestError } from '../../../server/request-error.ts';
+import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
@@ -64,7 +65,7 @@ test('the NOSPACE alarm of the quota fails growing writes in both APIs and /heal
   const { call, client, member, url } = await startTestEtcd(t);
   const key = Buffer.from('a');
   await call('KV/Put', 'PutRequest', { key });
-  await member.propose({ kind: 'MarkOverQuota', members: [2], isOver: true }, { timeoutMs: 1 });
+  await member.propose({ kind: 'MarkOverQuota', members: [2], isOver: true }, { timeoutMs: 1, proposer: BY_MEMBER });
   member.statusChange = { databaseBytes: 1 << 20, quota: { limitBytes: 9000, usedBytes: 8000, isCounting: false } };
   const raised = [{ memberID: 2n, alarm: 1 }];
   assert.deepEqual((await call('Maintenance/Alarm', 'AlarmRequest', {}))['alarms'], raised);
@@ -103,7 +104,10 @@ test('diverged members raise CORRUPT, which fails writes and health checks until
   const health = ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'] as const;
   const key = Buffer.from('a');
   await call('KV/Put', 'PutRequest', { key });
-  await member.propose({ kind: 'MarkCorrupt', members: [0, 2], isCorrupt: true }, { timeoutMs: 1 });
+  await member.propose(
+    { kind: 'MarkCorrupt', members: [0, 2], isCorrupt: true },
+    { timeoutMs: 1, proposer: BY_MEMBER },
+  );
   const [unknown, second] = [
     { memberID: 0n, alarm: 2 },
     { memberID: 2n, alarm: 2 },
@@ -218,7 +222,7 @@ test('Defragment reclaims disk space on the member that receives it', async (t) 
 
 test('a standby with an incomplete copy refuses a snapshot', async (t) => {
   const { client, member } = await startTestEtcd(t);
-  const options = { timeoutMs: 60_000 };
+  const options = { timeoutMs: 60_000, proposer: BY_MEMBER };
   await member.raiseFormat(6, options);
   await member.propose({ kind: 'Replicate', wallMs: 0, change: { kind: 'Attach', source: 'c2', epoch: 1 } }, options);
   const { code, message } = await client.outcome('/etcdserverpb.Maintenance/Snapshot', types('Snapshot'), {});

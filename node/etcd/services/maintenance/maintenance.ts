@@ -63,7 +63,7 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
       downgradeRequest.decode,
       downgradeResponse.encode,
       async ({ action, version }, call) => {
-        etcd.memberOf(call).assertRoot();
+        etcd.memberOf(call).require('administer');
         return refuseDowngrade(action, version);
       },
     ),
@@ -83,10 +83,10 @@ async function hashKv(etcd: EtcdContext, revision: bigint, call: Call): Promise<
 
 async function moveLeader(etcd: EtcdContext, targetId: bigint, call: Call): Promise<void> {
   const member = etcd.memberOf(call);
-  member.assertRoot();
-  const { leader, memberId, membership } = member.position();
+  member.require('administer');
+  const { leader, memberId, membership } = etcd.member.position();
   if (leader !== memberId) throw etcdError('notLeader');
-  const status = await member.status();
+  const status = await etcd.member.status();
   const voters = status.state === 'Parked' ? [] : (status.membership?.voters ?? []);
   const target = voters.find((id) => etcdMemberId(membership, id) === targetId);
   if (target === undefined) throw etcdError('badTransferee');

@@ -46,7 +46,7 @@ test('a failed stream leaves no watches open for its queued create requests', as
       left.resolve();
     }
   }
-  const etcd = { header: () => ({}), memberOf: () => member } as unknown as EtcdContext;
+  const etcd = { header: () => ({}), member, memberOf: () => member } as unknown as EtcdContext;
   const call = { onAbort: () => {}, request: { client: testClient(admission) } } as unknown as Call;
   const stream = new WatchStream(etcd, call, () => undefined);
   await assert.rejects(stream.serve(requests()), /history cannot be read/);

@@ -1,8 +1,8 @@
 /** One `Watch` call, which multiplexes many store watches on one stream. */
 import type { WatchAccount } from '../../../admission/watch-account.ts';
+import { type AuthorizedMember, isRefusal } from '../../../server/auth/authorized-member.ts';
 import type { Timer } from '../../../server/clock.ts';
 import { RequestError } from '../../../server/request-error.ts';
-import type { Member } from '../../../server/types.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
 import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -37,8 +37,6 @@ type Watching = {
   joined: JoinedEvents | null;
 };
 
-/** Permission errors, which cancel one watch without ending the stream. */
-const refusals: ReadonlySet<string> = new Set(['unauthenticated', 'auth_outdated', 'permission_denied']);
 /** The watch ID of responses that apply to no watch or to all watches. */
 const NO_WATCH = -1;
 /** Bounds the memory of a client that never cancels its compacted watches. */
@@ -46,7 +44,7 @@ const MAX_COMPACTED_IDS = 256;
 
 export class WatchStream {
   readonly #etcd: EtcdContext;
-  readonly #member: Member;
+  readonly #member: AuthorizedMember;
   readonly #call: Call;
   readonly #account: WatchAccount;
   readonly #deliveries: DeliveryLoop<Watching>;
@@ -63,7 +61,7 @@ export class WatchStream {
   readonly #wasOpenedBeforeAuth: boolean;
 
   constructor(etcd: EtcdContext, call: Call, send: Send<WatchResponse>) {
-    const member = etcd.memberOf(call);
+    const { member } = etcd;
     this.#call = call;
     this.#account = member.admission.watches.newAccount(call.request.client);
     this.#deliveries = new DeliveryLoop(this.#account, {
@@ -71,7 +69,7 @@ export class WatchStream {
       fail: (watching, error) => this.#end(watching, error).catch(this.#failed.reject),
     });
     this.#etcd = etcd;
-    this.#member = member;
+    this.#member = etcd.memberOf(call);
     this.#wasOpenedBeforeAuth = !member.auth().isEnabled;
     this.#replies = new WatchReplies(send);
   }
@@ -236,7 +234,7 @@ export class WatchStream {
    * received, so a disconnect between two messages of one revision would lose events.
    */
   #join(watching: Watching, { revision, events, isContinued }: WatchBatch): Promise<void> | undefined {
-    const { memory } = this.#member.admission;
+    const { memory } = this.#etcd.member.admission;
     const maxBytes = Math.min(this.#call.maxReplyBytes, memory.maxOversizedBytes);
     watching.joined ??= new JoinedEvents(revision, memory.reserve(this.#account.client, 'response'), maxBytes);
     watching.joined.add(events);
@@ -295,7 +293,7 @@ export class WatchStream {
   }
 
   #scheduleNotifications(): Timer {
-    return this.#member.admission.clock.after(this.#etcd.limits.watchProgressIntervalMs, () => this.#notify());
+    return this.#etcd.member.admission.clock.after(this.#etcd.limits.watchProgressIntervalMs, () => this.#notify());
   }
 
   #notify(): void {
@@ -331,7 +329,7 @@ function allSent(sends: readonly (Promise<void> | undefined)[]): Promise<void> |
  * token. Returns null for other errors.
  */
 function refusalIn(error: unknown, call: Call): string | null {
-  if (!(error instanceof RequestError && refusals.has(error.code))) return null;
+  if (!isRefusal(error)) return null;
   const { code, message } = requestErrorOf(error, call);
   return `rpc error: code = ${codeName(code)} desc = ${message}`;
 }
