@@ -23,6 +23,7 @@ export async function markVolume(
     [annotations.restoredFrom]: action.restoredFrom,
     // An adopted volume now belongs to this RaftCluster.
     [annotations.ownerUid]: action.isBorrowed ? null : observed.cluster.metadata.uid,
+    [annotations.claimUid]: action.volume.uid,
     [annotations.home]: homeOf(observed.cluster),
     ...argoCdProtection,
   };

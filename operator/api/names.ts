@@ -58,6 +58,8 @@ export const annotations = {
   released: 'quorate.dev/released',
   /** On volumes: NAMESPACE/NAME of the RaftCluster, and /SERVICE if it names its peer Service. */
   home: 'quorate.dev/home',
+  /** On volumes: the claim's own UID, which tells it from a restored copy. */
+  claimUid: 'quorate.dev/claim-uid',
   /**
    * On volumes: a digest of the cluster's `bootstrap.restore`. A recreated RaftCluster that restores from the same
    * source adopts these volumes.

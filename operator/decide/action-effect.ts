@@ -94,6 +94,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
         restoredFrom,
         ownerUid: action.isBorrowed ? null : cluster.uid,
         hasArgoCdProtection: true,
+        isOriginal: true,
       };
       return { kind: 'VolumesChanged', names: [action.volume.name], fields: marks };
     }

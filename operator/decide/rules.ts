@@ -34,6 +34,7 @@ import { restoreArchive } from './recovery/restore-archive.ts';
 import { restoreConflict } from './recovery/restore-conflict.ts';
 import { awaitRestoredData, awaitRestoredObjects, markCluster } from './recovery/restored-objects.ts';
 import { stuckPods } from './recovery/stuck-pods.ts';
+import { unreadyPods } from './recovery/unready-pods.ts';
 import { beginUpgrade } from './rollout/begin-upgrade.ts';
 import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
 import { rollingUpdate } from './rollout/rolling-update.ts';
@@ -45,6 +46,7 @@ import { foreignVolumes } from './volumes/foreign-volumes.ts';
 import { markVolumes } from './volumes/mark-volumes.ts';
 import { disposeVolumes } from './volumes/scale-down-volumes.ts';
 import { unblockTerminatingVolumes } from './volumes/terminating-volumes.ts';
+import { deleteUnboundVolumes } from './volumes/unbound-volumes.ts';
 import { wipeStaleVolumes } from './volumes/wipe-stale-volumes.ts';
 
 /** The rules for every RaftCluster. */
@@ -62,6 +64,7 @@ export const rules: readonly Rule[] = [
   foreignVolumes,
   awaitEtcdVolumes,
   awaitRestoredData,
+  skippable(deleteUnboundVolumes),
   skippable(beginUpgrade),
   skippable(markVolumes),
   skippable(stuckPods),
@@ -104,5 +107,6 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(shieldVolumes),
   skippable(takeBackGrowth),
   follow,
+  unreadyPods,
   skippable(markCluster),
 ];

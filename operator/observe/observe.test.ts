@@ -302,3 +302,20 @@ test("a cluster on the operator's image waits for another that is unhealthy with
     assert.equal((await observe(name, source({ clusters }), parts(wellMembers)))?.rollingElsewhere, holder);
   }
 });
+
+test('a recreated RaftCluster counts as restored unless all voters have their original claims', async () => {
+  const metadata = meta('db', { generation: 1, annotations: { [annotations.bootstrapped]: 'ns/db/earlier-uid' } });
+  const cluster = { apiVersion: 'quorate.dev/v1', kind: 'RaftCluster', metadata, spec: { replicas: 2 } };
+  const originWith = async (...markedUids: readonly string[]) => {
+    const claims = markedUids.map((uid, ordinal) => {
+      const one = claim(`db-${ordinal}`);
+      const marks = { [annotations.incarnation]: 'inc', [annotations.claimUid]: uid };
+      return { ...one, metadata: { ...one.metadata, annotations: marks } };
+    });
+    return (await observe(name, source({ cluster, claims, pods: [], secret: 'Absent' }), parts(wellMembers)))?.origin
+      .kind;
+  };
+  assert.equal(await originWith('uid of data-db-0', 'uid of data-db-1'), 'Unmarked');
+  assert.equal(await originWith('uid of data-db-0', 'uid before the backup'), 'Restored');
+  assert.equal(await originWith('uid of data-db-0'), 'Restored');
+});

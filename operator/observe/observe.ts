@@ -75,10 +75,10 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
   const unlabelled = await claimsByName(cluster, claims, source);
   // A cluster's pods and volumes share a few nodes and a storage class, so read each of those once.
   const nodeOf = once((node) => source.node(node));
-  const canExpandOf = once((storageClass) => canExpand(source, storageClass));
+  const classOf = once((storageClass) => source.storageClass(storageClass));
   const [podViews, volumeViews] = await Promise.all([
     viewPods(pods, nodeOf),
-    viewVolumes([...claims, ...unlabelled], cluster, canExpandOf, (claim) => diskOf(claim, pods, source)),
+    viewVolumes([...claims, ...unlabelled], cluster, classOf, (claim) => diskOf(claim, pods, source)),
   ]);
   const sets = {
     Voters: await viewSet(statefulSets, cluster, 'Voters', source),
@@ -100,7 +100,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     operatorImage: parts.operatorImage,
     operatorVersion: parts.operatorVersion,
     operatorFormat: parts.operatorFormat,
-    origin: await originOf(cluster, source),
+    origin: await originOf(cluster, volumeViews, source),
     ...(isImportPending(cluster) && sets.Voters === null
       ? { importBlockers: await importBlockers(cluster, source) }
       : {}),
@@ -174,13 +174,12 @@ async function viewPods(pods: readonly Stored<Pod>[], nodeOf: Source['node']): P
 async function viewVolumes(
   claims: readonly Stored<PersistentVolumeClaim>[],
   cluster: RaftCluster,
-  canExpandOf: (storageClass: string) => Promise<boolean>,
+  classOf: Source['storageClass'],
   diskOfClaim: (claim: Stored<PersistentVolumeClaim>) => Promise<Disk>,
 ): Promise<ReadonlyMap<string, VolumeView>> {
   const views = claims.map(async (claim) => {
     const storageClass = claim.spec?.storageClassName;
-    const canExpand = storageClass !== undefined && (await canExpandOf(storageClass));
-    return volumeView(claim, cluster, canExpand, await diskOfClaim(claim));
+    return volumeView(claim, cluster, storageClass ? await classOf(storageClass) : 'Absent', await diskOfClaim(claim));
   });
   return new Map((await Promise.all(views)).map((view) => [view.name, view]));
 }
@@ -254,15 +253,6 @@ async function diskOf(
 async function areGone(label: NodeLabel, source: Source): Promise<boolean> {
   const nodes = await source.nodesWith(label);
   return nodes !== 'NotKnown' && nodes.every((node) => nodeView(node.metadata.name, node).isOutOfService);
-}
-
-/**
- * Whether a storage class allows expansion. If the class cannot be read, assume it does: the API server rejects an
- * unsupported expansion.
- */
-async function canExpand(source: Source, name: string): Promise<boolean> {
-  const found = await source.storageClass(name);
-  return found === 'NotKnown' || (found !== 'Absent' && found.allowVolumeExpansion === true);
 }
 
 async function viewSet(

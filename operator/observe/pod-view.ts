@@ -5,6 +5,7 @@ import { fetchContainer } from '../api/restore.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { Node, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
+import { containerProblemOf } from './container-problem.ts';
 import { fetchedSnapshot } from './fetched-snapshot.ts';
 import type { NodeView, PodView } from './types.ts';
 
@@ -34,6 +35,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
   const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
   const exitMessage = containerStatus?.state?.running === undefined ? errorIn(terminated?.message ?? '') : '';
+  const containerProblem = containerProblemOf(pod);
   const madeForUid = metadata.annotations?.[annotations.ownerUid];
   const foreignInitContainer = foreignInitContainerOf(pod);
   return {
@@ -50,6 +52,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     ...(container?.image === undefined || container.image === image ? {} : { rewrittenImage: container.image }),
     ...(oomKilledMs === null ? {} : { oomKilledMs }),
     ...(exitMessage === '' ? {} : { exitMessage }),
+    ...(containerProblem === undefined ? {} : { containerProblem }),
     phase: phaseOf(status?.phase),
     isReady: ready?.status === 'True',
     readyChangedMs: timeOf(ready?.lastTransitionTime),

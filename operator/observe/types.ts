@@ -156,6 +156,8 @@ export type SetView = {
   readonly requiresAuth?: true;
   /** The UID of the RaftCluster that its pod template was made for. */
   readonly madeForUid: string | null;
+  /** The UID of the RaftCluster that its claim template was made for. */
+  readonly claimOwnerUid?: string | undefined;
   readonly isTerminating: boolean;
 };
 
@@ -203,6 +205,8 @@ export type PodView = {
   readonly oomKilledMs?: number;
   /** The error with which the member's container exited, unless it is running again. */
   readonly exitMessage?: string;
+  /** How another container keeps the pod from starting or from becoming ready, as a phrase that names both. */
+  readonly containerProblem?: string;
   readonly phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
   readonly isReady: boolean;
   readonly readyChangedMs: number | null;
@@ -270,6 +274,12 @@ export type VolumeView = {
   readonly isLabelled: boolean;
   /** The other application that the claim's labels name, unless they also name this RaftCluster. */
   readonly otherApplication?: string;
+  /** Set if the claim was never bound, and names no disk or other source of data. */
+  readonly isBlank?: true;
+  /** Whether the operator annotated this very claim, not one that it was copied from. Absent before it is annotated. */
+  readonly isOriginal?: boolean;
+  /** Absent if the claim names no StorageClass. */
+  readonly storageClass?: { readonly name: string; readonly isMissing: boolean };
   readonly requestedBytes: number;
   readonly capacityBytes: number | null;
   /**

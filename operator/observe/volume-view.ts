@@ -4,14 +4,17 @@ import { annotations, argoCdProtection, labels, operatorName } from '../api/name
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import type { PersistentVolumeClaim, StatefulSet } from '../kube/kinds.ts';
+import type { PersistentVolumeClaim, StatefulSet, StorageClass } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import type { Disk, SetView, VolumeView } from './types.ts';
+
+/** `NotKnown`: the operator may not read StorageClasses. */
+export type ClassObject = StorageClass | 'Absent' | 'NotKnown';
 
 export function volumeView(
   claim: Stored<PersistentVolumeClaim>,
   cluster: RaftCluster,
-  canExpand: boolean,
+  storageClass: ClassObject,
   disk: Disk,
 ): VolumeView {
   const { metadata, spec, status } = claim;
@@ -26,20 +29,28 @@ export function volumeView(
   const resizePending = status?.conditions?.find(
     ({ type, status: holds }) => type === 'FileSystemResizePending' && holds === 'True',
   );
+  const phase = status?.phase === 'Bound' || status?.phase === 'Lost' ? status.phase : 'Pending';
+  const isMarked = known[annotations.incarnation] !== undefined;
+  const hasSource = Boolean(spec?.volumeName || spec?.selector || spec?.dataSource || spec?.dataSourceRef);
+  const className = spec?.storageClassName;
   return {
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
-    phase: status?.phase === 'Bound' || status?.phase === 'Lost' ? status.phase : 'Pending',
+    phase,
     isLabelled,
     ...(isOfOther ? { otherApplication: application } : {}),
+    ...(phase === 'Pending' && !isMarked && !hasSource ? { isBlank: true } : {}),
+    ...(isMarked ? { isOriginal: known[annotations.claimUid] === metadata.uid } : {}),
+    ...(className ? { storageClass: { name: className, isMissing: storageClass === 'Absent' } } : {}),
     requestedBytes: quantityValue(spec?.resources?.requests?.['storage'] ?? '0') ?? 0,
     capacityBytes: capacity === undefined ? null : quantityValue(capacity),
     resizePendingSinceMs:
       resizePending?.lastTransitionTime === undefined ? null : Date.parse(resizePending.lastTransitionTime),
     // ControllerResizeInfeasible and NodeResizeInfeasible; before Kubernetes 1.31 these ended in Failed.
     hasGrowthFailed: /(?:Infeasible|Failed)$/.test(status?.allocatedResourceStatuses?.['storage'] ?? ''),
-    canExpand,
+    // If the class cannot be read, assume that it allows expansion: the API server rejects an unsupported one.
+    canExpand: storageClass === 'NotKnown' || (storageClass !== 'Absent' && storageClass.allowVolumeExpansion === true),
     isTerminating: metadata.deletionTimestamp !== undefined,
     isReleased: known[annotations.released] === 'true',
     hasArgoCdProtection: Object.keys(argoCdProtection).some((name) => name in known),
@@ -56,6 +67,7 @@ export function volumeView(
 
 export function setView(set: Stored<StatefulSet>): SetView {
   const template = set.spec?.template.metadata?.annotations ?? {};
+  const claimOwnerUid = set.spec?.volumeClaimTemplates?.[0]?.metadata?.annotations?.[annotations.ownerUid];
   return {
     uid: set.metadata.uid,
     resourceVersion: set.metadata.resourceVersion,
@@ -67,10 +79,8 @@ export function setView(set: Stored<StatefulSet>): SetView {
     isObserved: (set.status?.observedGeneration ?? 0) >= (set.metadata.generation ?? 0),
     ownerUid: controllerOf(set.metadata)?.uid ?? null,
     ...(template[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
-    madeForUid:
-      template[annotations.ownerUid] ??
-      set.spec?.volumeClaimTemplates?.[0]?.metadata?.annotations?.[annotations.ownerUid] ??
-      null,
+    madeForUid: template[annotations.ownerUid] ?? claimOwnerUid ?? null,
+    claimOwnerUid,
     isTerminating: set.metadata.deletionTimestamp !== undefined,
   };
 }

@@ -30,6 +30,7 @@ test('the oldest current warning comes first, which keeps the status stable', as
     event('secret "b" not found', 5, 0),
     event('secret "a" not found', 6, 1),
     event('long over', 60, 30),
+    { ...event('pod has unbound immediate PersistentVolumeClaims', 7, 7), reason: 'FailedScheduling' },
   ]);
   assert.deepEqual(await warnings.of(pod), ['secret "a" not found', 'secret "b" not found']);
   assert.deepEqual(asked, [{ namespace: 'apps', fieldSelector: 'type=Warning,regarding.uid=u' }]);

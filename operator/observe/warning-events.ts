@@ -54,10 +54,14 @@ export class Warnings {
   async #read(namespace: string, fieldSelector: string, nowMs: number): Promise<readonly string[]> {
     try {
       const { items } = await this.#api.list(eventKind, { namespace, fieldSelector });
-      return items
-        .filter((event) => nowMs - lastMs(event) < GIVEN_WITHIN_MS)
-        .toSorted((a, b) => firstMs(a) - firstMs(b))
-        .flatMap(({ note }) => (note ? [stableMessage(note)] : []));
+      return (
+        items
+          // A pod's status reports scheduling problems. The event would outlive them, and hide the current problem.
+          .filter(({ reason }) => reason !== 'FailedScheduling')
+          .filter((event) => nowMs - lastMs(event) < GIVEN_WITHIN_MS)
+          .toSorted((a, b) => firstMs(a) - firstMs(b))
+          .flatMap(({ note }) => (note ? [stableMessage(note)] : []))
+      );
     } catch (error) {
       if (isKubeError(error)) return [];
       throw error;

@@ -478,6 +478,17 @@ test('volumes that are larger than the spec, or failed to grow beyond it, leave 
   assert.match(storageWith({ hasGrowthFailed: true }), /keeps retrying the failed expansion of data-db-0/);
 });
 
+test('a reused volume of another StorageClass is reported, and the cluster stays Ready', () => {
+  const storageClass = { name: 'standard', isMissing: false };
+  const slots = [0, 1, 2].map((n) => slotOf(n, { volume: volumeOf(n, { storageClass }) }));
+  const statusWith = (storage: object) => statusAfterHealth({ cluster: clusterOf({ storage }), slots });
+  const status = statusWith({ storageClassName: 'encrypted' });
+  assert.match(conditionIn(status, 'StorageReady').message, /data-db-0 has the StorageClass standard, not encrypted/);
+  assert.equal(conditionIn(status, 'Ready').status, 'True');
+  for (const storage of [{}, { storageClassName: 'standard' }])
+    assert.equal(conditionIn(statusWith(storage), 'StorageReady').reason, 'Bound');
+});
+
 test('a drain blocked by the budget is reported with its pod, node and cause', () => {
   const node = { ...podOf(1).node!, isCordoned: true };
   const slots = slotsWith([0, gone], [1, { pod: podOf(1, { node }) }]);

@@ -65,19 +65,19 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { storage: { size: '2Gi', growTo: '2047Mi' } },
   },
   {
-    rule: 'storage.storageClassName cannot change: restore a snapshot into a new RaftCluster instead',
+    rule: 'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
     before: { storage: { storageClassName: 'fast' } },
     accepted: { storage: { storageClassName: 'fast', size: '2Gi' } },
     rejected: { storage: { storageClassName: 'slow' } },
   },
   {
-    rule: 'storage.storageClassName cannot change: restore a snapshot into a new RaftCluster instead',
+    rule: 'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
     before: {},
     accepted: { storage: { size: '2Gi' } },
     rejected: { storage: { storageClassName: 'fast' } },
   },
   {
-    rule: 'storage.storageClassName cannot change: restore a snapshot into a new RaftCluster instead',
+    rule: 'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
     before: { storage: { storageClassName: 'fast' } },
     accepted: { storage: { storageClassName: 'fast' } },
     rejected: {},
@@ -184,7 +184,7 @@ export const ruleCases: readonly RuleCase[] = [
       rejected: { tls: { [use]: { mode: 'OperatorManaged', secretName: 'mine' } } },
     },
     {
-      rule: `tls.${use}.mode cannot change: restore a snapshot into a new RaftCluster instead`,
+      rule: `tls.${use}.mode cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one`,
       before: { tls: { [use]: secretTls } },
       accepted: { tls: { [use]: { mode: 'Secret', secretName: 'another' } } },
       rejected: { tls: { [use]: { mode: 'OperatorManaged' } } },

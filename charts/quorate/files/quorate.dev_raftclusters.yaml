@@ -229,7 +229,7 @@ spec:
                     scaleDownPolicy: Delete
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                      message: "storage.storageClassName cannot change: restore a snapshot into a new RaftCluster instead"
+                      message: "storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one"
                     - rule: "!has(self.growTo) || quantity(self.growTo).compareTo(quantity(self.size)) >= 0"
                       message: storage.growTo must be at least storage.size
                       fieldPath: .growTo

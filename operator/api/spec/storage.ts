@@ -35,7 +35,8 @@ export const storage = z
     rules(
       {
         rule: 'has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)',
-        message: 'storage.storageClassName cannot change: restore a snapshot into a new RaftCluster instead',
+        message:
+          'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
       },
       {
         rule: `!has(self.growTo) || ${quantityCompare('self.growTo', '>=', 'self.size')}`,

@@ -76,9 +76,14 @@ test('a corrected data directory replaces the pods', () => {
 
 test('an imported claim without any labels does not become deletable', () => {
   const metadata = { name: 'data-db-0', uid: 'u', resourceVersion: '1' };
-  const volume = volumeView({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata }, clusterOf(spec), true, {
-    kind: 'OnNetwork',
-  });
+  const volume = volumeView(
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata },
+    clusterOf(spec),
+    'NotKnown',
+    {
+      kind: 'OnNetwork',
+    },
+  );
   const { action } = decide(viewOf(settledOf(spec, {}, { slots: ledSlots([0, { volume }]) })));
   assert.partialDeepStrictEqual(action, { kind: 'MarkVolume', isBorrowed: true });
 });

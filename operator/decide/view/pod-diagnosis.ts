@@ -5,15 +5,16 @@
  */
 
 import { isImagePullFailure } from '../../api/image-pull.ts';
+import { memberContainer } from '../../api/names.ts';
 import { listed } from '../../api/sentence.ts';
-import type { PodView } from '../../observe/types.ts';
+import type { PodView, VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
-export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'error' | 'warning'>): string {
-  const { name, pod, error, warning } = instance;
+export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
+  const { name, pod, volume, error, warning } = instance;
   if (pod === null)
     return `pod ${name} does not exist yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
-  const problem = problemOf(pod);
+  const problem = storageClassProblem(volume) ?? causeIn(pod);
   if (problem !== null) return problem;
   if (warning !== null) return `pod ${name} cannot start: ${warning}`;
   if (pod.phase === 'Pending' && pod.node?.isReady === false) {
@@ -28,15 +29,37 @@ export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
   return /\b(?:secret|configmap) "[^"]+" not found|non-existent config key/i.test(warning ?? '');
 }
 
+/** Why no disk is provisioned for a claim. The text names no claim, because all claims share the problem. */
+export function storageClassProblem(volume: VolumeView | null): string | null {
+  if (volume?.isBlank !== true || volume.storageClass?.isMissing === false) return null;
+  const cause =
+    volume.storageClass === undefined
+      ? 'the claims name no StorageClass: set a default class'
+      : `StorageClass ${volume.storageClass.name} does not exist: create it`;
+  const retry =
+    'if the cluster has no data yet, you can instead recreate it with another spec.storage.storageClassName';
+  return `${cause}, or provide PersistentVolumes; ${retry}`;
+}
+
+/** Like `problemOf`, but includes states that may pass without intervention. */
+function causeIn(pod: PodView): string | null {
+  return problemOf(pod) ?? pod.containerProblem ?? exitOf(pod);
+}
+
+function exitOf({ name, exitMessage }: PodView): string | null {
+  return exitMessage === undefined ? null : `container ${memberContainer} of pod ${name} exits: ${exitMessage}`;
+}
+
 /** The reason that Kubernetes gives for a pod not running, with the relevant spec fields; null if it gives none. */
 export function problemOf(pod: PodView): string | null {
   const { name, unschedulable, waitingReason } = pod;
   if (unschedulable !== null) return `pod ${name} cannot be scheduled${fieldsIn(unschedulable)}: ${unschedulable}`;
   if (waitingReason === null) return null;
+  if (pod.containerProblem !== undefined) return pod.containerProblem;
   if (isImagePullFailure(waitingReason)) return `pod ${name} cannot pull ${imageText(pod)}: ${waitingReason}`;
   if (waitingReason === 'CrashLoopBackOff' && pod.oomKilledMs !== undefined)
     return `pod ${name} keeps exceeding its memory limit (OOMKilled): raise spec.resources.limits.memory`;
-  return `pod ${name} cannot start: ${waitingReason}`;
+  return (waitingReason === 'CrashLoopBackOff' ? exitOf(pod) : null) ?? `pod ${name} cannot start: ${waitingReason}`;
 }
 
 function imageText({ image, rewrittenImage }: PodView): string {
@@ -46,7 +69,7 @@ function imageText({ image, rewrittenImage }: PodView): string {
 
 /** The known reasons why the pods of these members are not running. */
 export function problemsOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
-  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (problemOf(pod) ?? []) : []));
+  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (causeIn(pod) ?? []) : []));
 }
 
 /**

@@ -15,7 +15,7 @@ function claim(metadata: object): VolumeView {
     metadata: { name: 'data-db-0', uid: 'u', resourceVersion: '1', ...metadata },
     spec,
   };
-  return volumeView(object, clusterOf(), true, { kind: 'OnNetwork' });
+  return volumeView(object, clusterOf(), 'NotKnown', { kind: 'OnNetwork' });
 }
 
 const runningOn = (volume: VolumeView): Observed =>
@@ -29,6 +29,7 @@ test("an etcd's claim that an earlier operator took over stays in use, and is de
     [annotations.clusterId]: clusterId,
     [annotations.memberId]: '1',
     [annotations.home]: 'apps/db',
+    [annotations.claimUid]: 'u',
   };
   const takenOver = (more: object) =>
     runningOn(claim({ labels: { [labels.name]: 'etcd', ...more }, annotations: marks }));

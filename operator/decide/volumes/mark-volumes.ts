@@ -30,6 +30,7 @@ function mark(view: ClusterView, instance: Instance): Outcome {
     volume.clusterId === clusterId &&
     volume.memberId === memberId &&
     volume.restoredFrom === restoredFrom &&
+    volume.isOriginal !== false &&
     volume.home === homeOf(view.cluster) &&
     (!isOwned || volume.ownerUid === view.cluster.metadata.uid);
   if (isMarked) return skip;

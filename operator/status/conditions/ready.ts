@@ -31,7 +31,7 @@ export const ready: Finder = (facts) =>
   outdated(facts) ??
   notReady(facts) ??
   authenticationPending(facts) ??
-  falseOf(storageReady(facts)) ??
+  storageNotReady(facts) ??
   yes(
     isHeldBack(facts.cluster) ? 'DeletionProtected' : 'Healthy',
     `${facts.voters.ready.length} of ${facts.voters.wanted} voters are ready, and the cluster matches its spec.`,
@@ -121,6 +121,12 @@ function notReady(facts: Facts): Finding | null {
 /** What the operator is waiting for, as the first sentence of the condition's message. Empty if it is not waiting. */
 function causeOf({ decision: { plan } }: Facts): string {
   return plan.action === 'Wait' ? `${wholeSentence(plan.reason)} ` : '';
+}
+
+/** A cluster on another StorageClass serves normally, and must not fail the deployments that wait for Ready. */
+function storageNotReady(facts: Facts): Finding | null {
+  const finding = storageReady(facts);
+  return finding.reason === 'OtherStorageClass' ? null : falseOf(finding);
 }
 
 function falseOf(finding: Finding): Finding | null {

@@ -3,6 +3,7 @@
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
+import { storageClassProblem } from '../../decide/view/pod-diagnosis.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/view/volume-size.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
@@ -28,7 +29,9 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   const pending = volumesWhere(({ phase }) => phase === 'Pending');
   if (pending.length > 0) {
-    return no('VolumePending', `${listed(pending)} ${verb(pending, 'is', 'are')} waiting for a PersistentVolume.`);
+    const [cause] = slots.flatMap(({ volume }) => storageClassProblem(volume) ?? []);
+    const waiting = `${listed(pending)} ${verb(pending, 'is', 'are')} waiting for a PersistentVolume.`;
+    return no('VolumePending', cause === undefined ? waiting : `${waiting} ${wholeSentence(cause)}`);
   }
   const full = slots.filter(({ report }) => report?.kind === 'Answered' && report.status.no_space === true);
   if (full.length > 0) {
@@ -87,6 +90,16 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     return isBelowSpec ? no('Growing', message) : yes('Growing', message);
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
+  const wantedClass = cluster.spec.storage.storageClassName;
+  const other = slots.find(({ volume }) => wantedClass && volume !== null && volume.storageClass?.name !== wantedClass);
+  if (other !== undefined) {
+    const { name, storageClass } = other.volume!;
+    return no(
+      'OtherStorageClass',
+      `The reused volume ${name} has the StorageClass ${storageClass?.name ?? '""'}, not ${wantedClass} as in the spec. ` +
+        'To move the data, restore a backup into a new RaftCluster.',
+    );
+  }
   const growth = growthOf(view);
   if (growth.kind === 'HeldUp') return yes('GrowthHeldUp', `All volumes are bound, but ${growth.why}.`);
   // Kubernetes rejects a request that does not exceed the capacity, so the operator cannot revert such an expansion.
