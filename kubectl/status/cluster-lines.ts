@@ -1,8 +1,9 @@
 /**
  * Summarizes one RaftCluster: first the cause of any problem, then what the operator is doing about it, then any other
- * abnormal conditions.
+ * abnormal conditions that do not merely follow from the cause.
  */
 
+import { reasonOf } from '../../operator/api/plan-text.ts';
 import { wholeSentence } from '../../operator/api/sentence.ts';
 import type { Condition, ConditionType, RaftCluster } from '../../operator/api/types.ts';
 import { formatAge } from '../duration.ts';
@@ -31,7 +32,7 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
   const { status, metadata } = cluster;
   const printed = new Set<string>();
   const lineOnce = (label: string, text: string): string[] => {
-    if (printed.has(text)) return [];
+    if (text === '' || printed.has(text)) return [];
     printed.add(text);
     return [`${label.padEnd(LABEL_WIDTH)}${text}`];
   };
@@ -44,8 +45,16 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
   // If the cluster is not ready and the operator is waiting, the reason for the wait is shown as the cause. An action
   // in progress is not a cause.
   const waitsFor = ready.status !== 'True' && plan?.action === 'Wait' ? plan : null;
-  // The Ready message may begin with the same cause, which the first line already shows.
-  const message = ready.message.replace(`${wholeSentence(waitsFor?.reason ?? '')} `, '');
+  const causes = waitsFor === null ? [] : [waitsFor.reason, ...waitsFor.blockers];
+  // Messages repeat the causes, which get lines of their own.
+  const shortened = (text: string): string =>
+    waitsFor === null
+      ? text
+      : causes.reduce(
+          (rest, cause) => rest.replace(wholeSentence(cause), '').trim(),
+          text.replace(`: ${reasonOf(waitsFor)}`, ''),
+        );
+  const message = shortened(ready.message);
   const state = `${ready.reason}. ${message}`;
   const lines = [
     `${metadata.name}: ${ready.status === 'True' ? `ready. ${message}` : `not ready, ${waitsFor?.reason ?? state}`}`,
@@ -66,10 +75,29 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
   }
   for (const [type, wanted] of Object.entries(expected)) {
     const condition = conditionOf(cluster, type as ConditionType);
-    if (condition !== null && condition.status !== wanted)
-      lines.push(...lineOnce('also', condition.message).map((line) => `${line} (${type}=${condition.status})`));
+    if (condition === null || condition.status === wanted || isConsequence(condition, cluster, causes)) continue;
+    lines.push(
+      ...lineOnce('also', shortened(condition.message)).map((line) => `${line} (${type}=${condition.status})`),
+    );
   }
   return lines;
+}
+
+/** Reasons that say nothing new about a cluster that is forming, hibernating or down. */
+const reasonsWhileUnavailable: readonly string[] = ['NotFormed', 'Hibernating', 'Missing', 'TooFewVoters'];
+
+function isConsequence(
+  { status, reason, message }: Condition,
+  cluster: RaftCluster,
+  causes: readonly string[],
+): boolean {
+  if (reason === 'VolumePending') return causes.some((cause) => message.endsWith(wholeSentence(cause)));
+  if (reason === 'MembersBroken' && message.endsWith('not participating.')) {
+    const named = new Set(causes.flatMap((cause) => cause.split(/[\s:,;]/)));
+    return (cluster.status.members ?? []).every(({ name, ready }) => ready || named.has(name));
+  }
+  const isUnavailable = conditionOf(cluster, 'Available')?.status === 'False';
+  return isUnavailable && (status === 'Unknown' || reasonsWhileUnavailable.includes(reason));
 }
 
 /**

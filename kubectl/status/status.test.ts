@@ -5,7 +5,7 @@ import type { ApiStatus } from '../../client/types.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
-import type { Observed, Slot } from '../../operator/observe/types.ts';
+import type { Observed, PodView, Slot, VolumeView } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import {
   clusterOf,
@@ -65,6 +65,51 @@ test('the status shows the cause first, as documented', () => {
   const page = readFileSync(new URL('../../docs/kubernetes/kubectl-plugin.md', import.meta.url), 'utf8');
   assert.equal(/^\$ kubectl quorate status\n([\s\S]*?)^```/m.exec(page)?.[1], printed);
   assert.match(printed, /^db: not ready, pod db-2 cannot pull image quorate:1\.0\.0: ImagePullBackOff\n/);
+});
+
+/** The lines for a cluster whose three pods have had this problem for some minutes. */
+function linesWith(
+  problem: Partial<PodView>,
+  volume: Partial<VolumeView>,
+  hasFormed: boolean,
+  minutes: number,
+): string[] {
+  const healthy = seen(true);
+  const slots = healthy.slots.map((slot) => ({
+    ...slot,
+    pod: { ...slot.pod!, isReady: false, ...problem },
+    volume: { ...slot.volume!, ...volume },
+    report: null,
+  }));
+  const { image, target } = healthy.cluster.status;
+  const cluster = hasFormed ? healthy.cluster : { ...healthy.cluster, status: { image: image!, target: target! } };
+  let observed: Observed = { ...healthy, cluster, slots, configuration: null, comparison: { kind: 'NotTold' } };
+  for (const nowMs of [healthy.nowMs, healthy.nowMs + minutes * 60_000]) {
+    const view = viewOf({ ...observed, nowMs });
+    observed = { ...view.observed, cluster: { ...cluster, status: statusOf(view, decide(view), view.status) } };
+  }
+  return clusterLines(observed.cluster, observed.nowMs);
+}
+
+test('the status of a cluster that is forming or down omits what follows from that', () => {
+  const blank = { phase: 'Pending', isBlank: true, incarnation: null, clusterId: null, memberId: null } as const;
+  const volume = { ...blank, storageClass: { name: 'standrad', isMissing: true } };
+  const unscheduled = { phase: 'Pending', node: null, unschedulable: 'unbound claims' } as const;
+  const crashing = { waitingReason: 'CrashLoopBackOff', exitMessage: 'no space left' };
+  const forming = linesWith(unscheduled, volume, false, 20);
+  assert.match(forming.splice(2, 1)[0]!, /^blocked {2}StorageClass standrad does not exist: /);
+  assert.deepEqual(forming, [
+    'db: not ready, waiting for all initial members',
+    'state    Forming. The cluster is bootstrapping. (for 20m)',
+    'also     No progress for 600 seconds. (Progressing=False)',
+  ]);
+  const down = linesWith(crashing, {}, true, 2).slice(1);
+  assert.match(down[0]!, /^state {4}NoQuorum. Quorum requires 2 of 3 voters, but .* are not ready. \(for 2m\)$/);
+  assert.ok(down.includes('blocked  container member of pod db-0 exits: no space left'));
+  assert.deepEqual(
+    down.filter((line) => line.startsWith('also')),
+    [],
+  );
 });
 
 test('the status says when it is older than the spec, and suggests checking the operator when it is missing', () => {

@@ -1,7 +1,7 @@
 /** Derived facts that several conditions share: members, voters, and desired and outdated pods. */
 import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import { type ClosedWindow, closedWindow } from '../decide/rollout/begin-upgrade.ts';
-import type { Decision, Plan } from '../decide/types.ts';
+import type { Decision } from '../decide/types.ts';
 import { type ClusterView, quorumOf } from '../decide/view/cluster-view.ts';
 import type { Observed, Slot } from '../observe/types.ts';
 
@@ -85,10 +85,4 @@ function outdatedIn({ instances, status }: ClusterView, { image }: RaftClusterSt
   return instances
     .filter(({ pod, isOutdated }) => isOutdated || (isImageNew && pod !== null && pod.deletionDueMs === null))
     .map(({ name }) => name);
-}
-
-/** The plan's reason and blockers in one text, for users who read the conditions but not `status.plan`. */
-export function reasonOf({ reason, blockers }: Pick<Plan, 'reason' | 'blockers'>): string {
-  const others = blockers.filter((blocker) => blocker !== reason);
-  return others.length === 0 ? reason : `${reason}: ${others.join('; ')}`;
 }

@@ -3,10 +3,11 @@
  * False when the plan has been unchanged for `progressDeadlineSeconds`.
  */
 import { isLeaving } from '../../api/deletion.ts';
+import { reasonOf } from '../../api/plan-text.ts';
 import { refusalText } from '../../api/refused-write.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
-import { type Facts, reasonOf } from '../facts.ts';
+import type { Facts } from '../facts.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 import { membersUpToDate } from './up-to-date.ts';
 

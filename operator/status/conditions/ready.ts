@@ -2,9 +2,10 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import { parsePodName } from '../../api/names.ts';
+import { reasonOf } from '../../api/plan-text.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { isAuthenticationPending } from '../../decide/lifecycle/authentication.ts';
-import { type Facts, reasonOf } from '../facts.ts';
+import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
