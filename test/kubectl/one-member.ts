@@ -222,6 +222,7 @@ function volumeClaim(clusterId: string, incarnation: string): ObjectJson {
     'quorate.dev/member-id': '1',
     'quorate.dev/owner-uid': 'cluster-uid',
     'quorate.dev/home': 'apps/db',
+    'quorate.dev/claim-uid': 'claim-uid',
     'quorate.dev/restored-from': digest(restore),
     'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
   };

@@ -1,0 +1,66 @@
+/** Tests sequences of edits that would take a cluster down or destroy its data if the operator simply obeyed them. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  changeSpec,
+  conditionOf,
+  createCluster,
+  isSettled,
+  podsOf,
+  type RaftClusterUnderTest,
+  startTraffic,
+  untilCluster,
+  useNamespace,
+} from './raft-cluster.ts';
+
+async function podUids(cluster: RaftClusterUnderTest): Promise<readonly string[]> {
+  return (await podsOf(cluster)).map(({ metadata }) => `${metadata.uid} ${metadata.deletionTimestamp}`);
+}
+
+test('a scale-down does not resume a halted rollout, and reverting the spec repairs it', async (t) => {
+  const cluster = await useNamespace(t);
+  const resources = (cpu: string) => ({ resources: { requests: { cpu } } });
+  await createCluster(cluster, { replicas: 3, ...resources('100m') });
+  await changeSpec(cluster, resources('1000'));
+  const { status } = await untilCluster(cluster, 'the rollout to halt', (object) => object.status.failedTemplate);
+  const broken = status.members.findIndex(({ ready }: { ready: boolean }) => !ready);
+  // If db-2 was the leader, the rollout began with db-1, and a scale-down to two voters would have to wait for that pod.
+  const replicas = broken;
+  const serving = (await podUids(cluster)).slice(0, replicas);
+  const traffic = await startTraffic(cluster, { members: replicas });
+
+  await changeSpec(cluster, { replicas });
+  const halted = await untilCluster(
+    cluster,
+    'the scale-down to finish, and the rollout to stay halted',
+    (object) =>
+      conditionOf(object, 'Stalled')?.reason === 'TemplateFailed' &&
+      object.status.members.length === replicas &&
+      object.status.plan.action === 'Wait',
+    180_000,
+  );
+  assert.match(conditionOf(halted, 'Stalled')!.message, /Insufficient cpu.*revert/);
+  await traffic.verify();
+  assert.deepEqual(await podUids(cluster), serving);
+
+  await changeSpec(cluster, resources('100m'));
+  await isSettled(cluster);
+  assert.deepEqual(await podUids(cluster), serving);
+});
+
+test('the only member is not restarted while its claim is terminating', async (t) => {
+  const cluster = await useNamespace(t);
+  await createCluster(cluster, { replicas: 1 });
+  const before = await podUids(cluster);
+  await cluster.kubectl.run(['delete', 'pvc', 'data-db-0', '--wait=false']);
+  await changeSpec(cluster, { restartedAt: '2026-01-01T00:00:00Z' });
+  const refused = await untilCluster(
+    cluster,
+    'the restart to be refused',
+    ({ metadata, status }) =>
+      status.observedGeneration === metadata.generation && /db-0 is not restarted/.test(status.plan.blockers.join()),
+  );
+  assert.equal(conditionOf(refused, 'Stalled')?.reason, 'VolumeTerminating');
+  assert.match(conditionOf(refused, 'Stalled')!.message, /snapshot/);
+  assert.deepEqual(await podUids(cluster), before);
+});
