@@ -6,6 +6,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { parsePositive } from '../cli/values.ts';
 import { measureBackup, measureFollow } from './backup.ts';
+import { measureCaches } from './caches.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';
 import { compareWithEtcd } from './etcd/measure.ts';
 import { measureFailovers } from './failover.ts';
@@ -58,6 +59,12 @@ program
     console.log(`largest idle member after a restart: ${restartedMiB.toFixed(0)} MiB`);
     console.log(`quorate get: ${describe(getTimesMs)}`);
   });
+
+program
+  .command('caches')
+  .description("measure the CPU time that each of the store's caches saves")
+  .option('--rounds <n>', 'rounds with and without each cache', parsePositive, 7)
+  .action(({ rounds }: { rounds: number }) => measureCaches(rounds));
 
 program
   .command('fill')

@@ -8,14 +8,13 @@
  * The caches are updated when a batch of entries becomes visible to readers. Eviction is safe, because `WriteBuffer`
  * holds the changes that RocksDB does not have yet.
  */
-import type { Draft } from './execute/draft.ts';
+import type { AppliedBatch } from './applied-batch.ts';
 import { type KnownKeys, LeaseKeys } from './leases/lease-keys.ts';
 import { CountCache } from './reads/count-cache.ts';
 import type { ReadMemory } from './reads/range-read.ts';
 import type { AbsentRows } from './rows/absent-rows.ts';
 import { CurrentVersions } from './rows/current-versions.ts';
 import type { CacheLimits } from './rows/version-cache.ts';
-import type { NewestVersion } from './rows/write-buffer.ts';
 import type { LeaseId } from './types.ts';
 
 const RANGE_CACHE_BYTES = 4 << 20;
@@ -42,19 +41,14 @@ export class EngineCache {
     this.leaseKeys = new LeaseKeys(readLeaseKeys);
   }
 
-  /**
-   * Resets all caches except the filter of absent rows. Needed after a large delete, which does not report the keys
-   * that it deleted.
-   */
-  forget(revision: number): void {
-    this.versions = this.#noVersions();
-    this.counts = new CountCache(revision);
-    this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
-  }
-
-  /** @param versions the final version of each key that the batch changed */
-  changed({ storedResults, events, leases }: Draft, versions: readonly NewestVersion[]): void {
-    for (const rowKeyText of storedResults.added.keys()) this.absent.added(rowKeyText);
+  applied({ meta, events, versions, unlisted, storedResults, leases }: AppliedBatch): void {
+    if (unlisted !== null) {
+      // The filter of absent rows stays valid, because it may include keys that do not exist.
+      this.versions = this.#noVersions();
+      this.counts = new CountCache(meta.applied.revision);
+      this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
+    }
+    for (const rowKeyText of storedResults.keys()) this.absent.added(rowKeyText);
     for (const { keyText, version } of versions) this.versions.set(keyText, version);
     this.counts.changed(events);
     this.leaseKeys.changed(leases.withOtherKeys);

@@ -80,6 +80,10 @@ export class LineageRecorder {
     return { index: this.#index, completeAfter: this.#completeAfter, marks: marks.sort((a, b) => a.index - b.index) };
   }
 
+  applied({ entries }: { readonly entries: readonly MarkedEntry[] }): void {
+    for (const entry of entries) this.add(entry);
+  }
+
   add(entry: MarkedEntry): void {
     this.#index = entry.index;
     this.#writer = writerOf(entry, this.#writer);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { EngineReader } from './engine.ts';
 import { afterEachRead } from './testing/read-hook.ts';
 import { del, pull, put, range, STORE_OPTIONS, StoreUnderTest, span } from './testing/store-under-test.ts';
 import type { WatchBatch } from './types.ts';
@@ -55,22 +54,14 @@ test('a watch gets all events of a large delete, although a scan of history bega
   const lateBatches = pull(late, { through });
   const hasScanned = Promise.withResolvers<void>();
   const mayContinue = Promise.withResolvers<void>();
-  let rows = 0;
-  const slices = <Reader extends EngineReader>(reader: Reader) => {
-    const pages = reader.pages.bind(reader);
-    reader.pages = async function* (...wanted) {
-      for await (const page of pages(...wanted)) {
-        yield page;
-        rows += page.length;
-        if (rows !== page.length) continue;
-        hasScanned.resolve();
-        await mayContinue.promise;
-      }
-    };
-    return reader;
+  const pages = subject.engine.pages.bind(subject.engine);
+  subject.engine.pages = async function* (...wanted) {
+    for await (const page of pages(...wanted)) {
+      yield page;
+      hasScanned.resolve();
+      await mayContinue.promise;
+    }
   };
-  const takeSnapshot = subject.engine.snapshot.bind(subject.engine);
-  slices(subject.engine).snapshot = () => slices(takeSnapshot());
   const earlyBatches = pull(early, { through });
   await hasScanned.promise;
   await store.settle();
@@ -79,4 +70,45 @@ test('a watch gets all events of a large delete, although a scan of history bega
   const keysOf = (batches: WatchBatch[]) => batches.flatMap(({ events }) => events.map(({ item }) => String(item.key)));
   assert.deepEqual(keysOf(await lateBatches), second);
   assert.deepEqual(keysOf(await earlyBatches), first.toSorted());
+});
+
+/** A store whose lease 7 has every second key, so that revoking it prewrites the delete events. */
+async function storeWithScatteredLease() {
+  const subject = await StoreUnderTest.create(OPTIONS);
+  await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
+  await subject.applyAll(
+    Array.from({ length: 80 }, (_, n) => put(`k${10 + n}`, 'v', { lease: n % 2 === 0 ? 7n : 0n })),
+  );
+  await subject.store.writeBack();
+  return subject;
+}
+
+test('readers see nothing of a large delete that is still writing ahead of its batch, and do not wait for it', async () => {
+  const subject = await storeWithScatteredLease();
+  const { engine, store } = subject;
+  const { revision } = store;
+  const seen: number[] = [];
+  engine.beforeWrite = async () => {
+    if (store.revision === revision) seen.push((await store.leaseKeys(7n)).length, (await allLeaseKeys()).length);
+  };
+  const allLeaseKeys = async () => (await store.reads.leaseKeyPages(null, (keys) => keys)).flat();
+  await subject.apply({ kind: 'LeaseRevoke', id: 7n });
+  assert.ok(seen.length > 4, 'the delete took several writes');
+  assert.deepEqual(new Set(seen), new Set([40]));
+  assert.deepEqual([await allLeaseKeys(), store.keyCount, engine.openSnapshots], [[], 40, 0]);
+});
+
+test('background work fails, instead of waiting forever, if a large delete fails between its writes', async () => {
+  const subject = await storeWithScatteredLease();
+  const { engine, store } = subject;
+  await subject.apply({ kind: 'Compact', revision: store.revision });
+  let compacted: Promise<unknown> | undefined;
+  engine.beforeWrite = async () => {
+    if (!store.isWrittenBack) return;
+    compacted = store.compactStep(10);
+    await setImmediate();
+    engine.scan = () => Promise.reject(new Error('broken'));
+  };
+  await assert.rejects(subject.apply({ kind: 'LeaseRevoke', id: 7n }), /broken/);
+  await assert.rejects(compacted!, /broken/);
 });

@@ -122,9 +122,9 @@ test('point reads are batched, and reads of hot keys skip the engine', async () 
   await subject.reopen();
   let trips = 0;
   const { getMany } = subject.engine;
-  subject.engine.getMany = (keys) => {
+  subject.engine.getMany = (...wanted) => {
     trips += 1;
-    return getMany.call(subject.engine, keys);
+    return getMany.apply(subject.engine, wanted);
   };
   const reads = ['a', 'b', 'c', 'a'].flatMap((key) => [range(key), range(key, null, { keysOnly: true })]);
   const results = await Promise.all(reads.map((read) => subject.store.range(read)));
@@ -160,9 +160,9 @@ test('the revision reported with a key is not newer than its value', async () =>
   const subject = await StoreUnderTest.create();
   await subject.apply(put('a', '1'));
   const { getMany } = subject.engine;
-  subject.engine.getMany = async (keys) => {
+  subject.engine.getMany = async (...wanted) => {
     subject.engine.getMany = getMany;
-    const rows = await getMany.call(subject.engine, keys);
+    const rows = await getMany.apply(subject.engine, wanted);
     await subject.apply(put('a', '2'));
     return rows;
   };
@@ -196,19 +196,19 @@ test('a small value stored only in history is read once, by a point read or a ra
   }
 });
 
-test('a large value that disappears between two round trips is read again', async () => {
+test('a point read gets its large value although compaction erases it between two round trips', async () => {
   const subject = await StoreUnderTest.create();
   await subject.apply(put('a', 'x'.repeat(2000)));
   const { getMany } = subject.engine;
-  subject.engine.getMany = async (keys) => {
+  subject.engine.getMany = async (...wanted) => {
     subject.engine.getMany = getMany;
-    const rows = await getMany.call(subject.engine, keys);
+    const rows = await getMany.apply(subject.engine, wanted);
     await subject.applyAll([put('a', 'new'), { kind: 'Compact', revision: 3 }]);
     await subject.compactFully();
     return rows;
   };
   const { items, revision } = await subject.store.range(range('a'));
-  assert.deepEqual([`${items[0]?.value}`, revision], ['new', 3]);
+  assert.deepEqual([`${items[0]?.value}`, revision], ['x'.repeat(2000), 2]);
 });
 
 test('after compaction, its revision is readable, the previous one is compacted, and the next is in the future', async () => {

@@ -3,20 +3,20 @@
  * functions decide, and publishes the results to readers, watchers and callers. Rows are written later in larger
  * batches (write-buffer.ts), because the log already makes them durable. A "large delete" is one whose events do not
  * fit in memory. It usually leaves a range tombstone, which hides the keys until background steps have converted them
- * to delete events (rows/range-tombstones.ts).
+ * to delete events (rows/range-tombstones.ts). Every read of the engine goes through a view (store-view.ts).
  *
  * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
  * stored index (etcd issue 13766 shows what happens otherwise).
  */
 
+import type { AppliedBatch, DerivedState } from './applied-batch.ts';
 import type { AuthState } from './auth/state.ts';
-import type { Engine, EngineOperation } from './engine.ts';
+import type { Engine } from './engine.ts';
 import { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
 import { keysPutBy, mayWriteTombstone } from './execute/batch-end.ts';
-import { Draft, MAX_HELD_BYTES } from './execute/draft.ts';
+import { BatchView } from './execute/batch-view.ts';
 import { executeEntry } from './execute/execute.ts';
-import { RESULT_LIMITS } from './execute/idempotency.ts';
 import type { StoredResult } from './execute/idempotent-results.ts';
 import { isPlan, loadedBytes, type Plan, rangesOf } from './execute/planned-result.ts';
 import { mayScanLong, namesRange } from './execute/prescan.ts';
@@ -27,30 +27,38 @@ import {
   type UnreadResponse,
   type WaitingClients,
 } from './execute/responses.ts';
+import { SizeBounds } from './execute/size-bounds.ts';
+import { MAX_HELD_BYTES, WriteBatch } from './execute/write-batch.ts';
 import { writesOf } from './execute/write-set.ts';
+import { IsolatedEngine } from './isolated-engine.ts';
+import { fewAttachedKeys } from './leases/lease-keys.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
-import { Mutex } from './mutex.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
 import type { Recipient } from './reads/encoded-pages.ts';
-import { SnapshotReads } from './reads/snapshot-reads.ts';
 import { type StateHash, StoreReads } from './reads/store-reads.ts';
 import type { Replication } from './replication/state.ts';
 import { AbsentRows } from './rows/absent-rows.ts';
-import { BlockSplitter } from './rows/block-splitter.ts';
-import { Compaction, type CompactionChecksum, readCompactionProgress } from './rows/compaction.ts';
-import { History } from './rows/history.ts';
+import { splitBlockStep } from './rows/block-splitter.ts';
+import {
+  Compaction,
+  type CompactionChecksum,
+  type CompactionProgress,
+  readCompactionProgress,
+} from './rows/compaction.ts';
 import { LINEAGE_ROW, lineageInRow, putLineage } from './rows/lineage-row.ts';
-import { type Applied, type Meta, readMeta } from './rows/meta.ts';
-import { prefetch } from './rows/prefetch.ts';
+import { type Meta, readMeta } from './rows/meta.ts';
+import type { PendingTombstones } from './rows/pending-tombstones.ts';
+import { prefetch, type RowSources } from './rows/prefetch.ts';
 import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
-import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
+import { RangeTombstones } from './rows/range-tombstones.ts';
 import { RecentDeletes } from './rows/recent-deletes.ts';
 import { RECORD_BYTES, RetainedSize } from './rows/retained-size.ts';
-import { attachmentRange } from './rows/row-keys.ts';
 import type { Version } from './rows/row-values.ts';
 import { StoredBlocks } from './rows/stored-blocks.ts';
+import { readRangeTombstones } from './rows/tombstone-rows.ts';
 import { WriteBuffer } from './rows/write-buffer.ts';
+import { readAndRelease } from './store-view.ts';
 import { THRESHOLDS, type Thresholds } from './thresholds.ts';
 import type {
   Command,
@@ -97,69 +105,89 @@ export type StoreOptions = Partial<Thresholds> & {
  */
 const KEYS_PER_SPLIT = 200;
 
+/** What a store reads from its engine when it opens. */
+type Loaded = {
+  readonly meta: Meta;
+  readonly leases: Map<LeaseId, Lease>;
+  readonly lineage: Lineage;
+  readonly storedBlocks: StoredBlocks;
+  readonly tombstones: PendingTombstones;
+  readonly compaction: CompactionProgress;
+};
+
 export class Store {
   /** The usage of the prefixes that have quotas. */
   readonly usage: PrefixUsage;
   readonly reads: StoreReads;
   readonly thresholds: Thresholds;
-  readonly #engine: Engine;
+  readonly #engine: IsolatedEngine;
   readonly #leases: Map<LeaseId, Lease>;
   readonly #writeBuffer: WriteBuffer;
   readonly #compaction: Compaction;
   readonly #size: RetainedSize | null;
-  readonly #memory: EngineCache;
+  readonly #cache: EngineCache;
   readonly #storedBlocks: StoredBlocks;
-  readonly #blockSplitter: BlockSplitter;
   readonly #tombstones: RangeTombstones;
-  readonly #recentDeletes: RecentDeletes;
   readonly #hub: WatchHub;
   readonly #lineage: LineageRecorder;
+  readonly #derived: readonly DerivedState[];
   #meta: Meta;
+  readonly #rowSources: RowSources = {
+    version: (keyText, key) => this.reads.versionInMemory(keyText, key),
+    storedResult: (rowKeyText) =>
+      this.#cache.absent.includes(rowKeyText) ? null : this.#writeBuffer.findStoredResult(rowKeyText),
+    isPreviousWatched: (keyText) => this.#hub.synced.wantsPrevious(keyText),
+    readWritten: async (read) => readAndRelease(this.#engine.hold(), read),
+  };
   #isApplying = false;
   #deletedKeys = 0;
 
-  private constructor(
-    engine: Engine,
-    meta: Meta,
-    lineage: LineageRecorder,
-    leases: Map<LeaseId, Lease>,
-    writeBuffer: WriteBuffer,
-    storedBlocks: StoredBlocks,
-    tombstones: RangeTombstones,
-    compaction: Compaction,
-    size: RetainedSize | null,
-    options: StoreOptions & Thresholds,
-  ) {
+  private constructor(engine: Engine, loaded: Loaded, options: StoreOptions & Thresholds) {
+    const { meta, leases, storedBlocks, tombstones } = loaded;
+    const { blocks } = storedBlocks;
+    const { revision, timeMs } = meta.applied;
+    const recentDeletes = new RecentDeletes(revision, options.recentDeletes);
     this.thresholds = options;
-    this.#engine = engine;
     this.#meta = meta;
-    this.#lineage = lineage;
-    this.usage = new PrefixUsage(meta.limits, meta.applied.timeMs);
     this.#leases = leases;
-    this.#writeBuffer = writeBuffer;
-    this.#compaction = compaction;
-    this.#size = size;
-    this.#recentDeletes = new RecentDeletes(meta.applied.revision, options.recentDeletes);
-    const snapshotReads = new SnapshotReads(engine, writeBuffer, storedBlocks, tombstones, this.#recentDeletes);
-    const absent = new AbsentRows(engine, writeBuffer, meta.applied);
-    this.#memory = new EngineCache(absent, meta.applied.revision, options.recentVersions, (id) =>
-      snapshotReads.fewAttachedKeys(attachmentRange(id)),
-    );
     this.#storedBlocks = storedBlocks;
-    this.#tombstones = tombstones;
-    this.#blockSplitter = new BlockSplitter(engine, writeBuffer, storedBlocks.blocks);
+    this.#lineage = new LineageRecorder(loaded.lineage);
+    this.#engine = new IsolatedEngine(engine, { meta, counts: blocks.counts, tombstones, recentDeletes });
+    this.#writeBuffer = new WriteBuffer(this.#engine, (applied) => ({
+      operations: [...storedBlocks.operations(applied), putLineage(meta.cluster.clusterId, this.lineage)],
+      counts: blocks.counts,
+    }));
+    const { readView } = this.#writeBuffer;
+    this.#tombstones = new RangeTombstones(this.#engine, this.#writeBuffer, blocks, tombstones);
+    this.#size = options.tracksSize === true ? new RetainedSize(revision) : null;
+    this.#compaction = new Compaction(this.#engine, readView, loaded.compaction, this.#size);
+    this.#cache = new EngineCache(new AbsentRows(readView, meta.applied), revision, options.recentVersions, (id) =>
+      readView((view) => fewAttachedKeys(view, id)),
+    );
+    this.#hub = new WatchHub(readView, this.#tombstones, meta.applied, options);
+    this.usage = new PrefixUsage(meta.limits, timeMs);
     this.reads = new StoreReads({
       meta: () => this.#meta,
       leases,
-      writeBuffer,
-      tombstones,
-      snapshotReads,
-      memory: this.#memory,
+      writeBuffer: this.#writeBuffer,
+      tombstones: this.#tombstones,
+      cache: this.#cache,
       keysPerSplit: this.#keysPerSplit,
-      thresholds: { ...options, maxHeldEvents: 0 },
+      thresholds: options,
     });
-    const history = new History(writeBuffer.reader, tombstones);
-    this.#hub = new WatchHub(history, meta.applied, options);
+    // A new tombstone takes the key counts after the batch's events. Watchers come last, because they may read the rest.
+    this.#derived = [
+      this.#writeBuffer,
+      blocks,
+      this.#tombstones,
+      this.#lineage,
+      { applied: (batch) => batch.leases.commitTo(leases) },
+      ...(this.#size === null ? [] : [this.#size]),
+      recentDeletes,
+      this.#cache,
+      this.usage,
+      this.#hub,
+    ];
   }
 
   /** @throws DamagedRecord if the engine was never initialized or its metadata is unreadable */
@@ -172,18 +200,15 @@ export class Store {
       leases.size === meta.applied.leaseCount,
       `${leases.size} leases are stored where there should be ${meta.applied.leaseCount}`,
     );
-    const writes = new Mutex();
-    const storedBlocks = await StoredBlocks.open(engine, meta.applied, options.blockSizes);
-    const { clusterId } = meta.cluster;
-    const lineage = new LineageRecorder(lineageInRow(await engine.get(LINEAGE_ROW), clusterId, meta.applied.index));
-    const writeBuffer = new WriteBuffer(engine, writes, meta.applied, (applied) => [
-      ...storedBlocks.operations(applied),
-      putLineage(clusterId, lineage.lineage),
-    ]);
-    const size = options.tracksSize === true ? new RetainedSize(engine, meta.applied.revision) : null;
-    const compaction = new Compaction(engine, writeBuffer.reader, writes, await readCompactionProgress(engine), size);
-    const tombstones = await RangeTombstones.load(engine, writeBuffer);
-    return new Store(engine, meta, lineage, leases, writeBuffer, storedBlocks, tombstones, compaction, size, options);
+    const loaded = {
+      meta,
+      leases,
+      lineage: lineageInRow(await engine.get(LINEAGE_ROW), meta.cluster.clusterId, meta.applied.index),
+      storedBlocks: await StoredBlocks.open(engine, meta.applied, options.blockSizes),
+      tombstones: await readRangeTombstones(engine),
+      compaction: await readCompactionProgress(engine),
+    };
+    return new Store(engine, loaded, options);
   }
 
   get appliedIndex(): number {
@@ -270,70 +295,48 @@ export class Store {
     invariant(!this.#isApplying, 'batches are applied one at a time');
     if (offered.length === 0) return [];
     this.#isApplying = true;
+    const view = new BatchView(this.#writeBuffer);
     try {
       this.#assertNext(offered);
       await this.#writeBuffer.waitForCapacity();
       const applicable = await this.#avoidRangeTombstones(offered);
-      const { blocks } = this.#storedBlocks;
-      blocks.joinIfMany();
-      const draft = this.#newDraft();
-      const entries = await prefetch(draft, applicable, {
-        version: (keyText, key) => this.reads.versionInMemory(keyText, key),
-        storedResult: (rowKeyText) =>
-          this.#memory.absent.includes(rowKeyText) ? null : this.#writeBuffer.findStoredResult(rowKeyText),
-        isPreviousWatched: (keyText) => this.#hub.synced.wantsPrevious(keyText),
-        engine: this.#engine,
-      });
+      this.#storedBlocks.blocks.joinIfMany();
+      const batch = this.#newBatch(view);
+      const entries = await prefetch(batch, applicable, this.#rowSources);
       const results: (Result | null)[] = [];
       const responses: [Proposal, UnreadResponse][] = [];
       let bytes = 0;
       for (const entry of entries) {
-        if (results.length > 0 && mayWriteTombstone(draft, entry)) break;
-        const executed = executeEntry(draft, entry);
+        if (results.length > 0 && mayWriteTombstone(batch, entry)) break;
+        const executed = executeEntry(batch, entry);
         const result = executed instanceof Promise ? await executed : executed;
         if (result !== null && result.kind !== 'StoredResult') bytes += loadedBytes(result);
         if (result !== null && (result.kind === 'StoredResult' || isPlan(result))) {
           results.push(null);
           const proposal = entry.proposal!;
           if (clients.isWaitingFor(proposal))
-            responses.push([proposal, await this.#responseTo(proposal, result, draft)]);
+            responses.push([proposal, await this.#responseTo(proposal, result, batch)]);
         } else results.push(result);
-        if (Math.max(bytes, draft.heldBytes) >= MAX_HELD_BYTES || draft.isFull) break;
+        if (bytes >= MAX_HELD_BYTES || batch.isFull) break;
       }
-      const last = entries[results.length - 1]!;
-      const applied = draft.stateAfter(last.index, last.term);
-      const versions = draft.changedKeys();
-      const operations = draft.operations();
-      const { cluster, auth, corrupt, overQuota, replication, noted, limits } = draft;
-      if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
-      this.#deletedKeys += draft.deletedKeys;
-      this.#meta = { applied, cluster, auth, corrupt, overQuota, replication, noted, limits };
-      for (let at = 0; at < results.length; at++) this.#lineage.add(entries[at]!);
-      blocks.change(draft.events);
-      this.#size?.applied(draft.events, draft.prewrittenPuts);
-      this.#recentDeletes.applied(draft.events);
-      if (draft.prewrittenPuts.length > 0) this.#hub.largeValueRevision = applied.revision;
-      const isLarge = draft.lacksEvents;
-      if (isLarge) operations.push(...this.#publishLargeDelete(draft, applied));
-      this.#writeBuffer.add({
-        operations,
-        versions,
-        storedResults: draft.storedResults.added,
-        applied,
-        preparation: draft.prewrittenDeletes?.preparation,
-      });
-      this.#memory.changed(draft, versions);
-      this.usage.changed(draft, applied.timeMs);
-      draft.leases.commitTo(this.#leases);
-      if (isLarge) this.#hub.publishTombstoned(draft.events, applied, draft.tombstonedRanges);
-      else this.#hub.publish(draft.events, applied);
-      // Write the deletes now, because later entries look up these keys in the engine and must not find them.
-      if (draft.hasPrewritten) await this.#writeBuffer.write();
+      this.#publish(batch.finish(entries.slice(0, results.length)));
+      // Commit the prewritten rows now, because later entries look up these keys in the engine.
+      if (batch.unlisted.hasPrewritten) await this.#writeBuffer.write();
       for (const [proposal, response] of responses) clients.respond(proposal, response);
       return results;
+    } catch (error) {
+      this.#writeBuffer.abandonBatch(error);
+      throw error;
     } finally {
+      view.release();
       this.#isApplying = false;
     }
+  }
+
+  #publish(batch: AppliedBatch): void {
+    this.#meta = batch.meta;
+    this.#deletedKeys += batch.deletedKeys;
+    for (const state of this.#derived) state.applied(batch);
   }
 
   range(range: Range, recipient?: Recipient): Promise<RangeResult> {
@@ -350,31 +353,36 @@ export class Store {
 
   /** Whether applying the command may need a long scan (execute/prescan.ts). */
   mayScanLong(command: Command, isResultStored: boolean): boolean {
-    return namesRange(command) && mayScanLong(this.#newDraft(), command, isResultStored);
+    if (!namesRange(command)) return false;
+    const { applied } = this.#meta;
+    const bounds = new SizeBounds(this.#storedBlocks.blocks, this.#cache.absent.largestItem, {
+      ...applied,
+      events: [],
+    });
+    return mayScanLong({ bounds, revision: applied.revision, thresholds: this.thresholds }, command, isResultStored);
   }
 
   /** How many times applying the command may have to split a range tombstone. */
   countSplits(command: Command): number {
-    if (this.#tombstones.isEmpty) return 0;
-    return [...writesOf(command)].filter(({ kind, key }) => kind === 'Put' && this.#tombstones.includes(key)).length;
+    if (this.#tombstones.pending.isEmpty) return 0;
+    return [...writesOf(command)].filter(
+      ({ kind, key }) => kind === 'Put' && this.#tombstones.pending.keys.includes(key),
+    ).length;
   }
 
-  #newDraft(): Draft {
-    const stored = {
-      reader: this.#writeBuffer.reader,
-      blocks: this.#storedBlocks.blocks,
-      tombstonedAt: this.#tombstones.inSnapshot(),
-      recentDeletes: this.#recentDeletes,
-      largestItem: this.#memory.absent.largestItem,
-      prewrite: (rows: readonly EngineOperation[]) => this.#writeBuffer.prewrite(rows),
-    };
-    return new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.thresholds);
+  #newBatch({ open, prewrite }: BatchView): WriteBatch {
+    const { blocks } = this.#storedBlocks;
+    const { largestItem } = this.#cache.absent;
+    const { thresholds } = this;
+    return new WriteBatch(
+      { meta: this.#meta, leases: this.#leases, blocks, largestItem, thresholds, view: open },
+      prewrite,
+    );
   }
 
-  async #responseTo({ command }: Proposal, result: Plan | StoredResult, draft: Draft): Promise<UnreadResponse> {
-    if (result.kind === 'StoredResult') return storedResponse(result, command, this.#writeBuffer.reader);
-    await this.#writeBuffer.write();
-    return plannedResponse(result, draft.changesIn(rangesOf(result)), this.#engine.snapshot());
+  async #responseTo({ command }: Proposal, result: Plan | StoredResult, batch: WriteBatch): Promise<UnreadResponse> {
+    if (result.kind === 'StoredResult') return storedResponse(result, command, this.#writeBuffer.readView);
+    return plannedResponse(result, batch.changesIn(rangesOf(result)), await this.#writeBuffer.holdViewForBatch());
   }
 
   /**
@@ -383,30 +391,12 @@ export class Store {
    * would need a split.
    */
   async #avoidRangeTombstones(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
-    if (this.#tombstones.isEmpty) return entries;
-    const isInTheWay = (key: Buffer): boolean => this.#tombstones.includes(key);
+    if (this.#tombstones.pending.isEmpty) return entries;
+    const isInTheWay = (key: Buffer): boolean => this.#tombstones.pending.keys.includes(key);
     for (const key of keysPutBy(entries[0]!))
       if (isInTheWay(key)) await this.#tombstones.splitAround(key, this.#keysPerSplit);
     const end = entries.findIndex((entry) => keysPutBy(entry).some(isInTheWay));
     return end === -1 ? entries : entries.slice(0, end);
-  }
-
-  /**
-   * Publishes a large delete. The deleted keys are not known individually, so the caches are reset.
-   *
-   * @returns the operations to add to the batch
-   */
-  #publishLargeDelete({ tombstoned, prewrittenDeletes }: Draft, { revision }: Applied): EngineOperation[] {
-    const { blocks } = this.#storedBlocks;
-    const begun = tombstoned.map(({ keys, first, ends, authorship }) => {
-      const tombstone = rangeTombstoneOf(keys, first, blocks.counts, authorship);
-      blocks.clear(keys, ends);
-      return tombstone;
-    });
-    if (prewrittenDeletes !== null) blocks.remove(prewrittenDeletes.removal);
-    this.#memory.forget(revision);
-    this.#recentDeletes.forgetThrough(revision);
-    return this.#tombstones.begin(begun);
   }
 
   get #keysPerSplit(): number {
@@ -481,7 +471,7 @@ export class Store {
    * true if more remain. Calls must not overlap.
    */
   compactStep(maxRows: number): Promise<boolean> {
-    const revision = Math.min(this.compactedRevision, this.#tombstones.completeRevision);
+    const revision = Math.min(this.compactedRevision, this.#tombstones.pending.completeRevision);
     return this.#compaction.step(revision, maxRows, this.#hub.largeValueRevision);
   }
 
@@ -511,7 +501,7 @@ export class Store {
    * Whether no range tombstone is pending: history has all delete events, and the engine has no rows of deleted keys.
    */
   get isSettled(): boolean {
-    return this.#tombstones.isEmpty;
+    return this.#tombstones.pending.isEmpty;
   }
 
   /**
@@ -532,22 +522,23 @@ export class Store {
    * `maxRows` rows, and returns true if more work remains. Calls must not overlap.
    */
   async learnKeysStep(maxRows: number): Promise<boolean> {
-    // Wait until no range tombstone is pending. The rows of its deleted keys would be scanned repeatedly, and a filter
-    // that included them would soon need to be rebuilt.
-    if (!this.isSettled) return false;
-    if (await this.usage.countStep(this.#engine, this.#writeBuffer, maxRows)) return true;
+    const { readView } = this.#writeBuffer;
+    if (await this.usage.countStep(readView, maxRows)) return true;
+    // A filter that included the rows of tombstoned keys would soon need to be rebuilt.
     if (!this.isSettled) return false;
     // Both take a step, because a large delete must scan the unsplit blocks, and filling the filter can take minutes.
-    const hasSplit = await this.#blockSplitter.step(maxRows);
-    if (!this.isSettled) return false;
-    if ((await this.#memory.absent.fillStep(this.#meta.applied, maxRows)) || hasSplit) return true;
-    // Split blocks are normally saved with the next write, but an idle store makes no writes.
-    if (this.#storedBlocks.blocks.hasChanged && this.#writeBuffer.isEmpty) {
-      await this.#writeBuffer.writeBeside((written) =>
-        this.#writeBuffer.isEmpty ? this.#storedBlocks.operations(written) : [],
-      );
-    }
-    return false;
+    const hasSplit = await splitBlockStep(this.#storedBlocks.blocks, readView, maxRows);
+    await this.#saveSplitBlocks();
+    return (await this.#cache.absent.fillStep(this.#meta.applied, maxRows)) || hasSplit;
+  }
+
+  /** Split blocks reach the engine and its views with the next write, but an idle store makes no writes. */
+  async #saveSplitBlocks(): Promise<void> {
+    const stored = this.#storedBlocks;
+    if (!stored.blocks.hasChanged || !this.#writeBuffer.isEmpty) return;
+    await this.#engine.write(({ meta }) =>
+      this.#writeBuffer.isEmpty ? [stored.operations(meta.applied), { counts: stored.blocks.counts }] : [[]],
+    );
   }
 
   newestVersions(keys: readonly Buffer[]): Promise<(Version | null)[]> {

@@ -3,9 +3,7 @@
  * a current row and a history row (store/rows/row-keys.ts), so one damaged block often loses nothing.
  */
 import type { Engine, EngineOperation, EngineReader, KeyRange } from '../../store/engine.ts';
-import { KeyRanges } from '../../store/key-ranges.ts';
 import { putApplied, readMeta } from '../../store/rows/meta.ts';
-import { readRangeTombstones } from '../../store/rows/range-tombstones.ts';
 import {
   attachmentKey,
   currentKey,
@@ -28,6 +26,7 @@ import {
   toVersion,
   type Version,
 } from '../../store/rows/row-values.ts';
+import { readRangeTombstones } from '../../store/rows/tombstone-rows.ts';
 import { readableRows, unlessDamaged } from './readable-rows.ts';
 
 export type Loss =
@@ -48,7 +47,7 @@ export async function rebuildState(damaged: EngineReader, target: Engine, onLoss
     await target.write(page.map((row) => ({ kind: 'Put', ...row })));
   }
   const { applied } = await readMeta(target);
-  const deleted = new KeyRanges((await readRangeTombstones(damaged)).map(({ keys }) => keys));
+  const deleted = (await readRangeTombstones(damaged)).keys;
   await copyTable(damaged, target, storedResultTable());
   const { rowCount: leaseCount } = await copyTable(damaged, target, leaseTable());
   const { gaps } = await copyTable(damaged, target, currentTable());

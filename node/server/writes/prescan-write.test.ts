@@ -50,9 +50,9 @@ test('a prescan never changes the outcome of a comparison, whatever is written i
         let prescan: Prescan | null = null;
         for (const commands of [first, second]) {
           await subject.applyAll(commands);
-          prescan = await subject.store.reads.dryRun(txn, {}, async (draft): Promise<Prescan> => {
-            draft.prescan = prescan;
-            return { ...(await prescanComparisons(draft, txn)), result: 'Unmeasured' };
+          prescan = await subject.store.reads.dryRun(txn, {}, async (readSet): Promise<Prescan> => {
+            readSet.prescan = prescan;
+            return { ...(await prescanComparisons(readSet, txn)), result: 'Unmeasured' };
           });
         }
         await subject.applyAll(afterward);
@@ -116,7 +116,7 @@ test('applying a prescanned write reads only a few rows of a large range', async
   await subject.apply(put('a1', 'bad'));
   for (const from of ['a0', 'a1']) {
     const failing = txnOf([allAreOk(from, 'l')], put('a', 'never'));
-    const prescan = await store.reads.dryRun(failing, {}, (draft) => prescanComparisons(draft, failing));
+    const prescan = await store.reads.dryRun(failing, {}, (readSet) => prescanComparisons(readSet, failing));
     const { revision } = store;
     rowsRead = 0;
     await store.apply([entry(store.appliedIndex + 1, failing, { prescan: { ...prescan, result: 'Unmeasured' } })]);

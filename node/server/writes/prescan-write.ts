@@ -1,8 +1,8 @@
 /** Does a write's long scans in its client's turns, before the write enters the log (store/execute/prescan.ts). */
 
 import type { ClientRequest } from '../../admission/client-request.ts';
-import type { Draft } from '../../store/execute/draft.ts';
 import { mayMeasureLong, prescanComparisons, prescanResult, previousValuesFit } from '../../store/execute/prescan.ts';
+import type { ReadSet } from '../../store/execute/read-set.ts';
 import type { Thresholds } from '../../store/thresholds.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
@@ -17,7 +17,7 @@ export type PrescanDependencies = {
   readonly request: ClientRequest;
   readonly thresholds: Thresholds;
   /** Runs a paced read on a snapshot of the store. */
-  readonly dryRun: <T>(read: (draft: Draft) => Promise<T>) => Promise<T>;
+  readonly dryRun: <T>(read: (readSet: ReadSet) => Promise<T>) => Promise<T>;
   /** Adopts the data format for prescans. Rejects with `invalid_request` if a member does not support it. */
   readonly raiseFormat: () => Promise<void>;
 };
@@ -32,14 +32,14 @@ export async function prescanWrite(
     return [await read(), request.slices - before];
   };
   const [{ compared, resultBytes, resultSlices, needsVerdict }, allSlices] = await counted(() =>
-    dryRun(async (draft) => {
-      const { path, ...compared } = await prescanComparisons(draft, txn);
-      const [resultBytes, resultSlices] = await counted(() => prescanResult(draft, path, isResultStored));
+    dryRun(async (readSet) => {
+      const { path, ...compared } = await prescanComparisons(readSet, txn);
+      const [resultBytes, resultSlices] = await counted(() => prescanResult(readSet, path, isResultStored));
       // A concurrent write can select another branch. A mere risk does not justify losing the stored result, though,
       // or deleting values that the response cannot return.
       const needsVerdict =
         resultSlices > maxShortScanSlices ||
-        (!isResultStored && mayMeasureLong(draft, txn) && (await previousValuesFit(draft, txn)));
+        (!isResultStored && mayMeasureLong(readSet, txn) && (await previousValuesFit(readSet, txn)));
       return { compared, resultBytes, resultSlices, needsVerdict };
     }),
   );
@@ -53,9 +53,9 @@ export async function prescanWrite(
   let slices = allSlices;
   for (let round = 1; round < MAX_ROUNDS && slices > maxShortScanSlices; round += 1) {
     [prescan, slices] = await counted(() =>
-      dryRun(async (draft): Promise<Prescan> => {
-        draft.prescan = prescan;
-        const { revision, firstFailures } = await prescanComparisons(draft, txn);
+      dryRun(async (readSet): Promise<Prescan> => {
+        readSet.prescan = prescan;
+        const { revision, firstFailures } = await prescanComparisons(readSet, txn);
         return { revision, firstFailures, result };
       }),
     );

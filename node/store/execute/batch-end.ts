@@ -2,9 +2,11 @@
  * Decides where a batch of entries must end because of a range tombstone. A tombstone marks a large range as deleted,
  * and its keys are removed later (rows/range-tombstones.ts).
  */
+
 import type { CommittedEntry } from '../types.ts';
-import type { Draft } from './draft.ts';
 import { isLargeDelete } from './execute-follow.ts';
+import { MAX_DELETED_KEY_BYTES } from './large-delete.ts';
+import type { WriteBatch } from './write-batch.ts';
 import { writesOf } from './write-set.ts';
 
 /** The keys that an entry may put, whichever branches its transactions take. */
@@ -13,7 +15,7 @@ export function keysPutBy(entry: CommittedEntry): Buffer[] {
 }
 
 /** Whether an entry may create a range tombstone. If so, it must be the first entry of its batch. */
-export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean {
+export function mayWriteTombstone(batch: WriteBatch, entry: CommittedEntry): boolean {
   const command = entry.proposal?.command;
   if (command?.kind === 'Put') return false;
   if (command?.kind === 'Replay') return isLargeDelete(command) || command.session?.hasStagedDeletes === true;
@@ -23,9 +25,9 @@ export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean 
   for (const write of writesOfEntry(entry)) {
     const isRange = write.kind === 'DeleteRange' && write.rangeEnd !== null;
     hasRange ||= isRange;
-    mostEvents += isRange ? draft.mostKeys(write) : 1;
+    mostEvents += isRange ? batch.bounds.mostKeys(write) : 1;
   }
-  return hasRange && !(draft.canHold(mostEvents) && draft.canHoldKeys(mostEvents));
+  return hasRange && !(batch.canHold(mostEvents) && batch.bounds.mostKeyBytes(mostEvents) <= MAX_DELETED_KEY_BYTES);
 }
 
 function writesOfEntry({ proposal }: CommittedEntry): ReturnType<typeof writesOf> {

@@ -5,8 +5,10 @@ import { rangeOf } from '../reads/range-of.ts';
 import { pointResult, unreadable } from '../reads/range-read.ts';
 import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../rows/row-values.ts';
 import type { DeleteRange, DeleteRangeResult, Failed, Put, PutResult, Range, RangeResult } from '../types.ts';
-import { type Draft, MAX_DELETED_KEY_BYTES, MAX_HELD_BYTES } from './draft.ts';
+import { clear, isTooMany, MAX_DELETED_KEY_BYTES } from './large-delete.ts';
 import type { OperationResult, PlannedRead } from './planned-result.ts';
+import type { ReadSet } from './read-set.ts';
+import { MAX_HELD_BYTES, type WriteBatch } from './write-batch.ts';
 
 const PAGE_ROWS = 1000;
 
@@ -21,86 +23,87 @@ export function needsValue(operation: Operation): boolean {
   return operation.revision === 0 && !operation.keysOnly && !operation.countOnly;
 }
 
-export function runOperation(draft: Draft, operation: Operation): Outcome | Promise<Outcome> {
-  if (needsValue(operation) && draft.version(operation.key)?.value === null) return runUnloaded(draft, operation);
+export function runOperation(batch: WriteBatch, operation: Operation): Outcome | Promise<Outcome> {
+  if (needsValue(operation) && batch.version(operation.key)?.value === null) return runUnloaded(batch, operation);
   switch (operation.kind) {
     case 'Put':
-      return putKey(draft, operation);
+      return putKey(batch, operation);
     case 'DeleteRange':
-      return operation.rangeEnd === null ? deleteKey(draft, operation) : deleteRange(draft, operation);
+      return operation.rangeEnd === null ? deleteKey(batch, operation) : deleteRange(batch, operation);
     case 'Range':
-      return runRange(draft, operation);
+      return runRange(batch, operation);
   }
 }
 
 /** Runs an operation whose value was not prefetched. The limit on results bounds all values but those that are kept. */
-async function runUnloaded(draft: Draft, operation: Operation): Promise<Outcome> {
-  const { key, lease, valueBytes } = draft.version(operation.key)!;
+async function runUnloaded(batch: WriteBatch, operation: Operation): Promise<Outcome> {
+  const { key, lease, valueBytes } = batch.version(operation.key)!;
   const isOnlyKept = operation.kind === 'Put' && !operation.returnPrevious;
-  if (isOnlyKept && valueBytes > MAX_KEPT_VALUE_BYTES && draft.heldBytes >= MAX_HELD_BYTES) {
-    await draft.putAhead(key, operation.lease === 'Keep' ? lease : operation.lease);
-    return { kind: 'Put', revision: draft.readRevision, previous: null };
+  if (isOnlyKept && valueBytes > MAX_KEPT_VALUE_BYTES && batch.heldBytes >= MAX_HELD_BYTES) {
+    await batch.putAhead(key, operation.lease === 'Keep' ? lease : operation.lease);
+    return { kind: 'Put', revision: batch.readRevision, previous: null };
   }
-  await draft.loadValues([key]);
-  return runOperation(draft, operation);
+  await batch.loadValues([key]);
+  return runOperation(batch, operation);
 }
 
-export function refusePut(draft: Draft, put: Put): Failed | null {
+export function refusePut(readSet: ReadSet, put: Put): Failed | null {
   const { key, value, lease } = put;
-  if ((value === 'Keep' || lease === 'Keep') && draft.version(key) === null) {
+  if ((value === 'Keep' || lease === 'Keep') && readSet.version(key) === null) {
     return failed('key_not_found', 'the key is not there: there is no value or lease to keep');
   }
-  if (lease !== 0n && lease !== 'Keep' && draft.leases.get(lease) === null) {
+  if (lease !== 0n && lease !== 'Keep' && readSet.leases.get(lease) === null) {
     return failed('lease_not_found', `there is no lease ${lease}`);
   }
   return null;
 }
 
-function putKey(draft: Draft, put: Put): PutResult {
-  const previous = needsValue(put) || put.lease === 'Keep' ? draft.version(put.key) : null;
+function putKey(batch: WriteBatch, put: Put): PutResult {
+  const previous = needsValue(put) || put.lease === 'Keep' ? batch.version(put.key) : null;
   const value = put.value === 'Keep' ? loadedValue(previous) : put.value;
   const lease = put.lease === 'Keep' ? (previous?.lease ?? 0n) : put.lease;
   const returned = put.returnPrevious && previous !== null ? toKeyValue(previous, loadedValue(previous)) : null;
-  draft.put(put.key, value, lease);
-  return { kind: 'Put', revision: draft.readRevision, previous: returned };
+  batch.put(put.key, value, lease);
+  return { kind: 'Put', revision: batch.readRevision, previous: returned };
 }
 
-function deleteKey(draft: Draft, command: DeleteRange): DeleteRangeResult {
-  const previous = draft.version(command.key);
-  if (previous === null) return { kind: 'DeleteRange', revision: draft.readRevision, deleted: 0, previous: [] };
-  draft.delete(command.key);
+function deleteKey(batch: WriteBatch, command: DeleteRange): DeleteRangeResult {
+  const previous = batch.version(command.key);
+  if (previous === null) return { kind: 'DeleteRange', revision: batch.readRevision, deleted: 0, previous: [] };
+  batch.delete(command.key);
   const returned = command.returnPrevious ? [toKeyValue(previous, loadedValue(previous))] : [];
-  return { kind: 'DeleteRange', revision: draft.readRevision, deleted: 1, previous: returned };
+  return { kind: 'DeleteRange', revision: batch.readRevision, deleted: 1, previous: returned };
 }
 
-export function refuseRange(draft: Draft, range: Range): Failed | null {
-  const refusal = unreadable(range.revision, draft);
+export function refuseRange(readSet: ReadSet, range: Range): Failed | null {
+  const refusal = unreadable(range.revision, readSet);
   return refusal === null ? null : failed(refusal.code, refusal.message);
 }
 
-function runRange(draft: Draft, range: Range): RangeResult | PlannedRead {
+function runRange(batch: WriteBatch, range: Range): RangeResult | PlannedRead {
   if (range.rangeEnd === null && range.revision === 0) {
-    return pointResult(range, draft.version(range.key), draft.readRevision);
+    return pointResult(range, batch.version(range.key), batch.readRevision);
   }
-  return { kind: 'PlannedRead', range, at: draft.point, revision: draft.readRevision, isDelete: false };
+  return { kind: 'PlannedRead', range, at: batch.point, revision: batch.readRevision, isDelete: false };
 }
 
-async function deleteRange(draft: Draft, command: DeleteRange): Promise<DeleteRangeResult | PlannedRead> {
-  const at = draft.point;
-  const found = await versionsIfFew(draft, command);
-  for (const version of found ?? []) draft.delete(version.key, version);
-  const deleted = found?.length ?? (await draft.clear(command));
-  const revision = draft.readRevision;
+async function deleteRange(batch: WriteBatch, command: DeleteRange): Promise<DeleteRangeResult | PlannedRead> {
+  const at = batch.point;
+  const found = await versionsIfFew(batch, command);
+  for (const version of found ?? []) batch.delete(version.key, version);
+  const deleted = found?.length ?? (await clear(batch, command));
+  const revision = batch.readRevision;
   if (!command.returnPrevious || deleted === 0) return { kind: 'DeleteRange', revision, deleted, previous: [] };
   return { kind: 'PlannedRead', range: rangeOf(command), at, revision, isDelete: true };
 }
 
 /** The versions in a range, or null if their delete events would not fit in memory. */
-async function versionsIfFew(draft: Draft, keys: DeleteRange): Promise<Version[] | null> {
-  if (await draft.isTooLarge(keys)) return null;
+async function versionsIfFew(batch: WriteBatch, keys: DeleteRange): Promise<Version[] | null> {
+  const source = await batch.source(0, keys);
+  if (!batch.canHold(batch.bounds.mostKeys(keys)) && isTooMany(batch, await source.count(keys))) return null;
   const found: Version[] = [];
-  let keyBytes = draft.deletedKeyBytes;
-  for await (const page of draft.source(0, keys).pages(keys, { descending: false, pageRows: PAGE_ROWS })) {
+  let keyBytes = batch.deletedKeyBytes;
+  for await (const page of source.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {
     for (const version of page) {
       found.push(version);
       keyBytes += version.key.length;

@@ -8,13 +8,14 @@ import { acceptsWrites, sourceOf } from '../replication/state.ts';
 import { transition } from '../replication/transitions.ts';
 import { stagedKey, stagedTable } from '../rows/row-keys.ts';
 import type { Failed, Follow, FollowResult, Replicate } from '../types.ts';
-import type { Draft } from './draft.ts';
+import type { WriteBatch } from './write-batch.ts';
 
 const EMPTY = Buffer.alloc(0);
 
-export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): FollowResult | Failed {
-  const before = draft.replication;
-  const { revision, auth, cluster } = draft;
+export function executeReplicate(batch: WriteBatch, { change, wallMs }: Replicate): FollowResult | Failed {
+  const before = batch.meta.replication;
+  const { revision } = batch;
+  const { auth, cluster } = batch.meta;
   const after = transition(before, change, {
     clusterId: etcdClusterId(cluster),
     revision,
@@ -25,35 +26,35 @@ export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): F
   if (change.kind === 'SetUsers') {
     if (auth.revision === change.previous) {
       // Each copy of the users has a new key for signing tokens, which logs out every client. Skip an unchanged copy.
-      if (!hasSameUsers(auth, change.auth)) draft.auth = keepingCertificatePolicy(auth, change.auth);
+      if (!hasSameUsers(auth, change.auth)) batch.update({ auth: keepingCertificatePolicy(auth, change.auth) });
     } else if (auth.revision !== change.auth.revision) {
       return failed('revision_mismatch', `the auth revision is ${auth.revision}, not ${change.previous}`);
     }
   }
   if (change.kind === 'StageDeletes' && change.revision > revision) {
     for (const key of change.keys) {
-      draft.stagedRows.push({ kind: 'Put', key: stagedKey(change.revision, Buffer.from(key, 'base64')), value: EMPTY });
+      batch.rows.push({ kind: 'Put', key: stagedKey(change.revision, Buffer.from(key, 'base64')), value: EMPTY });
     }
   }
-  if (after.follower.epoch !== before.follower.epoch) draft.stagedRows.push({ kind: 'DeleteRange', ...stagedTable() });
-  draft.replication = after;
+  if (after.follower.epoch !== before.follower.epoch) batch.rows.push({ kind: 'DeleteRange', ...stagedTable() });
+  batch.update({ replication: after });
   if (!acceptsWrites(before) && acceptsWrites(after)) {
-    resumeWrites(draft, change.kind === 'FailOver' && change.source !== null);
+    resumeWrites(batch, change.kind === 'FailOver' && change.source !== null);
   }
-  return { kind: 'Follow', revision: draft.revision };
+  return { kind: 'Follow', revision: batch.revision };
 }
 
 /**
  * Executes `Follow`, the replication command of data format 5. It records only the source, so the resulting state is
  * either `Unverified` or `Primary`.
  */
-export function executeFollow(draft: Draft, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
-  const before = draft.replication;
+export function executeFollow(batch: WriteBatch, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
+  const before = batch.meta.replication;
   // A retried promotion must succeed. After a refusal, the caller would assume that the promotion did not happen and
   // make the source writable again.
-  if (source === null && acceptsWrites(before)) return { kind: 'Follow', revision: draft.revision };
-  if (revision !== null && revision !== draft.revision) {
-    return failed('revision_mismatch', `the store is at revision ${draft.revision}, not at ${revision}`);
+  if (source === null && acceptsWrites(before)) return { kind: 'Follow', revision: batch.revision };
+  if (revision !== null && revision !== batch.revision) {
+    return failed('revision_mismatch', `the store is at revision ${batch.revision}, not at ${revision}`);
   }
   const isSameSource = source !== null && sourceOf(before) === source;
   // A delayed request to copy the source's users must not turn a promoted cluster into a standby again.
@@ -63,11 +64,11 @@ export function executeFollow(draft: Draft, { source, revision, mayLack, auth }:
   if (!isSameSource) {
     const role =
       source === null ? ({ state: 'Primary' } as const) : ({ state: 'Unverified', source, synced: null } as const);
-    draft.replication = { ...before, role, follower: { ...before.follower, problem: null } };
+    batch.update({ replication: { ...before, role, follower: { ...before.follower, problem: null } } });
   }
-  if (auth !== null) draft.auth = auth;
-  if (source === null) resumeWrites(draft, mayLack);
-  return { kind: 'Follow', revision: draft.revision };
+  if (auth !== null) batch.update({ auth });
+  if (source === null) resumeWrites(batch, mayLack);
+  return { kind: 'Follow', revision: batch.revision };
 }
 
 function hasSameUsers(a: AuthState, b: AuthState): boolean {
@@ -95,10 +96,10 @@ function keepingCertificatePolicy(current: AuthState, copied: AuthState): AuthSt
 }
 
 /** @param mayLackRevisions whether the source may have assigned revisions that this store does not have */
-function resumeWrites(draft: Draft, mayLackRevisions: boolean): void {
+function resumeWrites(batch: WriteBatch, mayLackRevisions: boolean): void {
   // Leases did not count down while this cluster was read-only, and their holders need time to reconnect.
-  draft.leases.renewAll();
+  batch.leases.renewAll();
   if (!mayLackRevisions) return;
-  draft.revision += REVISION_GAP;
-  draft.compactedRevision = draft.revision;
+  batch.revision += REVISION_GAP;
+  batch.compactedRevision = batch.revision;
 }

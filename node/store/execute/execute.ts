@@ -1,6 +1,5 @@
 /**
- * Executes one committed entry on a draft, the in-memory state of the batch in progress. The same draft and entry give
- * the same result on every member.
+ * Executes one committed entry. The same replicated state and entry give the same result on every member.
  */
 
 import { applyAuthChange } from '../auth/change.ts';
@@ -11,7 +10,7 @@ import { AUTHORS_FORMAT } from '../formats.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
 import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
-import { marked } from '../rows/alarms.ts';
+import { amongMembers, marked } from '../rows/alarms.ts';
 import { putRecordedTime } from '../rows/revision-times.ts';
 import { txnOperationsIn } from '../txn-size.ts';
 import type {
@@ -20,12 +19,12 @@ import type {
   CommittedEntry,
   DeleteRange,
   Failed,
+  Membership,
   Proposal,
   Range,
   Result,
   SetLimit,
 } from '../types.ts';
-import type { Draft } from './draft.ts';
 import { executeReplay } from './execute-follow.ts';
 import { refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { executeLeaseCheckpoint, executeLeaseExpire, executeLeaseGrant, executeLeaseRevoke } from './execute-lease.ts';
@@ -36,150 +35,172 @@ import { applyMembershipChange, leaveJoint } from './membership.ts';
 import { isPlan, type Plan } from './planned-result.ts';
 import { encodePlan } from './stored-result.ts';
 import { validate } from './validate.ts';
+import type { WriteBatch } from './write-batch.ts';
 
 export type Executed = Result | Plan | StoredResult;
 
 /**
  * Returns null for an entry without a command. Returns a promise only if the entry needs data that was not prefetched.
  */
-export function executeEntry(draft: Draft, entry: CommittedEntry): Executed | null | Promise<Executed> {
+export function executeEntry(batch: WriteBatch, entry: CommittedEntry): Executed | null | Promise<Executed> {
   const { proposal, index, isConfiguration } = entry;
   if (proposal === null) {
     if (!isConfiguration) return null;
-    draft.setMembership(leaveJoint(draft.cluster.membership, index));
-    return { kind: 'Membership', membership: draft.cluster.membership, id: 0 };
+    setMembership(batch, leaveJoint(batch.meta.cluster.membership, index));
+    return { kind: 'Membership', membership: batch.meta.cluster.membership, id: 0 };
   }
   invariant(
     isConfiguration === (proposal.command.kind === 'ChangeMembership'),
     () =>
       `entry ${index} carries ${proposal.command.kind} but ${isConfiguration ? 'is' : 'is not'} a configuration entry`,
   );
-  draft.advanceTime(proposal.timeMs);
-  draft.authorship = authorshipOf(proposal, draft);
-  draft.prescan = proposal.prescan ?? null;
+  batch.advanceTime(proposal.timeMs);
+  batch.authorship = authorshipOf(proposal, batch);
+  batch.prescan = proposal.prescan ?? null;
   const { idempotency, command } = proposal;
-  const refusal = refuseIfOutdated(draft.auth, proposal.proposer);
+  const refusal = refuseIfOutdated(batch.meta.auth, proposal.proposer);
   if (refusal !== null) return refusal;
   if (idempotency !== null) {
-    const known = draft.storedResults.find(idempotency);
+    const known = batch.storedResults.find(idempotency);
     if (known !== null) return known;
   }
   // These rejections are not stored under the idempotency key, so the request can be retried once the cause is gone.
-  if (draft.corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(draft.corrupt);
-  if (draft.overQuota.length > 0 && growsStore(command)) return refusedAsOverQuota(draft.overQuota);
-  if (!acceptsWrites(draft.replication) && failsIfFollowing(command)) {
-    return failed('follower', whyReadOnly(draft.replication));
+  if (batch.meta.corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(batch.meta.corrupt);
+  if (batch.meta.overQuota.length > 0 && growsStore(command)) return refusedAsOverQuota(batch.meta.overQuota);
+  if (!acceptsWrites(batch.meta.replication) && failsIfFollowing(command)) {
+    return failed('follower', whyReadOnly(batch.meta.replication));
   }
-  if (idempotency === null) return execute(draft, command, index);
-  const result = execute(draft, command, index);
-  if (result instanceof Promise) return result.then((settled) => store(draft, idempotency, settled));
-  return store(draft, idempotency, result);
+  if (idempotency === null) return execute(batch, command, index);
+  const result = execute(batch, command, index);
+  if (result instanceof Promise) return result.then((settled) => store(batch, idempotency, settled));
+  return store(batch, idempotency, result);
 }
 
 function store(
-  draft: Draft,
+  batch: WriteBatch,
   idempotency: NonNullable<Proposal['idempotency']>,
   result: Result | Plan,
 ): Executed | Promise<Executed> {
   if (!isPlan(result)) {
-    draft.storedResults.add(idempotency, result);
+    batch.storedResults.add(idempotency, result);
     return result;
   }
-  if (draft.prescan?.result === 'Fits') {
-    draft.storedResults.addEncoded(idempotency, { chunks: null, sizeBytes: 0 });
+  if (batch.prescan?.result === 'Fits') {
+    batch.storedResults.addEncoded(idempotency, { chunks: null, sizeBytes: 0 });
     return result;
   }
-  return encodePlan(draft, result).then((encoded) => {
-    draft.storedResults.addEncoded(idempotency, encoded);
-    return encoded.chunks === null ? result : draft.storedResults.find(idempotency)!;
+  return encodePlan(batch, result).then((encoded) => {
+    batch.storedResults.addEncoded(idempotency, encoded);
+    return encoded.chunks === null ? result : batch.storedResults.find(idempotency)!;
   });
 }
 
 /** Revisions that a standby copies have no author, because the source cluster does not report one. */
-function authorshipOf({ user, command }: Proposal, draft: Draft): Authorship | null {
-  if (user !== undefined) return command.kind === 'Replay' ? null : { user, wallMs: draft.wallMs };
-  const isNoted = command.kind === 'LeaseExpire' && draft.cluster.format >= AUTHORS_FORMAT;
-  return isNoted ? { user: null, wallMs: draft.wallMs } : null;
+function authorshipOf({ user, command }: Proposal, batch: WriteBatch): Authorship | null {
+  if (user !== undefined) return command.kind === 'Replay' ? null : { user, wallMs: batch.wallMs };
+  const isNoted = command.kind === 'LeaseExpire' && batch.meta.cluster.format >= AUTHORS_FORMAT;
+  return isNoted ? { user: null, wallMs: batch.wallMs } : null;
 }
 
-function execute(draft: Draft, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
-  const refusal = validate(command, txnOperationsIn(draft.cluster.format));
+function execute(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
+  const refusal = validate(command, txnOperationsIn(batch.meta.cluster.format));
   if (refusal !== null) return refusal;
-  const result = run(draft, command, index);
+  const result = run(batch, command, index);
   if (result instanceof Promise) {
     return result.then((settled) => {
-      draft.endCommand();
+      batch.endCommand();
       return settled;
     });
   }
-  draft.endCommand();
+  batch.endCommand();
   return result;
 }
 
-function run(draft: Draft, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
+function run(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
   switch (command.kind) {
     case 'Put':
-      return refusePut(draft, command) ?? runOperation(draft, command);
+      return refusePut(batch, command) ?? runOperation(batch, command);
     case 'DeleteRange':
       return command.returnPrevious && command.rangeEnd !== null
-        ? ifItFits(draft, command)
-        : runOperation(draft, command);
+        ? ifItFits(batch, command)
+        : runOperation(batch, command);
     case 'Range':
-      return refuseRange(draft, command) ?? ifItFits(draft, command);
+      return refuseRange(batch, command) ?? ifItFits(batch, command);
     case 'Txn':
-      return executeTxn(draft, command);
+      return executeTxn(batch, command);
     case 'Compact':
-      return executeCompact(draft, command.revision);
+      return executeCompact(batch, command.revision);
     case 'LeaseGrant':
-      return executeLeaseGrant(draft, command, index);
+      return executeLeaseGrant(batch, command, index);
     case 'LeaseRevoke':
-      return executeLeaseRevoke(draft, command);
+      return executeLeaseRevoke(batch, command);
     case 'LeaseExpire':
-      return executeLeaseExpire(draft, command);
+      return executeLeaseExpire(batch, command);
     case 'LeaseCheckpoint':
-      return executeLeaseCheckpoint(draft, command);
+      return executeLeaseCheckpoint(batch, command);
     case 'ChangeMembership': {
       const { change, expectedConfigIndex } = command;
-      const changed = applyMembershipChange(draft.cluster.membership, change, expectedConfigIndex, index);
+      const changed = applyMembershipChange(batch.meta.cluster.membership, change, expectedConfigIndex, index);
       if ('kind' in changed) return changed;
-      draft.setMembership(changed.membership);
+      setMembership(batch, changed.membership);
       return { kind: 'Membership', ...changed };
     }
     case 'ChangeAuth': {
-      const auth = applyAuthChange(draft.auth, command.change, draft.cluster.format);
+      const auth = applyAuthChange(batch.meta.auth, command.change, batch.meta.cluster.format);
       if ('kind' in auth) return auth;
-      draft.auth = auth;
-      return { kind: 'Auth', revision: draft.revision, authRevision: auth.revision };
+      batch.update({ auth });
+      return { kind: 'Auth', revision: batch.revision, authRevision: auth.revision };
     }
     case 'MarkCorrupt': {
-      const { marks, changed } = marked(draft.corrupt, command.members, command.isCorrupt, draft.cluster.membership);
-      if (changed.length > 0) draft.corrupt = marks;
+      const { marks, changed } = marked(
+        batch.meta.corrupt,
+        command.members,
+        command.isCorrupt,
+        batch.meta.cluster.membership,
+      );
+      if (changed.length > 0) batch.update({ corrupt: marks });
       return { kind: 'Corrupt', members: changed };
     }
     case 'MarkOverQuota': {
-      const { marks, changed } = marked(draft.overQuota, command.members, command.isOver, draft.cluster.membership);
-      if (changed.length > 0) draft.overQuota = marks;
+      const { marks, changed } = marked(
+        batch.meta.overQuota,
+        command.members,
+        command.isOver,
+        batch.meta.cluster.membership,
+      );
+      if (changed.length > 0) batch.update({ overQuota: marks });
       return { kind: 'OverQuota', members: changed };
     }
     case 'NoteTime': {
       // Add the time that passed between reading the clock and appending the entry.
-      const wallMs = command.wallMs + Math.max(0, draft.timeMs - command.timeMs);
-      draft.noted = { revision: draft.revision, timeMs: draft.timeMs, wallMs };
-      draft.times.push(putRecordedTime(index, draft.noted));
-      return { kind: 'Time', revision: draft.revision };
+      const wallMs = command.wallMs + Math.max(0, batch.timeMs - command.timeMs);
+      const noted = { revision: batch.revision, timeMs: batch.timeMs, wallMs };
+      batch.update({ noted });
+      batch.rows.push(putRecordedTime(index, noted));
+      return { kind: 'Time', revision: batch.revision };
     }
     case 'Replay':
-      return executeReplay(draft, command, index);
+      return executeReplay(batch, command, index);
     case 'Follow':
-      return executeFollow(draft, command);
+      return executeFollow(batch, command);
     case 'Replicate':
-      return executeReplicate(draft, command);
+      return executeReplicate(batch, command);
     case 'SetLimit':
-      return executeSetLimit(draft, command);
+      return executeSetLimit(batch, command);
     case 'RaiseFormat':
-      if (command.format > draft.cluster.format) draft.setFormat(command.format);
-      return { kind: 'Format', format: draft.cluster.format };
+      if (command.format > batch.meta.cluster.format)
+        batch.update({ cluster: { ...batch.meta.cluster, format: command.format } });
+      return { kind: 'Format', format: batch.meta.cluster.format };
   }
+}
+
+function setMembership(batch: WriteBatch, membership: Membership): void {
+  const { cluster, corrupt, overQuota } = batch.meta;
+  batch.update({
+    cluster: { ...cluster, membership },
+    corrupt: amongMembers(corrupt, membership),
+    overQuota: amongMembers(overQuota, membership),
+  });
 }
 
 function refusedAsCorrupt(members: readonly number[]): Failed {
@@ -198,32 +219,32 @@ function refusedAsOverQuota(members: readonly number[]): Failed {
   );
 }
 
-function executeSetLimit(draft: Draft, { kind: _, ...limit }: SetLimit): Result {
-  const hadLimit = draft.limits.some(({ prefix }) => prefix.equals(limit.prefix));
-  const limits = withLimit(draft.limits, limit);
+function executeSetLimit(batch: WriteBatch, { kind: _, ...limit }: SetLimit): Result {
+  const hadLimit = batch.meta.limits.some(({ prefix }) => prefix.equals(limit.prefix));
+  const limits = withLimit(batch.meta.limits, limit);
   if ('kind' in limits) return limits;
-  draft.limits = limits;
-  return { kind: 'Limit', revision: draft.revision, hadLimit };
+  batch.update({ limits });
+  return { kind: 'Limit', revision: batch.revision, hadLimit };
 }
 
-async function ifItFits(draft: Draft, command: DeleteRange | Range): Promise<Result | Plan> {
-  return (await new ResultBudget(draft).refuse(command)) ?? runOperation(draft, command);
+async function ifItFits(batch: WriteBatch, command: DeleteRange | Range): Promise<Result | Plan> {
+  return (await new ResultBudget(batch).refuse(command)) ?? runOperation(batch, command);
 }
 
 /**
  * Compacts history up to a revision. Reads and watches see the compaction once the batch is applied. Each member
  * deletes the data later, independently (compaction.ts).
  */
-function executeCompact(draft: Draft, revision: number): Result {
-  if (revision > draft.revision) {
-    return failed('future_revision', `revision ${revision} is not reached yet: the newest is ${draft.revision}`);
+function executeCompact(batch: WriteBatch, revision: number): Result {
+  if (revision > batch.revision) {
+    return failed('future_revision', `revision ${revision} is not reached yet: the newest is ${batch.revision}`);
   }
-  if (revision <= draft.compactedRevision) {
+  if (revision <= batch.compactedRevision) {
     return failed(
       'compacted',
-      `revision ${revision} is compacted already: the store is through ${draft.compactedRevision}`,
+      `revision ${revision} is compacted already: the store is through ${batch.compactedRevision}`,
     );
   }
-  draft.compactedRevision = revision;
-  return { kind: 'Compact', revision: draft.revision, compactedRevision: revision };
+  batch.compactedRevision = revision;
+  return { kind: 'Compact', revision: batch.revision, compactedRevision: revision };
 }

@@ -124,8 +124,8 @@ test('a put anywhere under a range tombstone converts only a few keys', async ()
   const { engine } = subject;
   let rows = 0;
   const scan = engine.scan.bind(engine);
-  engine.scan = async (keys, options) => {
-    const found = await scan(keys, options);
+  engine.scan = async (...wanted) => {
+    const found = await scan(...wanted);
     rows += found.length;
     return found;
   };
@@ -151,9 +151,9 @@ test('key counts are correct after two large deletes in one transaction, wheneve
     };
     let scans = 0;
     const scan = engine.scan.bind(engine);
-    engine.scan = async (rows, options) => {
+    engine.scan = async (...wanted) => {
       if (scans++ === cutAt) await learnKeys();
-      return scan(rows, options);
+      return scan(...wanted);
     };
     await subject.apply(txn(del('m', 'n'), del('k', 'l')));
     if (scans <= cutAt) return assert.ok(cutAt > 2, 'the deletes read nothing');
@@ -282,9 +282,9 @@ test('background key scans wait until a large delete has finished', async () => 
   const { engine, store } = subject;
   let scans = 0;
   const scan = engine.scan.bind(engine);
-  engine.scan = (keys, options) => {
+  engine.scan = (...wanted) => {
     scans += 1;
-    return scan(keys, options);
+    return scan(...wanted);
   };
   assert.equal(await store.learnKeysStep(5), false);
   assert.equal(scans, 0);

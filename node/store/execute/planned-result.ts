@@ -3,28 +3,25 @@
  * plans them. They are read later, and only where the result is needed (responses.ts, stored-result.ts).
  */
 
-import type { EngineReader } from '../engine.ts';
 import { includes } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import { resultBytes } from '../reads/result-bytes.ts';
-import type { BlockCounts } from '../rows/block-counts.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
-import type { RecentDeletes } from '../rows/recent-deletes.ts';
-import { RevisionSource } from '../rows/revision-source.ts';
-import { CurrentSource, type RowSource } from '../rows/row-source.ts';
+import type { RowSource } from '../rows/row-source.ts';
 import { type Position, type StoredEvent, toVersion, type Version } from '../rows/row-values.ts';
+import type { StoreView } from '../store-view.ts';
 import type { Keys, Range, Result, TxnResult } from '../types.ts';
 import { firstAtOrAfter } from './key-index.ts';
 
 export type OperationResult = TxnResult['results'][number];
 
 /** A point during the execution of a batch. */
-export type DraftPoint = { readonly nextEvent: Position; readonly keyCount: number };
+export type BatchPoint = { readonly nextEvent: Position; readonly keyCount: number };
 
 export type PlannedRead = {
   readonly kind: 'PlannedRead';
   readonly range: Range;
-  readonly at: DraftPoint;
+  readonly at: BatchPoint;
   /** The revision that the result reports. */
   readonly revision: number;
   /** Whether the items are the previous values of a delete. */
@@ -72,19 +69,12 @@ export type BatchChanges = {
   /** Sorted by key, and then by position. */
   readonly byKey: readonly KeyChange[];
   readonly tombstoned: readonly { readonly keys: Keys; readonly first: Position }[];
-  /** This and the following fields describe the store before the batch. */
-  readonly counts: BlockCounts | null;
-  readonly tombstonedAt: (revision: number) => KeyRanges;
-  readonly recentDeletes: RecentDeletes | undefined;
 };
 
-/** @param reader a reader that sees the store before the batch */
-export function sourceOf({ range, at }: PlannedRead, changes: BatchChanges, reader: EngineReader): RowSource {
-  const { events, byKey, tombstonedAt } = changes;
-  if (range.revision !== 0) {
-    const past = new RevisionSource(reader, range.revision, events, changes.recentDeletes);
-    return withoutRanges(past, tombstonedAt(range.revision));
-  }
+/** @param view the store before the batch */
+export function sourceOf({ range, at }: PlannedRead, changes: BatchChanges, view: StoreView): RowSource {
+  const { events, byKey } = changes;
+  if (range.revision !== 0) return view.at(range.revision, events);
   const isVisible = (revision: number, sub: number): boolean =>
     revision < at.nextEvent.revision || sub < at.nextEvent.sub;
   const changed: { key: Buffer; row: Version | null; wasStored: boolean }[] = [];
@@ -95,7 +85,6 @@ export function sourceOf({ range, at }: PlannedRead, changes: BatchChanges, read
     if (last?.key.equals(key)) last.row = row;
     else changed.push({ key, row, wasStored: existed });
   }
-  const current = new CurrentSource(reader, at.keyCount, changed, changes.counts, tombstonedAt(at.nextEvent.revision));
   const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first.revision, first.sub));
-  return withoutRanges(current, new KeyRanges(tombstoned.map(({ keys }) => keys)));
+  return withoutRanges(view.current(changed, at.keyCount), new KeyRanges(tombstoned.map(({ keys }) => keys)));
 }

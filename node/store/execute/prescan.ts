@@ -8,9 +8,9 @@ import { isStreamable } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
 import type { Command, Prescan, Range, Txn } from '../types.ts';
 import { holdsForAnyKey } from './compare.ts';
-import type { Draft } from './draft.ts';
 import { decide, type Path, refuse } from './execute-txn.ts';
 import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
+import type { ReadSet } from './read-set.ts';
 
 /** Scanning a row takes about as long as loading this many bytes of values. */
 const ROW_BYTES = 1 << 10;
@@ -26,61 +26,68 @@ export function namesRange(command: Command): boolean {
  * Whether applying the command may need a long scan. Reads nothing.
  * @param isResultStored whether the write has an idempotency key, so that every member reads its result
  */
-export function mayScanLong(draft: Draft, command: Command, isResultStored: boolean): boolean {
+export function mayScanLong(
+  { bounds, revision, thresholds }: Pick<ReadSet, 'bounds' | 'revision' | 'thresholds'>,
+  command: Command,
+  isResultStored: boolean,
+): boolean {
   const scanBytes = (range: Range, loadsValues: boolean): number =>
     range.revision === 0
-      ? draft.mostKeys(range) * ROW_BYTES + (loadsValues ? draft.mostBytes(range) : 0)
+      ? bounds.mostKeys(range) * ROW_BYTES + (loadsValues ? bounds.mostBytes(range) : 0)
       : Number.POSITIVE_INFINITY;
-  const compares = rangeComparesOf(command).filter((compare) => !holdsForAnyKey(compare, draft.revision));
+  const compares = rangeComparesOf(command).filter((compare) => !holdsForAnyKey(compare, revision));
   let bytes = sum(compares.map((compare) => scanBytes(rangeOf(compare), compare.target === 'Value')));
   const reads = rangeReadsOf(command);
-  if (isResultStored || sum(reads.map((range) => draft.mostBytes(range))) > draft.thresholds.maxResultBytes / 2) {
+  if (isResultStored || sum(reads.map((range) => bounds.mostBytes(range))) > thresholds.maxResultBytes / 2) {
     bytes += sum(reads.map((range) => scanBytes(range, isResultStored)));
   }
-  return bytes > draft.thresholds.maxShortScanBytes;
+  return bytes > thresholds.maxShortScanBytes;
 }
 
 /** Whether a change of branch may need a long scan to measure the result. Reads nothing. */
-export function mayMeasureLong(draft: Draft, txn: Txn): boolean {
+export function mayMeasureLong(readSet: ReadSet, txn: Txn): boolean {
   if (!hasComparison(txn)) return false;
   const reads = rangeReadsOf(txn).filter(({ countOnly }) => !countOnly);
   // After a restart, `mostBytes` is infinite even for a read that stops at a small limit.
   const scannedKeys = (range: Range): number =>
-    range.limit !== null && isStreamable(range) ? Math.min(range.limit, draft.mostKeys(range)) : draft.mostKeys(range);
+    range.limit !== null && isStreamable(range)
+      ? Math.min(range.limit, readSet.bounds.mostKeys(range))
+      : readSet.bounds.mostKeys(range);
   return (
-    sum(reads.map((range) => draft.mostBytes(range))) > draft.thresholds.maxResultBytes &&
+    sum(reads.map((range) => readSet.bounds.mostBytes(range))) > readSet.thresholds.maxResultBytes &&
     sum(reads.map(scannedKeys)) > MAX_SHORT_MEASURE_KEYS
   );
 }
 
-/** Evaluates the comparisons that the transaction reaches. Continues from `draft.prescan`, if there is one. */
+/** Evaluates the comparisons that the transaction reaches. Continues from `readSet.prescan`, if there is one. */
 export async function prescanComparisons(
-  draft: Draft,
+  readSet: ReadSet,
   txn: Txn,
 ): Promise<Omit<Prescan, 'result'> & { readonly path: Path }> {
-  const comparisons = new RangeComparisons(draft, txn);
-  const path = await decide(draft, txn, comparisons);
-  return { revision: draft.revision, firstFailures: new Map(comparisons.firstFailures), path };
+  const comparisons = new RangeComparisons(readSet, txn);
+  const path = await decide(readSet, txn, comparisons);
+  return { revision: readSet.revision, firstFailures: new Map(comparisons.firstFailures), path };
 }
 
 /** Does the reads that applying these operations needs for their result, and returns the size of that result. */
-export async function prescanResult(draft: Draft, path: Path, isResultStored: boolean): Promise<number> {
-  const budget = new ResultBudget(draft);
-  if ((await refuse(draft, path, budget)) === null && isResultStored) await countPastRanges(draft, path);
-  return draft.thresholds.maxResultBytes - budget.left;
+export async function prescanResult(readSet: ReadSet, path: Path, isResultStored: boolean): Promise<number> {
+  const budget = new ResultBudget(readSet);
+  if ((await refuse(readSet, path, budget)) === null && isResultStored) await countPastRanges(readSet, path);
+  return readSet.thresholds.maxResultBytes - budget.left;
 }
 
 /** Whether the previous values of the deletes in all branches fit in one result. */
-export async function previousValuesFit(draft: Draft, txn: Txn): Promise<boolean> {
+export async function previousValuesFit(readSet: ReadSet, txn: Txn): Promise<boolean> {
   const steps = operationsOf(txn).filter((operation) => operation.kind === 'DeleteRange');
-  return (await refuse(draft, { succeeded: true, steps }, new ResultBudget(draft))) === null;
+  return (await refuse(readSet, { succeeded: true, steps }, new ResultBudget(readSet))) === null;
 }
 
 /** A stored result has the count of each range, and counting at a past revision is a scan. */
-async function countPastRanges(draft: Draft, { steps }: Path): Promise<void> {
+async function countPastRanges(readSet: ReadSet, { steps }: Path): Promise<void> {
   for (const step of steps) {
-    if (step.kind === 'Path') await countPastRanges(draft, step.path);
-    else if (step.kind === 'Range' && step.revision !== 0) await draft.source(step.revision, step).count(step);
+    if (step.kind === 'Path') await countPastRanges(readSet, step.path);
+    else if (step.kind === 'Range' && step.revision !== 0)
+      await (await readSet.source(step.revision, step)).count(step);
   }
 }
 

@@ -7,13 +7,7 @@
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
-import {
-  forgetPrewrittenRows,
-  type PrewrittenRows,
-  putPrewrittenRows,
-  removeDeletedKeys,
-  spanning,
-} from '../rows/prewritten-rows.ts';
+import { type PrewrittenRows, putPrewrittenRows, spanning } from '../rows/prewritten-rows.ts';
 import { RemovalCounts } from '../rows/removal-counts.ts';
 import {
   attachmentKey,
@@ -24,8 +18,14 @@ import {
   indexKey,
   keyOfCurrent,
 } from '../rows/row-keys.ts';
-import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } from '../rows/row-values.ts';
-import type { Preparation } from '../rows/write-buffer.ts';
+import {
+  decodeCurrent,
+  deleteEvent,
+  encodeEvent,
+  encodeIndex,
+  type Position,
+  type Version,
+} from '../rows/row-values.ts';
 import type { Authorship, Keys } from '../types.ts';
 
 const MAX_HELD_KEY_BYTES = 4 << 20;
@@ -33,7 +33,6 @@ const MAX_HELD_KEY_BYTES = 4 << 20;
 export class PrewrittenDeletes {
   /** The number of deleted keys in each block of consecutive keys (block-counts.ts). */
   readonly removal: RemovalCounts;
-  readonly #reader: EngineReader;
   readonly #authorship: Authorship | null;
   /** Ranges in which every key is deleted. */
   readonly #ranges: Keys[] = [];
@@ -45,9 +44,8 @@ export class PrewrittenDeletes {
   #written: PrewrittenRows | null = null;
   #rows: EngineOperation[] = [];
 
-  constructor(reader: EngineReader, counts: BlockCounts, authorship: Authorship | null, maxHeldKeys: number) {
+  constructor(counts: BlockCounts, authorship: Authorship | null, maxHeldKeys: number) {
     this.#maxHeldKeys = maxHeldKeys;
-    this.#reader = reader;
     this.#authorship = authorship;
     this.removal = new RemovalCounts(counts);
   }
@@ -58,20 +56,20 @@ export class PrewrittenDeletes {
   }
 
   /** Schedules these sorted keys for deletion with the batch, and returns their stored versions. */
-  async find(keys: readonly Buffer[]): Promise<(Version | null)[]> {
+  async find(reader: EngineReader, keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const range = { key: keys[0]!, rangeEnd: keyAfter(keys.at(-1)!) };
     // Keys that are deleted together are usually contiguous, so one operation can delete their rows.
-    const found = await this.#reader.scan(currentRange(range), { limit: keys.length + 1 });
+    const found = await reader.scan(currentRange(range), { limit: keys.length + 1 });
     const isWholeRange =
       found.length === keys.length && found.every(({ key }, n) => keyOfCurrent(key).equals(keys[n]!));
     if (isWholeRange) this.#ranges.push(range);
     else this.#hold(keys);
-    const rows = isWholeRange ? found.map(({ value }) => value) : await this.#reader.getMany(keys.map(currentKey));
+    const rows = isWholeRange ? found.map(({ value }) => value) : await reader.getMany(keys.map(currentKey));
     return rows.map((row, n) => row && decodeCurrent(keys[n]!, row));
   }
 
   /** Creates a key's delete event, which `takeRows` then returns. */
-  add(version: Version, keyText: string, revision: number, sub: number): void {
+  add(version: Version, keyText: string, { revision, sub }: Position): void {
     const { key, lease } = version;
     const event = deleteEvent(version, revision, sub);
     this.#rows.push(
@@ -95,17 +93,14 @@ export class PrewrittenDeletes {
   /** The operations that are written with the entry's batch. They delete the keys themselves. */
   operations(): EngineOperation[] {
     return [
-      forgetPrewrittenRows,
       ...this.#ranges.map((keys) => ({ kind: 'DeleteRange' as const, ...currentRange(keys) })),
       ...(this.#keyTexts ?? []).map((keyText) => ({ kind: 'Delete' as const, key: currentKeyOf(keyText) })),
     ];
   }
 
-  /** Removes the rows of the keys that `operations` omits. */
-  get preparation(): Preparation | undefined {
-    if (this.#keyTexts !== null || this.#written === null) return undefined;
-    const { revision } = this.#written;
-    return { rowCount: this.#eventCount, run: (engine, written) => removeDeletedKeys(engine, revision, written) };
+  /** The number of keys whose rows `operations` omits. `removeDeletedKeys` must remove them before the batch is written. */
+  get omittedKeys(): number {
+    return this.#keyTexts === null ? this.#eventCount : 0;
   }
 
   #hold(keys: readonly Buffer[]): void {

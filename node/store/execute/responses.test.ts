@@ -26,8 +26,8 @@ function meter(t: TestContext, { engine }: StoreUnderTest) {
   const largest = { readBytes: 0, writeBytes: 0 };
   const [getMany, write] = [engine.getMany.bind(engine), engine.write.bind(engine)];
   t.after(() => Object.assign(engine, { getMany, write }));
-  engine.getMany = async (keys) => {
-    const rows = await getMany(keys);
+  engine.getMany = async (...wanted) => {
+    const rows = await getMany(...wanted);
     largest.readBytes = Math.max(
       largest.readBytes,
       rows.reduce((sum, row) => sum + (row?.length ?? 0), 0),

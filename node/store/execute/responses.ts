@@ -6,20 +6,20 @@
 import { LimitError } from '../../admission/limit-error.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { readHead, readKeyValue } from '../codec/result-codec.ts';
-import type { EngineReader, EngineSnapshot } from '../engine.ts';
 import type { Recipient } from '../reads/encoded-pages.ts';
-import { pacedRead, tryHoldResult, type WrapReader } from '../reads/paced-read.ts';
+import { pacedRead, tryHoldResult } from '../reads/paced-read.ts';
 import { responseBytes } from '../reads/result-bytes.ts';
 import { ResultItems } from '../reads/result-items.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
 import { yieldTurn } from '../rows/yield-turn.ts';
+import { type HeldView, type ReadView, readAndRelease, type StoreView } from '../store-view.ts';
 import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../types.ts';
 import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './idempotent-results.ts';
 import { type BatchChanges, isPlan, loadedBytes, type OperationResult, type Plan, sourceOf } from './planned-result.ts';
 
 const ITEMS_PER_SLICE = 500;
 
-/** A response that remains to be read. Exactly one method must be called, because it may hold an engine snapshot. */
+/** A response that remains to be read. Exactly one method must be called, because it may hold a view. */
 export type UnreadResponse = { read(recipient: Recipient): Promise<Result>; discard(): void };
 
 /** The clients that wait for entries on this member. */
@@ -32,24 +32,21 @@ export interface WaitingClients {
 /** For replaying a log. */
 export const NO_CLIENTS: WaitingClients = { isWaitingFor: () => false, respond: () => {} };
 
-/** @param snapshot the store before the batch */
-export function plannedResponse(plan: Plan, changes: BatchChanges, snapshot: EngineSnapshot): UnreadResponse {
+/** @param held the store before the batch */
+export function plannedResponse(plan: Plan, changes: BatchChanges, held: HeldView): UnreadResponse {
   return {
-    async read({ request, encode }) {
-      try {
+    read: ({ request, encode }) =>
+      readAndRelease(held, (view) => {
         // Values that are already loaded cannot wait for memory, because more of them would pile up.
         if (!tryHoldResult(request, loadedBytes(plan)))
           throw new LimitError('overloaded', 'the memory budget for clients is spent (--memory-limit)');
-        return await pacedRead(
+        return pacedRead(
           request,
-          (wrap) => complete(plan, changes, { reader: wrap(snapshot), encode }),
+          (wrap) => complete(plan, changes, { view: view.through(wrap), encode }),
           responseBytes,
         );
-      } finally {
-        await snapshot.close();
-      }
-    },
-    discard: () => void snapshot.close().catch(() => {}),
+      }),
+    discard: held.release,
   };
 }
 
@@ -57,23 +54,22 @@ export function plannedResponse(plan: Plan, changes: BatchChanges, snapshot: Eng
 export function storedResponse(
   { rowKey, sizeBytes }: StoredResult,
   command: Command,
-  engine: EngineReader,
+  readView: ReadView,
 ): UnreadResponse {
   return {
     read({ request, encode }) {
-      const read = async (wrap: WrapReader): Promise<Result> => {
-        const reader = wrap(engine);
-        reader.retain?.(sizeBytes);
-        const row = await reader.get(rowKey);
-        return row === null ? NOT_STORED : decode(new ByteReader(row, FINGERPRINT_BYTES), command, { reader, encode });
+      const read = async (view: StoreView): Promise<Result> => {
+        view.reader.retain?.(sizeBytes);
+        const row = await view.reader.get(rowKey);
+        return row === null ? NOT_STORED : decode(new ByteReader(row, FINGERPRINT_BYTES), command, { view, encode });
       };
-      return pacedRead(request, read, responseBytes);
+      return pacedRead(request, (wrap) => readView((view) => read(view.through(wrap))), responseBytes);
     },
     discard: () => {},
   };
 }
 
-type Reading = { readonly reader: EngineReader; readonly encode: Recipient['encode'] };
+type Reading = { readonly view: StoreView; readonly encode: Recipient['encode'] };
 
 async function complete(plan: Plan, changes: BatchChanges, reading: Reading): Promise<OperationResult> {
   const { revision } = plan;
@@ -83,8 +79,8 @@ async function complete(plan: Plan, changes: BatchChanges, reading: Reading): Pr
     return { kind: 'Txn', revision, succeeded: plan.succeeded, results };
   }
   const items = itemsFor(reading, plan.isDelete, plan.range.keysOnly);
-  if (changes.events.length > ITEMS_PER_SLICE) await yieldTurn(reading.reader);
-  const source = sourceOf(plan, changes, reading.reader);
+  if (changes.events.length > ITEMS_PER_SLICE) await yieldTurn(reading.view.reader);
+  const source = sourceOf(plan, changes, reading.view);
   const { count, more } = await selectAndCount(source, plan.range, (versions) => items.add(versions));
   if (plan.isDelete) return withItems({ kind: 'DeleteRange', revision, deleted: count, previous: [] }, items);
   return withItems({ kind: 'Range', revision, count, more, items: [] }, items);
@@ -102,15 +98,15 @@ async function decode(fields: ByteReader, command: Command | undefined, reading:
   }
   const items = itemsFor(reading, head.kind === 'DeleteRange', command?.kind === 'Range' && command.keysOnly);
   for (let left = length; left > 0; left -= ITEMS_PER_SLICE) {
-    if (length > 1) await yieldTurn(reading.reader);
+    if (length > 1) await yieldTurn(reading.view.reader);
     const slice = Array.from({ length: Math.min(left, ITEMS_PER_SLICE) }, () => readKeyValue(fields));
     await items.add(slice.map((item) => ({ ...item, valueBytes: item.value.length, sub: 0 })));
   }
   return withItems(head, items);
 }
 
-function itemsFor({ reader, encode }: Reading, isDelete: boolean, keysOnly: boolean): ResultItems {
-  return new ResultItems(reader, keysOnly, encode && isDelete ? (items) => encode(items, 'Deleted') : encode);
+function itemsFor({ view, encode }: Reading, isDelete: boolean, keysOnly: boolean): ResultItems {
+  return new ResultItems(view.reader, keysOnly, encode && isDelete ? (items) => encode(items, 'Deleted') : encode);
 }
 
 function withItems(

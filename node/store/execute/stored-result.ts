@@ -8,10 +8,9 @@ import { pagesOf } from '../reads/encoded-pages.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
 import { loadValues } from '../rows/row-source.ts';
 import { toKeyValue } from '../rows/row-values.ts';
-import { yieldTurn } from '../rows/yield-turn.ts';
-import type { Draft } from './draft.ts';
 import type { EncodedPlan } from './idempotent-results.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedRead, rangesOf, sourceOf } from './planned-result.ts';
+import type { WriteBatch } from './write-batch.ts';
 
 /**
  * The limit on a write's result does not bound its encoding: it ignores the metadata of each key, and measures a read
@@ -19,8 +18,9 @@ import { isPlan, type OperationResult, type Plan, type PlannedRead, rangesOf, so
  */
 const MAX_STORED_BYTES = 64 << 20;
 
-export async function encodePlan(draft: Draft, plan: Plan): Promise<EncodedPlan> {
-  const changes = draft.changesIn(rangesOf(plan));
+export async function encodePlan(batch: WriteBatch, plan: Plan): Promise<EncodedPlan> {
+  const changes = batch.changesIn(rangesOf(plan));
+  const view = await batch.view();
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
 
@@ -31,14 +31,14 @@ export async function encodePlan(draft: Draft, plan: Plan): Promise<EncodedPlan>
 
   async function encodeRead(read: PlannedRead): Promise<void> {
     const { range, revision } = read;
-    if (draft.countOperation(changes.events.length)) await yieldTurn(draft.reader);
-    const source = sourceOf(read, changes, draft.reader);
+    if (batch.countOperation(changes.events.length)) await batch.yieldTurn();
+    const source = sourceOf(read, changes, view);
     const start = chunks.length;
     let length = 0;
     const { count, more } = await selectAndCount(source, range, async (versions) => {
       length += versions.length;
       for (const slice of pagesOf(versions, ({ valueBytes }) => valueBytes)) {
-        const values = range.keysOnly ? null : await loadValues(draft.reader, slice);
+        const values = range.keysOnly ? null : await loadValues(view.reader, slice);
         insert(encodeItems(slice.map((version, n) => toKeyValue(version, values?.[n] ?? null))));
       }
     });

@@ -1,5 +1,5 @@
 /** The usage of a prefix that has a quota. It is not replicated: each member counts what it has applied. */
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import { keysWithPrefix } from '../key-range.ts';
 import { isInSpan, type TextSpan, textSpan } from '../reads/text-span.ts';
 import type { Version } from '../rows/row-values.ts';
@@ -65,7 +65,7 @@ export class CountedPrefix {
   }
 
   /** Records a change to a key under the prefix. Call when the change becomes visible to readers. */
-  changed({ event, keyText, previous }: DraftEvent, timeMs: number): void {
+  changed({ event, keyText, previous }: AppliedEvent, timeMs: number): void {
     const { kind, item } = event;
     if (kind === 'Put') {
       this.puts += 1;

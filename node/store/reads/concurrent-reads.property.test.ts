@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import type { EngineReader, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
+import type { Row } from '../engine.ts';
 import { StoreError } from '../errors.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import { anyKeys, keyCommands, rangesAt, watches } from '../testing/arbitraries.ts';
@@ -21,40 +21,21 @@ class SlowEngine extends MemoryEngine {
     this.beforeWrite = () => slow(async () => {});
   }
 
-  override get(key: Uint8Array): Promise<Buffer | null> {
-    return this.#slow(() => super.get(key));
+  override get(...wanted: Parameters<MemoryEngine['get']>): Promise<Buffer | null> {
+    return this.#slow(() => super.get(...wanted));
   }
 
-  override scan(range: KeyRange, options: ScanOptions): Promise<Row[]> {
-    return this.#slow(() => super.scan(range, options));
+  override scan(...wanted: Parameters<MemoryEngine['scan']>): Promise<Row[]> {
+    return this.#slow(() => super.scan(...wanted));
   }
 
-  override async *pages(range: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
-    yield* slowly(await this.#slow(async () => super.pages(range, options)), this.#slow);
+  override async *pages(...wanted: Parameters<MemoryEngine['pages']>): AsyncGenerator<Row[], void, undefined> {
+    for await (const page of super.pages(...wanted)) yield await this.#slow(async () => page);
   }
 
-  override getMany(keys: readonly Uint8Array[]): Promise<(Buffer | null)[]> {
-    return this.#slow(() => super.getMany(keys));
+  override getMany(...wanted: Parameters<MemoryEngine['getMany']>): Promise<(Buffer | null)[]> {
+    return this.#slow(() => super.getMany(...wanted));
   }
-
-  override snapshot(): EngineSnapshot {
-    const snapshot = super.snapshot();
-    const slow = this.#slow;
-    const reads: EngineReader = {
-      get: (key) => slow(() => snapshot.get(key)),
-      getMany: (keys) => slow(() => snapshot.getMany(keys)),
-      scan: (range, options) => slow(() => snapshot.scan(range, options)),
-      pages: (range, options) => slowly(snapshot.pages(range, options), slow),
-    };
-    return { ...reads, close: () => snapshot.close() };
-  }
-}
-
-async function* slowly(
-  pages: AsyncIterable<Row[]>,
-  slow: <T>(act: () => Promise<T>) => Promise<T>,
-): AsyncGenerator<Row[], void, undefined> {
-  for await (const page of pages) yield await slow(async () => page);
 }
 
 async function openSlowly(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import { deleteEvent, putEvent, type Version } from '../rows/row-values.ts';
 import { CountCache } from './count-cache.ts';
 
@@ -11,11 +11,11 @@ function versionOf(keyText: string, revision: number): Version {
   return { key: Buffer.from(keyText, 'latin1'), value: Buffer.alloc(0), valueBytes: 0, ...numbers };
 }
 
-function put(keyText: string, revision: number): DraftEvent {
+function put(keyText: string, revision: number): AppliedEvent {
   return { event: putEvent(versionOf(keyText, revision), Buffer.alloc(0), null), keyText, previous: null };
 }
 
-function del(keyText: string, revision: number): DraftEvent {
+function del(keyText: string, revision: number): AppliedEvent {
   const previous = versionOf(keyText, revision - 1);
   return { event: deleteEvent(previous, revision, 0), keyText, previous };
 }

@@ -4,7 +4,7 @@
  * range. The count at a given revision never changes. Counts for the newest revision are updated as keys are created
  * and deleted.
  */
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import type { Keys } from '../types.ts';
 import { isInSpan, type TextSpan, textSpan } from './text-span.ts';
 
@@ -68,7 +68,7 @@ export class CountCache {
   }
 
   /** Records applied events. Call when they become visible to readers. */
-  changed(events: readonly DraftEvent[]): void {
+  changed(events: readonly AppliedEvent[]): void {
     for (const { event, keyText, previous } of events) {
       if (event.kind === 'Put' && previous !== null) continue;
       const difference = event.kind === 'Put' ? 1 : -1;

@@ -5,8 +5,8 @@
  */
 
 import { failed } from '../errors.ts';
-import type { Draft } from '../execute/draft.ts';
 import { KeyIndex } from '../execute/key-index.ts';
+import type { ReadSet } from '../execute/read-set.ts';
 import type { DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
 import { rangeOf } from './range-of.ts';
 import { resultBytes } from './result-bytes.ts';
@@ -17,16 +17,16 @@ import { visitSelected } from './sorted-selection.ts';
  * bound on its size does not prove that the result fits, so the bounds never change the verdict.
  */
 export class ResultBudget {
-  readonly #draft: Draft;
+  readonly #readSet: ReadSet;
   /** The puts so far, which later reads in the command will see. */
   readonly #puts = new KeyIndex<Put>();
   readonly #unmeasured: { readonly range: Range; readonly mostBytes: number }[] = [];
   #unmeasuredBytes = 0;
   #left: number;
 
-  constructor(draft: Draft) {
-    this.#draft = draft;
-    this.#left = draft.thresholds.maxResultBytes;
+  constructor(readSet: ReadSet) {
+    this.#readSet = readSet;
+    this.#left = readSet.thresholds.maxResultBytes;
   }
 
   /** Adds an operation, and rejects it if the result becomes too large. */
@@ -62,31 +62,31 @@ export class ResultBudget {
     if (this.#left >= 0) return null;
     return failed(
       'too_large',
-      `a write may answer ${this.#draft.thresholds.maxResultBytes} bytes of keys and values: read them page by page, outside of it`,
+      `a write may answer ${this.#readSet.thresholds.maxResultBytes} bytes of keys and values: read them page by page, outside of it`,
     );
   }
 
   async #takeRange(range: Range): Promise<void> {
-    const prescanned = this.#draft.prescan?.result ?? 'Unmeasured';
+    const prescanned = this.#readSet.prescan?.result ?? 'Unmeasured';
     if (prescanned === 'TooLarge') this.#left = -1;
     if (prescanned !== 'Unmeasured') return;
-    const mostBytes = this.#draft.mostBytes(range);
+    const mostBytes = this.#readSet.bounds.mostBytes(range);
     if (mostBytes > this.#left) return this.#measure(range);
     this.#unmeasured.push({ range, mostBytes });
     this.#unmeasuredBytes += mostBytes;
   }
 
   async #measure(range: Range): Promise<void> {
-    const draft = this.#draft;
+    const readSet = this.#readSet;
     // Without a limit, the order does not affect the size.
     const measured = { ...range, sort: range.limit === null ? null : range.sort, maxBytes: this.#left + 1 };
-    await visitSelected(draft.source(range.revision, range), measured, (versions) => {
+    await visitSelected(await readSet.source(range.revision, range), measured, (versions) => {
       for (const { key, valueBytes } of versions) this.#left -= key.length + (range.keysOnly ? 0 : valueBytes);
     });
   }
 
   #takeKey(key: Buffer): void {
-    const version = this.#draft.version(key);
+    const version = this.#readSet.version(key);
     if (version !== null) this.#left -= key.length + version.valueBytes;
   }
 }

@@ -1,19 +1,21 @@
-/** The store's reads. Each one is served from memory if possible, and otherwise paced on an engine snapshot. */
+/** The store's reads. Each one is served from memory if possible, and otherwise paced on a view. */
 
 import type { EngineCache } from '../engine-cache.ts';
 import { invariant } from '../errors.ts';
-import { Draft } from '../execute/draft.ts';
 import { readTxn } from '../execute/execute-txn.ts';
-import { RESULT_LIMITS } from '../execute/idempotency.ts';
+import { ReadSet } from '../execute/read-set.ts';
 import { keyAfter } from '../key-range.ts';
+import { attachedKeyPages } from '../leases/lease-keys.ts';
+import { LargestItem } from '../rows/largest-item.ts';
 import type { Meta } from '../rows/meta.ts';
 import { prefetchCommand } from '../rows/prefetch.ts';
 import type { RangeTombstones } from '../rows/range-tombstones.ts';
 import { type RecordedTime, recordedTimes } from '../rows/revision-times.ts';
-import { attachmentRange, attachmentTable, currentKey } from '../rows/row-keys.ts';
-import { decodeCurrent, type Version } from '../rows/row-values.ts';
+import { attachmentRange, attachmentTable } from '../rows/row-keys.ts';
+import type { Version } from '../rows/row-values.ts';
 import { hashKeys } from '../rows/state-hash.ts';
 import type { WriteBuffer } from '../rows/write-buffer.ts';
+import type { StoreView } from '../store-view.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
@@ -21,11 +23,10 @@ import { type EncodeKeys, type Recipient, type Sized, totalBytes } from './encod
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';
 import { pacedRead, tryHoldResult, type WrapReader } from './paced-read.ts';
 import { PointReads } from './point-reads.ts';
-import { readRange } from './range-read.ts';
+import { assertReadable, readRange } from './range-read.ts';
 import { isReadOnly } from './read-only.ts';
 import { responseBytes } from './result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './revision-at.ts';
-import type { SnapshotReads } from './snapshot-reads.ts';
 
 export type StateHash = {
   /** The store's revision when the hash was computed. */
@@ -43,8 +44,7 @@ type Dependencies = {
   readonly leases: ReadonlyMap<LeaseId, Lease>;
   readonly writeBuffer: WriteBuffer;
   readonly tombstones: RangeTombstones;
-  readonly snapshotReads: SnapshotReads;
-  readonly memory: EngineCache;
+  readonly cache: EngineCache;
   readonly keysPerSplit: number;
   readonly thresholds: Thresholds;
 };
@@ -60,11 +60,10 @@ export class StoreReads {
 
   constructor(deps: Dependencies) {
     this.#deps = deps;
-    this.#pointReads = new PointReads(deps.writeBuffer.reader, {
+    this.#pointReads = new PointReads(deps.writeBuffer.readView, {
       readAlone: (range, recipient) => this.#pacedRange(range, recipient),
-      isGone: (key, modRevision, revision) => this.#deps.tombstones.isGone(key, modRevision, revision),
       found: (key, version, index) => {
-        if (index === this.#deps.meta().applied.index) this.#deps.memory.versions.set(key.toString('latin1'), version);
+        if (index === this.#deps.meta().applied.index) this.#deps.cache.versions.set(key.toString('latin1'), version);
       },
     });
   }
@@ -92,30 +91,41 @@ export class StoreReads {
     if (recent !== null && tryHoldResult(request, responseBytes(recent))) return Promise.resolve(recent);
     const read = async (wrap: WrapReader): Promise<TxnResult | Failed> =>
       cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)) ??
-      this.#deps.memory.filling((memory) =>
-        this.#draftInSnapshot(txn, wrap, (draft) => readTxn(draft, txn, { ...memory, encode })),
+      this.#deps.cache.filling((memory) =>
+        this.#loadTxn(txn, wrap, (readSet) => readTxn(readSet, txn, { ...memory, encode })),
       );
     return pacedRead(request, read, responseBytes);
   }
 
-  #draftInSnapshot<T>(txn: Txn, wrap: WrapReader, read: (draft: Draft) => Promise<T>): Promise<T> {
-    return this.#deps.snapshotReads.read(
-      0,
-      async (_source, applied, stored) => {
-        const { meta, leases, thresholds } = this.#deps;
-        const draft = new Draft(stored, { ...meta(), applied }, leases, RESULT_LIMITS, thresholds);
-        await prefetchCommand(draft, txn);
-        return read(draft);
-      },
-      wrap,
-    );
+  #loadTxn<T>(txn: Txn, wrap: WrapReader, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
+    const { leases, thresholds } = this.#deps;
+    return this.#readView(wrap, async (view) => {
+      // With an unknown largest item, every result is measured.
+      const largestItem = new LargestItem();
+      const base = { meta: view.meta, leases, blocks: view, largestItem, thresholds, view: async () => view };
+      const readSet = new ReadSet(base);
+      await prefetchCommand(readSet, txn);
+      return read(readSet);
+    });
   }
 
-  /** Runs a paced read on a snapshot, with a read-only draft that has loaded the transaction's keys. */
-  dryRun<T>(txn: Txn, { request }: Recipient, read: (draft: Draft) => Promise<T>): Promise<T> {
+  #readView<T>(wrap: WrapReader, read: (view: StoreView) => Promise<T>): Promise<T> {
+    return this.#deps.writeBuffer.readView((view) => read(view.through(wrap)));
+  }
+
+  #readPaced<T>(
+    request: Recipient['request'],
+    read: (view: StoreView) => Promise<T>,
+    heldBytesOf: (result: T) => number = () => 0,
+  ): Promise<T> {
+    return pacedRead(request, (wrap) => this.#readView(wrap, read), heldBytesOf);
+  }
+
+  /** Runs a paced read with the transaction's keys loaded. */
+  dryRun<T>(txn: Txn, { request }: Recipient, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
     return pacedRead(
       request,
-      (wrap) => this.#draftInSnapshot(txn, wrap, read),
+      (wrap) => this.#loadTxn(txn, wrap, read),
       () => 0,
     );
   }
@@ -127,44 +137,44 @@ export class StoreReads {
     { request, maySkip }: Recipient & { readonly maySkip?: (span: Keys) => boolean } = {},
   ): Promise<Page[]> {
     if (id !== null) {
-      const { keys, isComplete } = await this.#deps.memory.leaseKeys.of(id);
+      const { keys, isComplete } = await this.#deps.cache.leaseKeys.of(id);
       if (isComplete) return [encode(keys)];
       if (maySkip?.({ key: keys[0]!, rangeEnd: keyAfter(keys.at(-1)!) })) return [];
     }
     const rows = id === null ? attachmentTable() : attachmentRange(id);
-    return pacedRead(request, (wrap) => this.#deps.snapshotReads.attachedKeys(rows, encode, wrap), totalBytes);
+    return this.#readPaced(request, (view) => attachedKeyPages(view, rows, encode), totalBytes);
   }
 
   /** One page of a key's change history. */
   async history(key: Buffer, page: HistoryPage, { request }: Recipient = {}): Promise<KeyHistory> {
     // A large delete creates its events later, so create this key's event now.
-    if (this.#deps.tombstones.includes(key)) await this.#deps.tombstones.splitAround(key, this.#deps.keysPerSplit);
-    const read = (wrap: WrapReader): Promise<KeyHistory | null> =>
-      this.#deps.snapshotReads.read(
-        0,
-        async (_source, applied, { reader, tombstonedAt }) =>
-          tombstonedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
-        wrap,
-      );
-    const found = await pacedRead(request, read, (result) => (result === null ? 0 : historyBytes(result)));
+    const { tombstones, keysPerSplit } = this.#deps;
+    if (tombstones.pending.keys.includes(key)) await tombstones.splitAround(key, keysPerSplit);
+    const found = await this.#readPaced(
+      request,
+      async (view) =>
+        view.tombstones.keys.includes(key) ? null : readHistory(view.reader, key, page, view.meta.applied),
+      (result) => (result === null ? 0 : historyBytes(result)),
+    );
     // A large delete removed the key in the meantime.
     return found ?? this.history(key, page, { request });
   }
 
   /** The times that leaders have recorded since the compacted revision, in log order. */
-  recordedTimes(): AsyncIterable<RecordedTime> {
-    return recordedTimes(this.#deps.writeBuffer.reader);
+  async *recordedTimes(): AsyncGenerator<RecordedTime> {
+    const { view, release } = await this.#deps.writeBuffer.holdView();
+    try {
+      yield* recordedTimes(view.reader);
+    } finally {
+      release();
+    }
   }
 
   /** The revision at a time on the leader's wall clock, to the precision of the recorded times. */
   revisionAt(wallMs: number, { request }: Recipient = {}): Promise<RevisionAt> {
-    const read = (wrap: WrapReader): Promise<RevisionAt> =>
-      this.#deps.snapshotReads.read(
-        0,
-        ({ reader }, { compactedRevision }) => findRevisionAt(recordedTimes(reader), wallMs, compactedRevision),
-        wrap,
-      );
-    return pacedRead(request, read, () => 0);
+    return this.#readPaced(request, ({ reader, meta }) =>
+      findRevisionAt(recordedTimes(reader), wallMs, meta.applied.compactedRevision),
+    );
   }
 
   /**
@@ -175,60 +185,51 @@ export class StoreReads {
    */
   async hash(revision: number, pause?: () => Promise<void>, { request }: Recipient = {}): Promise<StateHash> {
     await this.#deps.tombstones.settle();
-    const read = (wrap: WrapReader): Promise<StateHash | null> =>
-      this.#deps.snapshotReads.read(
-        revision,
-        async ({ reader }, applied, { tombstonedAt }) => {
-          // Another large delete was applied in the meantime.
-          if (!tombstonedAt(applied.revision).isEmpty) return null;
-          const hashedRevision = revision === 0 ? applied.revision : revision;
-          return {
-            revision: applied.revision,
-            hashedRevision,
-            compactedRevision: applied.compactedRevision,
-            hash: await hashKeys(reader, hashedRevision, applied.revision, pause),
-          };
-        },
-        wrap,
-      );
-    return (await pacedRead(request, read, () => 0)) ?? this.hash(revision, pause, { request });
+    const found = await this.#readPaced(request, async ({ reader, tombstones, meta: { applied } }) => {
+      assertReadable(revision, applied);
+      // Another large delete was applied in the meantime.
+      if (!tombstones.isEmpty) return null;
+      const hashedRevision = revision === 0 ? applied.revision : revision;
+      const hash = await hashKeys(reader, hashedRevision, applied.revision, pause);
+      return { revision: applied.revision, hashedRevision, compactedRevision: applied.compactedRevision, hash };
+    });
+    return found ?? this.hash(revision, pause, { request });
   }
 
   /** The newest version of each key, possibly without its value, or null for a key that does not exist. */
   async newestVersions(keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const known = keys.map((key) => this.versionInMemory(key.toString('latin1'), key));
     if (!known.includes(undefined)) return known as (Version | null)[];
-    const rows = await this.#deps.writeBuffer.reader.getMany(keys.map(currentKey));
-    return keys.map((key, n) => {
-      const row = rows[n] ?? null;
-      return row === null || this.#deps.tombstones.includes(key) ? null : decodeCurrent(key, row);
-    });
+    return this.#deps.writeBuffer.readView((view) => view.newest(keys));
   }
 
   #pacedRange(range: Range, { request, encode }: Recipient): Promise<RangeResult> {
     const read = async (wrap: WrapReader): Promise<RangeResult> =>
       cachedRange(this.#recent, range, MAX_CACHED_BYTES) ??
-      this.#deps.memory.filling((memory) =>
-        this.#deps.snapshotReads.read(
-          range.revision,
-          (source, { revision }) => readRange(source, range, revision, { ...memory, encode }),
-          wrap,
-        ),
+      this.#deps.cache.filling((memory) =>
+        this.#readView(wrap, (view) => {
+          assertReadable(range.revision, view.meta.applied);
+          const isNewest = range.revision === 0 || range.revision === view.revision;
+          return readRange(isNewest ? view.current() : view.at(range.revision), range, view.revision, {
+            ...memory,
+            encode,
+          });
+        }),
       );
     return pacedRead(request, read, responseBytes);
   }
 
   /** The current cached state. */
   get #recent(): Recent {
-    const { versions, counts } = this.#deps.memory;
+    const { versions, counts } = this.#deps.cache;
     return { versions, counts, applied: this.#deps.meta().applied };
   }
 
   /** The newest version of a key according to memory, or undefined if the engine must be read. */
   versionInMemory(keyText: string, key: Buffer): Version | null | undefined {
-    if (this.#deps.tombstones.includes(key)) return null;
+    if (this.#deps.tombstones.pending.keys.includes(key)) return null;
     // The cache may lack a value that only the write buffer has.
     const unwritten = this.#deps.writeBuffer.find(keyText);
-    return unwritten === undefined ? this.#deps.memory.versions.get(keyText, key) : unwritten;
+    return unwritten === undefined ? this.#deps.cache.versions.get(keyText, key) : unwritten;
   }
 }

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
+import { readAndRelease } from '../store-view.ts';
+import { del, isolatedEngine, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import { AbsentRows } from './absent-rows.ts';
 import { BloomFilter } from './bloom-filter.ts';
-import { currentKey } from './row-keys.ts';
 
 /** Counts the engine's point reads. */
 function countTrips(tested: StoreUnderTest): () => number {
   const { engine } = tested;
   const getMany = engine.getMany.bind(engine);
   let trips = 0;
-  engine.getMany = (keys) => {
+  engine.getMany = (...wanted) => {
     trips += 1;
-    return getMany(keys);
+    return getMany(...wanted);
   };
   return () => trips;
 }
@@ -60,9 +60,10 @@ test('a key that is created and overwritten in one batch is found', async () => 
 
 test('a full filter grows without a scan, and a filter of mostly deleted rows is rebuilt', async () => {
   const { engine } = await StoreUnderTest.create();
+  const isolated = await isolatedEngine(engine);
   const none = { keys: 0, sizeBytes: 0 };
   const rowsOf = (keyCount: number) => ({ revision: 1, keyCount, storedResults: [none, none] }) as const;
-  const absent = new AbsentRows(engine, { write: async () => {} }, rowsOf(0), 8);
+  const absent = new AbsentRows((read) => readAndRelease(isolated.hold(), read), rowsOf(0), 8);
   let scans = 0;
   const scan = engine.scan.bind(engine);
   engine.scan = (...args) => {
@@ -94,17 +95,18 @@ test('a Bloom filter has no false negatives and at most 1% false positives', () 
   assert.ok(Math.abs(filter.count - texts) < texts / 100);
 });
 
-test('a scan during the removal of keys gives no size bound for the revision that still had them', async () => {
+test('a scan gives no size bound for a revision whose keys were deleted between its steps', async () => {
   const tested = await StoreUnderTest.create();
   await tested.applyAll([put('a', 'x'), put('b', 'x'.repeat(1000))]);
   const { store, engine } = tested;
   const none = { keys: 0, sizeBytes: 0 };
   const counts = { revision: store.revision, keyCount: 2, storedResults: [none, none] } as const;
-  const absent = new AbsentRows(engine, { write: async () => store.writeBack() }, counts);
+  const absent = new AbsentRows(async (read) => {
+    await store.writeBack();
+    return readAndRelease((await isolatedEngine(engine)).hold(), read);
+  }, counts);
   await absent.fillStep(counts, 1);
   await tested.apply(del('b'));
-  // As `removeDeletedKeys` does, remove the row before its batch is written.
-  await engine.write([{ kind: 'Delete', key: currentKey(Buffer.from('b')) }]);
   while (await absent.fillStep(counts, 1));
   assert.equal(absent.largestItem.bytesAt(counts.revision, false), Number.POSITIVE_INFINITY);
   assert.equal(absent.largestItem.bytesAt(store.revision, false), 2);

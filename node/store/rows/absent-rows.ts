@@ -5,14 +5,14 @@
  * startup is built the same way, and its scan also finds the size of the largest item.
  */
 
-import type { Engine, KeyRange, Row } from '../engine.ts';
+import type { KeyRange } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
+import type { ReadView } from '../store-view.ts';
 import { BloomFilter } from './bloom-filter.ts';
 import { LargestItem } from './largest-item.ts';
-import { type Applied, appliedRowKey, decodeApplied } from './meta.ts';
+import type { Applied } from './meta.ts';
 import { currentTable, keyOfCurrent, storedResultTable } from './row-keys.ts';
 import { decodeCurrent } from './row-values.ts';
-import type { WriteBuffer } from './write-buffer.ts';
 
 /** 32 KiB, so that a small store uses little memory. */
 const MIN_CAPACITY = 1 << 14;
@@ -34,21 +34,14 @@ type Filling = { readonly filter: BloomFilter; readonly left: readonly Part[] };
 
 export class AbsentRows {
   readonly largestItem: LargestItem = new LargestItem();
-  readonly #engine: Engine;
-  readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
+  readonly #readView: ReadView;
   readonly #minCapacity: number;
   /** Contains every existing row. Null while no complete filter exists. */
   #filter: BloomFilter | null;
   #filling: Filling | null = null;
 
-  constructor(
-    engine: Engine,
-    writeBuffer: Pick<WriteBuffer, 'write'>,
-    counts: RowCounts,
-    minCapacity: number = MIN_CAPACITY,
-  ) {
-    this.#engine = engine;
-    this.#writeBuffer = writeBuffer;
+  constructor(readView: ReadView, counts: RowCounts, minCapacity: number = MIN_CAPACITY) {
+    this.#readView = readView;
     this.#minCapacity = minCapacity;
     this.#filter = rowCount(counts) === 0 ? new BloomFilter(minCapacity) : null;
     if (counts.keyCount === 0) this.largestItem.completeAt(counts.revision);
@@ -76,13 +69,19 @@ export class AbsentRows {
       if (this.#filter !== null && this.#filter.count <= Math.max(this.#minCapacity, 2 * rows)) return false;
       const capacity = Math.max(this.#minCapacity, 2 ** Math.ceil(Math.log2(rows)));
       this.#filling = { filter: new BloomFilter(capacity), left: ALL };
-      // Write earlier changes first, so that the engine scan includes them.
-      await this.#writeBuffer.write();
     }
     const { filter, left } = this.#filling;
     const [{ range, textOf }, ...others] = left as [Part, ...Part[]];
-    const rows = await this.#engine.scan(range, { limit: maxRows, keysOnly: this.largestItem.isKnown });
-    if (!this.largestItem.isKnown) await this.#measure(rows, rows.length < maxRows);
+    const rows = await this.#readView(async ({ reader, revision }) => {
+      const { largestItem } = this;
+      const found = await reader.scan(range, { limit: maxRows, keysOnly: largestItem.isKnown });
+      if (largestItem.isKnown) return found;
+      // The current versions are scanned first.
+      for (const { key, value } of found) largestItem.add(decodeCurrent(keyOfCurrent(key), value));
+      // The scan has missed the versions that were replaced between its steps, so earlier revisions are not covered.
+      if (found.length < maxRows) largestItem.completeAt(revision);
+      return found;
+    });
     for (const { key } of rows) filter.add(textOf(key));
     if (rows.length === maxRows) others.unshift({ range: { from: keyAfter(rows.at(-1)!.key), to: range.to }, textOf });
     if (others.length > 0) {
@@ -92,16 +91,6 @@ export class AbsentRows {
     this.#filling = null;
     this.#filter = filter;
     return false;
-  }
-
-  /** @param rows rows of current versions, which are scanned first */
-  async #measure(rows: readonly Row[], isLast: boolean): Promise<void> {
-    for (const { key, value } of rows) this.largestItem.add(decodeCurrent(keyOfCurrent(key), value));
-    if (!isLast) return;
-    // A large delete removes rows before the engine reaches its revision (prewritten-rows.ts).
-    await this.#writeBuffer.write();
-    // The scan has missed the versions that were replaced while it ran, so earlier revisions are not covered.
-    this.largestItem.completeAt(decodeApplied((await this.#engine.get(appliedRowKey))!).revision);
   }
 }
 

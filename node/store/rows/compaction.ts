@@ -11,8 +11,9 @@
 import { crc32 } from 'node:zlib';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import type { Engine, EngineOperation, EngineReader, Row } from '../engine.ts';
-import type { Mutex } from '../mutex.ts';
+import type { EngineOperation, EngineReader, Row } from '../engine.ts';
+import type { IsolatedEngine } from '../isolated-engine.ts';
+import type { ReadView } from '../store-view.ts';
 import { HistoryPages } from './history-pages.ts';
 import type { RetainedSize } from './retained-size.ts';
 import { forgetTimes } from './revision-times.ts';
@@ -32,10 +33,9 @@ const ROW = metaKey('compaction');
 const NOTHING_YET: CompactionProgress = { target: 0, next: { revision: 0, sub: 0 }, isDone: true };
 
 export class Compaction {
-  readonly #engine: Engine;
-  readonly #reader: EngineReader;
-  readonly #writes: Mutex;
-  readonly #pages: HistoryPages;
+  readonly #engine: IsolatedEngine;
+  readonly #readView: ReadView;
+  readonly #pages = new HistoryPages();
   readonly #size: RetainedSize | null;
   #progress: CompactionProgress;
   #erasedEvents = 0;
@@ -43,19 +43,10 @@ export class Compaction {
   /** Null for a scan that started before the store was opened. */
   #checksum: CompactionChecksum | null = null;
 
-  /** @param reader a reader that sees all applied changes, including those not yet written to the engine */
-  constructor(
-    engine: Engine,
-    reader: EngineReader,
-    writes: Mutex,
-    progress: CompactionProgress,
-    size: RetainedSize | null,
-  ) {
-    this.#pages = new HistoryPages(reader);
+  constructor(engine: IsolatedEngine, readView: ReadView, progress: CompactionProgress, size: RetainedSize | null) {
     this.#size = size;
     this.#engine = engine;
-    this.#reader = reader;
-    this.#writes = writes;
+    this.#readView = readView;
     this.#progress = progress;
   }
 
@@ -80,7 +71,8 @@ export class Compaction {
    * @param largeValueRevision the last revision that may have a value larger than a few KiB
    */
   async step(compactedRevision: number, maxRows: number, largeValueRevision: number): Promise<boolean> {
-    if (this.#size !== null && (await this.#size.countStep(maxRows))) return true;
+    const size = this.#size;
+    if (size?.isCounting && (await this.#readView(({ reader }) => size.countStep(reader, maxRows)))) return true;
     let progress = this.#progress;
     let checksum = this.#checksum;
     if (progress.isDone) {
@@ -89,14 +81,18 @@ export class Compaction {
       progress = { target: compactedRevision, next: progress.next, isDone: false };
     }
     const { target, next } = progress;
-    const page = await this.#pages.read(next, target, maxRows, next.revision > largeValueRevision);
+    const { page, erased, times } = await this.#readView(async ({ reader }) => {
+      const page = await this.#pages.read(reader, next, target, maxRows, next.revision > largeValueRevision);
+      const erased = erasedBy(page.rows, target);
+      await size?.erasing(
+        reader,
+        erased.map(({ at }) => at),
+      );
+      return { page, erased, times: page.next === null ? await forgetTimes(reader, target) : [] };
+    });
     progress = { target, next: page.next ?? { revision: target, sub: 0 }, isDone: page.next === null };
-    const erased = erasedBy(page.rows, target);
-    await this.#size?.erasing(erased.map(({ at }) => at));
-    const operations = erased.flatMap(removals);
-    if (progress.isDone) operations.push(...(await forgetTimes(this.#reader, target)));
-    operations.push({ kind: 'Put', key: ROW, value: encodeProgress(progress) });
-    await this.#writes.run(() => this.#engine.write(operations));
+    const row: EngineOperation = { kind: 'Put', key: ROW, value: encodeProgress(progress) };
+    await this.#engine.write(() => [[...erased.flatMap(removals), ...times, row]]);
     this.#progress = progress;
     this.#checksum = checksum && extendChecksum(checksum, page.rows);
     this.#erasedEvents += erased.length;

@@ -6,21 +6,17 @@ import type { Position } from './row-values.ts';
 const PAGE_BYTES = 4 << 20;
 
 export class HistoryPages {
-  readonly #reader: EngineReader;
   /**
    * The expected number of events per page. The engine fetches dozens of rows at once and drops those that exceed the
    * page's byte limit, so requesting too many rows would read each large value many times.
    */
   #pageRows = Number.POSITIVE_INFINITY;
 
-  constructor(reader: EngineReader) {
-    this.#reader = reader;
-  }
-
   /**
    * Reads events from a position through `lastRevision`. `next` is where to continue, or null if no events were found.
    */
   async read(
+    reader: EngineReader,
     from: Position,
     lastRevision: number,
     maxRows: number,
@@ -28,7 +24,7 @@ export class HistoryPages {
   ): Promise<{ readonly rows: readonly Row[]; readonly next: Position | null }> {
     const range = { from: historyKey(from.revision, from.sub), to: historyKey(lastRevision + 1, 0) };
     const limit = Math.min(maxRows, this.#pageRows);
-    const rows = await this.#reader.scan(range, { limit, maxBytes: PAGE_BYTES, hasSmallValues });
+    const rows = await reader.scan(range, { limit, maxBytes: PAGE_BYTES, hasSmallValues });
     this.#pageRows = rowsInPage(rows);
     const last = rows.at(-1);
     if (last === undefined) return { rows, next: null };

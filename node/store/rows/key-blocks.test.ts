@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import type { EngineReader } from '../engine.ts';
 import { isInSpan, textSpan } from '../reads/text-span.ts';
 import { Store } from '../store.ts';
 import { anyKeys, keyCommands } from '../testing/arbitraries.ts';
@@ -92,28 +91,17 @@ const SIZES = { split: 16, full: 32, max: 64 };
 /** Counts the rows read from the engine. */
 function countRows({ engine }: StoreUnderTest): () => number {
   let rows = 0;
-  const counted = (reader: EngineReader): Pick<EngineReader, 'scan' | 'pages'> => {
-    const scan = reader.scan.bind(reader);
-    const pages = reader.pages.bind(reader);
-    return {
-      scan: async (range, options) => {
-        const page = await scan(range, options);
-        rows += page.length;
-        return page;
-      },
-      pages: async function* (range, options) {
-        for await (const page of pages(range, options)) {
-          rows += page.length;
-          yield page;
-        }
-      },
-    };
+  const [scan, pages] = [engine.scan.bind(engine), engine.pages.bind(engine)];
+  engine.scan = async (...wanted) => {
+    const page = await scan(...wanted);
+    rows += page.length;
+    return page;
   };
-  const takeSnapshot = engine.snapshot.bind(engine);
-  Object.assign(engine, counted(engine));
-  engine.snapshot = () => {
-    const snapshot = takeSnapshot();
-    return { ...snapshot, ...counted(snapshot) };
+  engine.pages = async function* (...wanted) {
+    for await (const page of pages(...wanted)) {
+      rows += page.length;
+      yield page;
+    }
   };
   return () => rows;
 }

@@ -4,7 +4,7 @@
  * without saved counts starts with a single block, and oversized blocks are split after their keys have been read
  * (block-splitter.ts).
  */
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import type { Keys } from '../types.ts';
 import { BlockCounts, blockAt, firstBlockFrom, type KeyBlock, wholeBlocks } from './block-counts.ts';
@@ -68,8 +68,13 @@ export class KeyBlocks {
     return this.#counts;
   }
 
-  /** Records applied events. Call when they become visible to readers. */
-  change(events: readonly DraftEvent[]): void {
+  /** The ranges of new range tombstones are subtracted afterward, with `clear`. */
+  applied({ events, unlisted }: AppliedBatch): void {
+    this.change(events);
+    if (unlisted?.prewrittenDeletes) this.remove(unlisted.prewrittenDeletes.removal);
+  }
+
+  change(events: readonly AppliedEvent[]): void {
     for (const { event, keyText, previous } of events) {
       if (event.kind === 'Delete') this.#add(keyText, event.item.modRevision, -1);
       else if (previous === null) this.#add(keyText, event.item.modRevision, 1);
@@ -148,6 +153,10 @@ export class KeyBlocks {
       this.#tooLarge.delete(from);
     }
     return null;
+  }
+
+  cancelSplit(): void {
+    this.#split = null;
   }
 
   /**

@@ -21,11 +21,11 @@ const MAX_ROWS = 200;
 const MAX_EVENTS = 4;
 
 /**
+ * @param reader a snapshot
  * @param revision the first revision to return events for
- * @returns the events in order, including all applied before the call; null if that would take more than a few rows
+ * @returns the events in order, or null if that would take more than a few rows
  */
 export async function eventsOfKeys(reader: EngineReader, keys: Keys, revision: number): Promise<StoredEvent[] | null> {
-  // Read the newest versions before the index. If a key is deleted in between, the index has its delete event.
   const current = await currentRows(reader, keys);
   if (current.length > MAX_ROWS) return null;
   const newest = current.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
@@ -55,17 +55,14 @@ async function eventsBefore(
   revision: number,
 ): Promise<StoredEvent[] | null> {
   const events: StoredEvent[] = [];
-  // Avoid duplicates. If a key was deleted while `ends` was collected, `ends` has both the delete and the version that
-  // the delete points to.
-  const isNew = (at: Position): boolean =>
-    at.revision >= revision && !ends.some((end) => end.revision === at.revision && end.sub === at.sub);
-  for (let open = ends.filter((at) => at.revision >= revision); open.length > 0; ) {
+  const isWanted = (at: Position): boolean => at.revision >= revision;
+  for (let open = ends.filter(isWanted); open.length > 0; ) {
     if (events.length + open.length > MAX_EVENTS) return null;
     const rows = await reader.getMany(open.map((at) => historyKey(at.revision, at.sub)));
     const found = rows.flatMap((row, n) => (row === null ? [] : [decodeEvent(open[n]!, row)]));
     if (found.length < open.length) return null;
     events.push(...found);
-    open = found.flatMap(({ previous }) => (previous !== null && isNew(previous) ? [previous] : []));
+    open = found.flatMap(({ previous }) => (previous !== null && isWanted(previous) ? [previous] : []));
   }
   return events.sort((a, b) => a.item.modRevision - b.item.modRevision || a.sub - b.sub);
 }

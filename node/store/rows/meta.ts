@@ -3,18 +3,18 @@
  * and counters. The applied-index row is written atomically with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
-import { readAuth } from '../auth/state-codec.ts';
+import { putAuth, readAuth } from '../auth/state-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
 import { IDENTITY_FORMAT } from '../formats.ts';
-import { readLimits } from '../quotas/prefix-quotas.ts';
-import { readReplication } from '../replication/rows.ts';
+import { putLimits, readLimits } from '../quotas/prefix-quotas.ts';
+import { putReplication, readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
-import { readAlarms } from './alarms.ts';
+import { putAlarm, readAlarms } from './alarms.ts';
 import { IDENTITY_ROW, putIdentity, withIdentity } from './identity-row.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
@@ -78,6 +78,21 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
     noted: await newestRecordedTime(engine),
     limits: await readLimits(engine),
   };
+}
+
+/** The rows that differ, except that of the applied index. */
+export function changedMetaRows(
+  before: Meta,
+  { cluster, auth, corrupt, overQuota, replication, limits }: Meta,
+): EngineOperation[] {
+  const rows: EngineOperation[] = [];
+  if (cluster !== before.cluster) rows.push(...clusterRows(cluster));
+  if (auth !== before.auth) rows.push(putAuth(auth));
+  if (corrupt !== before.corrupt) rows.push(putAlarm('corrupt', corrupt));
+  if (overQuota !== before.overQuota) rows.push(putAlarm('over-quota', overQuota));
+  if (replication !== before.replication) rows.push(...putReplication(replication));
+  if (limits !== before.limits) rows.push(putLimits(limits));
+  return rows;
 }
 
 /** Whether a large delete was in progress when the metadata was written. */

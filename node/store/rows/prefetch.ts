@@ -1,14 +1,15 @@
 /**
  * Determines which rows (RocksDB key-value pairs) a batch needs, and fetches them from the engine in one round trip
- * before the batch executes. They are loaded into the `Draft`, the batch's in-memory state.
+ * before the batch executes. They are loaded into the batch's `ReadSet`.
  */
 
 import { namesKeys } from '../commands.ts';
-import type { EngineReader } from '../engine.ts';
 import { satisfies } from '../execute/compare.ts';
-import type { Draft } from '../execute/draft.ts';
 import { isLargeDelete } from '../execute/execute-follow.ts';
 import { needsValue } from '../execute/execute-key.ts';
+import { type ReadSet, textOf } from '../execute/read-set.ts';
+import type { WriteBatch } from '../execute/write-batch.ts';
+import type { ReadView, StoreView } from '../store-view.ts';
 import type { Command, CommittedEntry, Compare, Txn, TxnOperation } from '../types.ts';
 import { currentKey } from './row-keys.ts';
 import type { Version } from './row-values.ts';
@@ -33,10 +34,7 @@ const KEYS_PER_TRIP = 2048;
 /** Kept small, because the size of a result is unknown until it is read. */
 const RESULTS_PER_TRIP = 4;
 
-/**
- * Where to look up rows. The draft's own reader is not used, because it would first write all applied changes to the
- * engine.
- */
+/** Where to look up rows. The batch's own view is not used, because opening it writes all buffered changes. */
 export type RowSources = {
   /**
    * The newest version of a key: null if it does not exist, undefined if the engine must be read. If the version lacks
@@ -47,60 +45,74 @@ export type RowSources = {
   storedResult(rowKeyText: string): Buffer | null | undefined;
   /** Whether a watch wants the key's previous value with each event. */
   isPreviousWatched(keyText: string): boolean;
-  readonly engine: EngineReader;
+  /** Reads the state that the engine has, which is current for the rows that are not in memory. */
+  readonly readWritten: ReadView;
 };
 
 /**
- * Loads into `draft` all single keys that the entries name, their idempotent results, and the first values that they
+ * Loads into `batch` all single keys that the entries name, their idempotent results, and the first values that they
  * need.
  *
  * @returns the entries that can be executed, which include at least the first
  */
 export async function prefetch(
-  draft: Draft,
+  batch: WriteBatch,
   entries: readonly CommittedEntry[],
   sources: RowSources,
 ): Promise<readonly CommittedEntry[]> {
   const rows = noRows();
   const storedResults: ResultRow[] = [];
-  const [current, previous] = draft.storedResults.window.storedResults;
+  const [current, previous] = batch.storedResults.window.storedResults;
   const largestResultBytes = current.sizeBytes + previous.sizeBytes;
+  const fetch = (keys: readonly Buffer[], results: readonly ResultRow[]): Promise<void> =>
+    sources.readWritten(async (view) => {
+      const found = await fetchRows(
+        batch,
+        view,
+        keys,
+        results.map(({ rowKey }) => rowKey),
+      );
+      for (const [n, { key, generation }] of results.entries()) {
+        if (found[n]) batch.storedResults.remember(key, generation, found[n]);
+      }
+    });
   let count = 0;
   for (const { proposal } of entries) {
     if (storedResults.length >= RESULTS_PER_TRIP && storedResults.length * largestResultBytes > MAX_RESULT_BYTES) {
-      await fetchRows(draft, sources.engine, [], storedResults.splice(0));
+      await fetch([], storedResults.splice(0));
     }
-    if (rows.keys.size >= MAX_KEYS || draft.heldBytes >= MAX_RESULT_BYTES) break;
+    if (rows.keys.size >= MAX_KEYS || batch.heldBytes >= MAX_RESULT_BYTES) break;
     count += 1;
     if (proposal === null) continue;
     addRowsOf(rows, proposal.command);
     if (proposal.idempotency === null) continue;
     const { key } = proposal.idempotency;
-    for (const { generation, rowKey } of draft.storedResults.rowKeys(key)) {
+    for (const { generation, rowKey } of batch.storedResults.rowKeys(key)) {
       const row = sources.storedResult(rowKey.toString('latin1'));
       if (row === undefined) storedResults.push({ key, generation, rowKey });
-      else if (row !== null) draft.storedResults.remember(key, generation, row);
+      else if (row !== null) batch.storedResults.remember(key, generation, row);
     }
   }
   const keys: Buffer[] = [];
   rows.keys.forEach((key, keyText) => {
     const version = sources.version(keyText, key);
     if (version === undefined) keys.push(key);
-    else draft.rememberVersion(key, keyText, version);
+    else batch.remember(key, keyText, version);
   });
-  if (keys.length > 0 || storedResults.length > 0) await fetchRows(draft, sources.engine, keys, storedResults);
+  if (keys.length > 0 || storedResults.length > 0) await fetch(keys, storedResults);
   for (const { compares, values } of rows.onFailure) {
-    if (!compares.every((compare) => isLikelyToHold(draft, compare))) for (const key of values) rows.values.push(key);
+    if (!compares.every((compare) => isLikelyToHold(batch, compare))) for (const key of values) rows.values.push(key);
   }
-  addWatchedValues(rows, draft, sources);
-  if (rows.values.length > 0) await draft.loadValues(firstValues(draft, rows), sources.engine);
+  addWatchedValues(rows, batch, sources);
+  const valueKeys = firstValues(batch, rows);
+  if (valueKeys.length > 0) await sources.readWritten(({ reader }) => batch.loadValues(valueKeys, reader));
   return count === entries.length ? entries : entries.slice(0, count);
 }
 
-function firstValues(draft: Draft, { values }: KeyRows): Buffer[] {
+function firstValues(readSet: ReadSet, { values }: KeyRows): Buffer[] {
   let bytes = 0;
   return values.filter((key) => {
-    const version = draft.version(key);
+    const version = readSet.version(key);
     if (version?.value !== null) return false;
     bytes += version.valueBytes;
     return bytes <= MAX_VALUE_BYTES;
@@ -108,13 +120,13 @@ function firstValues(draft: Draft, { values }: KeyRows): Buffer[] {
 }
 
 /** Whether the comparison holds at the start of the batch. An earlier entry of the batch can change that. */
-function isLikelyToHold(draft: Draft, compare: Compare): boolean {
-  return compare.rangeEnd === null && compare.target !== 'Value' && satisfies(compare, draft.version(compare.key));
+function isLikelyToHold(readSet: ReadSet, compare: Compare): boolean {
+  return compare.rangeEnd === null && compare.target !== 'Value' && satisfies(compare, readSet.version(compare.key));
 }
 
-function addWatchedValues({ values }: KeyRows, draft: Draft, sources: RowSources): void {
+function addWatchedValues({ values }: KeyRows, readSet: ReadSet, sources: RowSources): void {
   let bytes = 0;
-  draft.forEachWithoutValue((keyText, { key, valueBytes }) => {
+  readSet.forEachWithoutValue((keyText, { key, valueBytes }) => {
     if (bytes + valueBytes > MAX_WATCHED_BYTES || !sources.isPreviousWatched(keyText)) return;
     bytes += valueBytes;
     values.push(key);
@@ -126,33 +138,27 @@ function noRows(): KeyRows {
 }
 
 /** Like `prefetch`, for a single command that does not go through the log. */
-export async function prefetchCommand(draft: Draft, command: Command): Promise<void> {
+export async function prefetchCommand(readSet: ReadSet, command: Command): Promise<void> {
   const rows = noRows();
   addRowsOf(rows, command);
-  if (rows.keys.size > 0) await fetchRows(draft, draft.reader, [...rows.keys.values()], NO_RESULTS);
-  if (rows.values.length > 0) await draft.loadValues(firstValues(draft, rows));
+  if (rows.keys.size > 0) await fetchRows(readSet, await readSet.view(), [...rows.keys.values()]);
+  if (rows.values.length > 0) await readSet.loadValues(firstValues(readSet, rows));
 }
 
 type ResultRow = { readonly key: string; readonly generation: number; readonly rowKey: Buffer };
 
-const NO_RESULTS: readonly ResultRow[] = [];
-
+/** Loads keys, and returns other rows that are fetched in the same round trip. */
 async function fetchRows(
-  draft: Draft,
-  reader: EngineReader,
+  readSet: ReadSet,
+  view: StoreView,
   keys: readonly Buffer[],
-  storedResults: readonly ResultRow[],
-): Promise<void> {
-  if (keys.length > KEYS_PER_TRIP) {
-    await fetchRows(draft, reader, keys.slice(0, KEYS_PER_TRIP), storedResults);
-    return fetchRows(draft, reader, keys.slice(KEYS_PER_TRIP), NO_RESULTS);
-  }
-  const rows = await reader.getMany([...keys.map(currentKey), ...storedResults.map(({ rowKey }) => rowKey)]);
-  for (let n = 0; n < keys.length; n += 1) draft.remember(keys[n]!, rows[n]!);
-  storedResults.forEach(({ key, generation }, n) => {
-    const row = rows[keys.length + n];
-    if (row) draft.storedResults.remember(key, generation, row);
-  });
+  otherRows: readonly Buffer[] = [],
+): Promise<(Buffer | null)[]> {
+  const some = keys.slice(0, KEYS_PER_TRIP);
+  const rows = await view.reader.getMany([...some.map(currentKey), ...otherRows]);
+  for (const [n, key] of some.entries()) readSet.remember(key, textOf(key), view.versionIn(key, rows[n]!));
+  if (keys.length > KEYS_PER_TRIP) await fetchRows(readSet, view, keys.slice(KEYS_PER_TRIP));
+  return rows.slice(some.length);
 }
 
 function addRowsOf(rows: KeyRows, command: Command): void {

@@ -1,7 +1,7 @@
 /**
  * Rows (RocksDB key-value pairs) that are written before their entry is applied. An entry can delete millions of keys.
  * Their delete events would not fit in memory, so the events are written to the engine in chunks while the entry
- * executes. Readers do not see them, because the store has not reached their revision.
+ * executes. Readers do not see them, because they belong to the transaction of the entry's batch (isolated-engine.ts).
  *
  * Each chunk also detaches its keys from their leases. A crash before the entry is applied must not leave these changes
  * behind. The chunks therefore include a marker row with the affected key range, and the entry's own batch deletes the
@@ -15,7 +15,6 @@ import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
-import { KeyRanges } from '../key-ranges.ts';
 import {
   type Applied,
   appliedRowKey,
@@ -24,10 +23,10 @@ import {
   putApplied,
   putAppliedWhileRemoving,
 } from './meta.ts';
-import { readRangeTombstones } from './range-tombstones.ts';
 import { attachmentKey, currentKey, historyKey, indexKey, metaKey, positionOfHistory } from './row-keys.ts';
 import { CurrentSource } from './row-source.ts';
 import { decodeEvent, encodeCurrent, type StoredEvent, toVersion } from './row-values.ts';
+import { readRangeTombstones } from './tombstone-rows.ts';
 
 /** The keys from `first` through `last` may have rows at `revision`, which the store has not reached. */
 export type PrewrittenRows = { readonly revision: number; readonly first: Buffer; readonly last: Buffer };
@@ -59,8 +58,7 @@ export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows):
 }
 
 /**
- * Deletes the current rows of the keys whose delete events are prewritten, in several writes. Nothing may read the
- * engine until the entry's batch is written.
+ * Deletes the current rows of the keys whose delete events are prewritten, in several writes.
  */
 export async function removeDeletedKeys(engine: Engine, revision: number, written: Applied): Promise<void> {
   await engine.write([putAppliedWhileRemoving(written)]);
@@ -97,7 +95,7 @@ export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   if (await isRemovalInProgress(engine)) await restoreDeletedKeys(engine, revision);
   // Skip keys that an earlier range delete has deleted but not yet removed. They may already be detached from their
   // leases, and must not be attached again.
-  const tombstoned = new KeyRanges((await readRangeTombstones(engine)).map((tombstone) => tombstone.keys));
+  const tombstoned = (await readRangeTombstones(engine)).keys;
   const current = new CurrentSource(engine, 0, [], null, tombstoned);
   for await (const page of current.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {
     const operations: EngineOperation[] = [];

@@ -1,47 +1,43 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
-import { Mutex } from '../mutex.ts';
-import { bootstrappedEngine, span } from '../testing/store-under-test.ts';
+import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import { BlockCounts } from './block-counts.ts';
-import { readMeta } from './meta.ts';
-import { RangeTombstones, rangeTombstoneOf } from './range-tombstones.ts';
-import { WriteBuffer } from './write-buffer.ts';
+import { RangeTombstones } from './range-tombstones.ts';
 
-test('the counts of a finished range tombstone, which can take megabytes, are released', async () => {
-  const engine = await bootstrappedEngine();
-  const { applied } = await readMeta(engine);
-  const tombstones = await RangeTombstones.load(engine, new WriteBuffer(engine, new Mutex(), applied));
-  const counts = new WeakRef(begin(tombstones));
-  await tombstones.settle();
-  assert.equal(tombstones.isGone(Buffer.from('b'), 1, 2), true);
-  for (let n = 0; n < 3; n += 1) {
-    await new Promise(setImmediate);
-    collectGarbage();
-  }
-  assert.equal(counts.deref(), undefined);
-});
-
-/** Creates a range tombstone. This is a separate function, so that no other reference survives it. */
-function begin(tombstones: RangeTombstones): object {
-  const all = new BlockCounts([{ from: '', count: 0, last: null }]);
-  const tombstone = rangeTombstoneOf(span('a', 'c'), { revision: 2, sub: 0 }, all);
-  tombstones.begin([tombstone]);
-  return tombstone.counts;
+async function storeWithKeys(): Promise<StoreUnderTest> {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1 });
+  await subject.applyAll(['a', 'b', 'c'].map((key) => put(key, 'v')));
+  return subject;
 }
 
+test('the counts of a finished range tombstone, which can take megabytes, are released', async (t) => {
+  const subject = await storeWithKeys();
+  const kept = t.mock.method(BlockCounts.prototype, 'wholeBlocksIn');
+  await subject.apply(del('a', 'z'));
+  const counts = new WeakRef(kept.mock.calls[0]!.result!);
+  kept.mock.resetCalls();
+  await subject.store.settle();
+  for (let n = 0; n < 3; n += 1) {
+    await setImmediate();
+    collectGarbage();
+  }
+  assert.deepEqual([counts.deref(), subject.store.isSettled], [undefined, true]);
+});
+
 test('a put into a deleted range waits for one step, however many snapshots wait for the range', async (t) => {
-  const engine = await bootstrappedEngine();
-  const { applied } = await readMeta(engine);
-  const tombstones = await RangeTombstones.load(engine, new WriteBuffer(engine, new Mutex(), applied));
-  begin(tombstones);
-  const scanned = Promise.withResolvers<[]>();
-  t.mock.method(engine, 'scan', () => scanned.promise);
-  const step = t.mock.method(tombstones, 'step');
-  const settled = Array.from({ length: 10 }, () => tombstones.settle());
-  await new Promise(setImmediate);
+  const subject = await storeWithKeys();
+  const { engine, store } = subject;
+  await subject.apply(del('a', 'z'));
+  await store.writeBack();
+  const mayWrite = Promise.withResolvers<void>();
+  engine.beforeWrite = () => mayWrite.promise;
+  const step = t.mock.method(RangeTombstones.prototype, 'step');
+  const settled = Array.from({ length: 10 }, () => store.settle());
+  await setImmediate();
   assert.equal(step.mock.callCount(), 1);
-  scanned.resolve([]);
-  await Promise.all([tombstones.splitAround(Buffer.from('b'), 1), ...settled]);
-  assert.equal(tombstones.isEmpty, true);
+  mayWrite.resolve();
+  await Promise.all([subject.apply(put('b', 'again')), ...settled]);
+  assert.equal(store.isSettled, true);
 });

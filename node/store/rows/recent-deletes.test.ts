@@ -24,7 +24,7 @@ test('a list at a past revision does not read a row for each deleted key', async
 test('revisions whose later deletes have been overwritten are unknown', () => {
   const deletes = new RecentDeletes(1, 2);
   const previous = { createRevision: 2 } as Version;
-  deletes.applied([5, 6, 7].map((revision) => ({ event: deleteEvent(previous, revision, 0), previous })));
+  deletes.add([5, 6, 7].map((revision) => ({ event: deleteEvent(previous, revision, 0), previous })));
   assert.deepEqual(
     [4, 5, 6, 7].map((at) => deletes.ofKeysAliveAt(at, 9)?.map(({ revision }) => revision)),
     [undefined, [7, 6], [7], []],

@@ -2,6 +2,7 @@
  * The lifetimes of the most recently deleted keys. A read at a past revision needs the few keys that existed then and
  * were deleted since. In the index, it would have to read a row for every deleted key of its range to find them.
  */
+import type { AppliedBatch } from '../applied-batch.ts';
 import type { Position, StoredEvent, Version } from './row-values.ts';
 
 /** A delete's revision, its position within the revision, and the key's create revision. */
@@ -20,20 +21,24 @@ export class RecentDeletes {
     this.#capacity = capacity;
   }
 
-  applied(events: readonly { readonly event: StoredEvent; readonly previous: Version | null }[]): void {
+  applied({ events, unlisted, meta }: AppliedBatch): void {
+    this.add(events);
+    if (unlisted !== null) this.#forgetThrough(meta.applied.revision);
+  }
+
+  add(events: readonly { readonly event: StoredEvent; readonly previous: Version | null }[]): void {
     for (const { event, previous } of events) {
       if (event.kind !== 'Delete') continue;
       this.#records ??= new Float64Array(this.#capacity * FIELDS);
       const at = (this.#added++ % this.#capacity) * FIELDS;
-      this.forgetThrough(this.#records[at]!);
+      this.#forgetThrough(this.#records[at]!);
       this.#records[at] = event.item.modRevision;
       this.#records[at + 1] = event.sub;
       this.#records[at + 2] = previous!.createRevision;
     }
   }
 
-  /** Call after a large delete, which does not report its keys. */
-  forgetThrough(revision: number): void {
+  #forgetThrough(revision: number): void {
     this.#completeAfter = Math.max(this.#completeAfter, revision);
   }
 

@@ -6,10 +6,11 @@
  *
  * The size is not stored. A member counts its history once, in the background, and then tracks the changes.
  */
+import type { AppliedBatch } from '../applied-batch.ts';
 import type { EngineReader } from '../engine.ts';
 import { HistoryPages } from './history-pages.ts';
 import { historyKey, positionOfHistory } from './row-keys.ts';
-import { decodeEvent, type Position, type StoredEvent, type Version } from './row-values.ts';
+import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
 
 /** The nominal size of an empty store's metadata. */
 export const EMPTY_STORE_BYTES = 4096;
@@ -19,17 +20,14 @@ export const RECORD_BYTES = 32;
 const ROWS_PER_LOOKUP = 32;
 
 export class RetainedSize {
-  readonly #engine: EngineReader;
-  readonly #pages: HistoryPages;
+  readonly #pages = new HistoryPages();
   /** The last revision that was in the engine when the store was opened. Later ones are counted as they are applied. */
   readonly #openedAt: number;
   /** The next event to count, or null when counting has finished. */
   #next: Position | null = { revision: 0, sub: 0 };
   #bytes = EMPTY_STORE_BYTES;
 
-  constructor(engine: EngineReader, revision: number) {
-    this.#engine = engine;
-    this.#pages = new HistoryPages(engine);
+  constructor(revision: number) {
     this.#openedAt = revision;
   }
 
@@ -45,24 +43,25 @@ export class RetainedSize {
   /**
    * Counts up to `maxRows` stored events, and returns true if more remain. Compaction must wait until all are counted.
    */
-  async countStep(maxRows: number): Promise<boolean> {
+  async countStep(reader: EngineReader, maxRows: number): Promise<boolean> {
     if (this.#next === null) return false;
-    const { rows, next } = await this.#pages.read(this.#next, this.#openedAt, maxRows, false);
+    const { rows, next } = await this.#pages.read(reader, this.#next, this.#openedAt, maxRows, false);
     for (const { key, value } of rows) this.#bytes += bytesOf(decodeEvent(positionOfHistory(key), value));
     this.#next = next;
     return next !== null;
   }
 
-  applied(events: readonly { readonly event: StoredEvent }[], prewrittenPuts: readonly Version[]): void {
-    for (const { key, valueBytes } of prewrittenPuts) this.#bytes += RECORD_BYTES + key.length + valueBytes;
+  applied({ events, unlisted }: AppliedBatch): void {
+    for (const { key, valueBytes } of unlisted?.prewrittenPuts ?? [])
+      this.#bytes += RECORD_BYTES + key.length + valueBytes;
     for (const { event } of events) this.#bytes += bytesOf(event);
   }
 
   /** Subtracts the events that compaction is about to erase. Some of them may be erased already. */
-  async erasing(positions: readonly Position[]): Promise<void> {
+  async erasing(reader: EngineReader, positions: readonly Position[]): Promise<void> {
     for (let from = 0; from < positions.length; from += ROWS_PER_LOOKUP) {
       const some = positions.slice(from, from + ROWS_PER_LOOKUP);
-      const rows = await this.#engine.getMany(some.map(({ revision, sub }) => historyKey(revision, sub)));
+      const rows = await reader.getMany(some.map(({ revision, sub }) => historyKey(revision, sub)));
       for (const [n, row] of rows.entries()) if (row !== null) this.#bytes -= bytesOf(decodeEvent(some[n]!, row));
     }
   }

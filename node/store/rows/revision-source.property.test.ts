@@ -102,7 +102,7 @@ test('every historical read matches a naive store, however sparse the index is',
         const previous = history.find(
           ({ item, sub }) => item.modRevision === event.previous?.revision && sub === event.previous.sub,
         );
-        deletes.applied([{ event, previous: toVersion(previous!) }]);
+        deletes.add([{ event, previous: toVersion(previous!) }]);
       }
       for (let revision = first; revision <= model.revision; revision += 1) {
         for (const read of reads) {

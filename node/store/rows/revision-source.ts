@@ -63,7 +63,10 @@ export class RevisionSource implements RowSource {
   readonly #recentDeletes: RecentDeletes | undefined;
   readonly #indexPageRows: number;
 
-  /** @param events the events that are not in the engine yet, in revision order */
+  /**
+   * @param reader a snapshot, because a converted range tombstone moves its keys from the current rows to the index
+   * @param events the events that are not in the snapshot, in revision order
+   */
   constructor(
     reader: EngineReader,
     revision: number,
@@ -131,8 +134,7 @@ export class RevisionSource implements RowSource {
     }
     // One scan serves all parts. Each new scan would make RocksDB skip the same deleted rows again.
     const newest = this.#fromNewest(new CurrentSource(this.reader, 0, []).pages(keys, { descending: false, pageRows }));
-    // Open the current rows before the index. Otherwise a range tombstone that is converted in between is in neither.
-    let page: Trail[] = (await newest.next()).value ?? [];
+    let page: Trail[] = [];
     async function* through(last: Buffer | null): AsyncGenerator<Trail[]> {
       for (;;) {
         const end = last === null ? -1 : page.findIndex(({ key }) => key.compare(last) > 0);

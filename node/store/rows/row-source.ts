@@ -18,6 +18,8 @@ export interface RowSource {
   count(keys: Keys): Promise<number>;
 }
 
+export type ChangedKey = Overlaid<Version> & { readonly wasStored: boolean };
+
 const NO_KEYS = new KeyRanges([]);
 const PAGE_BYTES = 1 << 20;
 const COUNT_PAGE_ROWS = 1000;
@@ -28,7 +30,7 @@ const VALUES_PER_TRIP = 500;
 export class CurrentSource implements RowSource {
   readonly reader: EngineReader;
   readonly #keyCount: number;
-  readonly #changed: readonly (Overlaid<Version> & { readonly wasStored: boolean })[];
+  readonly #changed: readonly ChangedKey[];
   readonly #blocks: BlockCounts | null;
   readonly #gone: KeyRanges;
 
@@ -41,7 +43,7 @@ export class CurrentSource implements RowSource {
   constructor(
     reader: EngineReader,
     keyCount: number,
-    changed: readonly (Overlaid<Version> & { readonly wasStored: boolean })[],
+    changed: readonly ChangedKey[],
     blocks: BlockCounts | null = null,
     gone: KeyRanges = NO_KEYS,
   ) {
@@ -78,6 +80,11 @@ export class CurrentSource implements RowSource {
       }
     }
   }
+}
+
+export async function firstPage(source: RowSource, keys: Keys, pageRows: number): Promise<readonly Version[]> {
+  for await (const page of source.pages(keys, { descending: false, pageRows })) if (page.length > 0) return page;
+  return [];
 }
 
 /** The values of `versions`. Large values are stored only in history, and are read from there. */

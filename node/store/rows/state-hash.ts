@@ -11,7 +11,7 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import type { EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import type { Keys, KeyValue } from '../types.ts';
-import { History } from './history.ts';
+import { historySlices, versionsAt } from './history.ts';
 import { CurrentSource, loadValues } from './row-source.ts';
 import type { Position, Version } from './row-values.ts';
 
@@ -31,7 +31,7 @@ const HISTORY_READS = 16;
  *
  * @param reader a point-in-time view
  * @param revision the revision to hash, at most `newest`
- * @param newest the store's revision in this view; history may already hold events of the next revision
+ * @param newest the store's revision in this view
  */
 export async function hashKeys(
   reader: EngineReader,
@@ -48,10 +48,9 @@ export async function hashKeys(
       await pause?.();
     }
   }
-  const history = new History(reader);
-  for await (const positions of replacedBetween(history, revision, newest)) {
+  for await (const positions of replacedBetween(reader, revision, newest)) {
     for (let start = 0; start < positions.length; start += HISTORY_READS) {
-      for (const item of await history.items(positions.slice(start, start + HISTORY_READS))) {
+      for (const item of await versionsAt(reader, positions.slice(start, start + HISTORY_READS))) {
         invariant(item !== null, `a version that was there at revision ${revision} is not in history`);
         digest.add(item, item.value);
       }
@@ -61,8 +60,8 @@ export async function hashKeys(
 }
 
 /** The positions of the versions that were current at `revision` and had been replaced by revision `newest`. */
-async function* replacedBetween(history: History, revision: number, newest: number): AsyncGenerator<Position[]> {
-  for await (const events of history.slices({ revision: revision + 1, sub: 0 }, newest)) {
+async function* replacedBetween(reader: EngineReader, revision: number, newest: number): AsyncGenerator<Position[]> {
+  for await (const events of historySlices(reader, { revision: revision + 1, sub: 0 }, newest)) {
     // When a key has several events since then, only the first replaces the version that was current.
     yield events.flatMap(({ previous }) => (previous !== null && previous.revision <= revision ? [previous] : []));
   }

@@ -12,7 +12,7 @@
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
-import { type BlockCounts, encodeBlocks, firstBlockFrom, type KeyBlock, readBlocks } from './block-counts.ts';
+import { encodeBlocks, firstBlockFrom, type KeyBlock, readBlocks } from './block-counts.ts';
 import { type BlockSizes, KeyBlocks } from './key-blocks.ts';
 import { type Applied, putApplied } from './meta.ts';
 import { blocksKey, blocksTable, numberOfBlocks } from './row-keys.ts';
@@ -21,9 +21,6 @@ import { blocksKey, blocksTable, numberOfBlocks } from './row-keys.ts';
 const AGAIN_PER_ROW = 64;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 1 << 20;
-
-/** The counts that match the engine's rows after one write. */
-type Written = { readonly index: number; readonly counts: BlockCounts };
 
 /** The stored rows are numbered [first, next). */
 type List = { readonly first: number; readonly next: number };
@@ -36,43 +33,29 @@ export class StoredBlocks {
    * The current round of repeating blocks. It began at row `since`, and has stored all blocks before the key `next`.
    */
   #again: { readonly since: number; readonly next: string };
-  /** The last completed write and the write that may be in progress. */
-  #written: readonly Written[];
 
-  private constructor(blocks: KeyBlocks, list: List | null, index: number) {
+  private constructor(blocks: KeyBlocks, list: List | null) {
     this.blocks = blocks;
     this.#list = list;
     this.#again = { since: list?.next ?? 1, next: '' };
-    this.#written = [{ index, counts: blocks.counts }];
   }
 
   static async open(reader: EngineReader, applied: Applied, sizes?: BlockSizes): Promise<StoredBlocks> {
-    const { index, keyCount } = applied;
+    const { keyCount } = applied;
     const stored = await readStored(reader, applied);
-    if (stored !== null) return new StoredBlocks(new KeyBlocks(stored.blocks, sizes), stored.list, index);
+    if (stored !== null) return new StoredBlocks(new KeyBlocks(stored.blocks, sizes), stored.list);
     const last = keyCount === 0 ? '' : null;
-    return new StoredBlocks(new KeyBlocks([{ from: '', count: keyCount, last }], sizes), null, index);
+    return new StoredBlocks(new KeyBlocks([{ from: '', count: keyCount, last }], sizes), null);
   }
 
   /** The operations to add to the store's next write, which must include every change recorded in `blocks`. */
   operations(applied: Applied): EngineOperation[] {
-    this.#written = [this.#written.at(-1)!, { index: applied.index, counts: this.blocks.counts }];
     const operations: EngineOperation[] = [];
     const changed = this.blocks.takeChanged();
     if (this.#list === null) operations.push({ kind: 'DeleteRange', ...blocksTable() });
     if (this.#list === null || changed.size > 0) this.#append(operations, changed);
     operations.push({ kind: 'Put', key: blocksKey(0), value: putApplied(applied).value });
     return operations;
-  }
-
-  /**
-   * Call when an engine snapshot is taken.
-   *
-   * @returns a function that gives the counts for the snapshot's applied index, or null if they are unknown
-   */
-  inSnapshot(): (applied: Applied) => BlockCounts | null {
-    const written = this.#written;
-    return ({ index }) => written.find((one) => one.index === index)?.counts ?? null;
   }
 
   #append(operations: EngineOperation[], changed: ReadonlyMap<string, number | null>): void {

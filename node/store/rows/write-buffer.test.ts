@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Mutex } from '../mutex.ts';
-import { MemoryEngine } from '../testing/memory-engine.ts';
-import { type Applied, appliedRowKey, decodeApplied } from './meta.ts';
+import type { IsolatedEngine } from '../isolated-engine.ts';
+import { LeaseChanges } from '../leases/lease-changes.ts';
+import type { MemoryEngine } from '../testing/memory-engine.ts';
+import { bootstrappedEngine, copyOf, isolatedEngine } from '../testing/store-under-test.ts';
+import { BlockCounts } from './block-counts.ts';
+import { type Applied, appliedRowKey, decodeApplied, readMeta } from './meta.ts';
 import { currentKey } from './row-keys.ts';
 import type { Version } from './row-values.ts';
 import { WriteBuffer } from './write-buffer.ts';
 
+const BOOTSTRAPPED = await bootstrappedEngine();
+const META = await readMeta(BOOTSTRAPPED);
 const NONE = { keys: 0, sizeBytes: 0 };
 
 function appliedAt(index: number): Applied {
@@ -22,12 +27,20 @@ function versionOf(key: string, revision: number, bytes = 1): Version {
 
 /** An engine whose writes start but do not complete until `resume`. */
 class Stalled {
-  readonly engine = new MemoryEngine();
-  readonly writeBuffer = new WriteBuffer(this.engine, new Mutex(), appliedAt(0));
+  readonly engine: MemoryEngine;
+  readonly writeBuffer: WriteBuffer;
   writes = 0;
   #waiting = Promise.withResolvers<void>();
 
-  constructor() {
+  static async create(): Promise<Stalled> {
+    const engine = await copyOf(BOOTSTRAPPED);
+    return new Stalled(engine, await isolatedEngine(engine));
+  }
+
+  constructor(engine: MemoryEngine, isolated: IsolatedEngine) {
+    const counts = new BlockCounts([{ from: '', count: 0, last: null }]);
+    this.engine = engine;
+    this.writeBuffer = new WriteBuffer(isolated, () => ({ operations: [], counts }));
     this.engine.beforeWrite = () => {
       this.writes += 1;
       return this.#waiting.promise;
@@ -36,7 +49,17 @@ class Stalled {
 
   add(index: number, ...changed: readonly (readonly [string, Version | null])[]): void {
     const versions = changed.map(([keyText, version]) => ({ keyText, version }));
-    this.writeBuffer.add({ operations: [], versions, storedResults: [], applied: appliedAt(index) });
+    this.writeBuffer.applied({
+      entries: [],
+      meta: { ...META, applied: appliedAt(index) },
+      events: [],
+      versions,
+      unlisted: null,
+      leases: new LeaseChanges(new Map()),
+      storedResults: new Map(),
+      operations: [],
+      deletedKeys: 0,
+    });
   }
 
   resume(): void {
@@ -55,7 +78,7 @@ class Stalled {
 }
 
 test('changes in flight to the engine stay readable, and newer changes take precedence', async () => {
-  const stalled = new Stalled();
+  const stalled = await Stalled.create();
   const { writeBuffer } = stalled;
   stalled.add(1, ['a', versionOf('a', 1)], ['b', versionOf('b', 1)], ['c', versionOf('c', 1)]);
   const first = writeBuffer.write();
@@ -82,7 +105,7 @@ test('changes in flight to the engine stay readable, and newer changes take prec
 });
 
 test('all write requests during a write share the next one', async () => {
-  const stalled = new Stalled();
+  const stalled = await Stalled.create();
   stalled.add(1);
   const asked = [stalled.writeBuffer.write()];
   await new Promise(setImmediate);
@@ -100,7 +123,7 @@ test('all write requests during a write share the next one', async () => {
 });
 
 test('a stalled engine applies backpressure before memory grows', async () => {
-  const stalled = new Stalled();
+  const stalled = await Stalled.create();
   let index = 0;
   const pour = async (): Promise<void> => {
     while (index < 1000) {
@@ -120,7 +143,7 @@ test('a stalled engine applies backpressure before memory grows', async () => {
 });
 
 test('after a failed write, nothing more is written and every caller gets the error', async () => {
-  const stalled = new Stalled();
+  const stalled = await Stalled.create();
   const { writeBuffer } = stalled;
   stalled.add(1, ['a', versionOf('a', 1, 1 << 20)]);
   const first = writeBuffer.write();
@@ -132,7 +155,7 @@ test('after a failed write, nothing more is written and every caller gets the er
   await assert.rejects(next!, /no space/);
   await assert.rejects(writeBuffer.write()!, /no space/);
   await assert.rejects(writeBuffer.waitForCapacity(), /no space/);
-  await assert.rejects(writeBuffer.reader.get(Buffer.from('a')), /no space/);
+  await assert.rejects(writeBuffer.holdView(), /no space/);
   assert.equal(stalled.writes, 1);
   assert.equal(writeBuffer.find('a')?.modRevision, 1);
 });

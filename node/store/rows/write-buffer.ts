@@ -4,59 +4,46 @@
  * times per second, or when a read needs them. A row that is overwritten in the meantime is never written.
  */
 
-import type { Engine, EngineOperation, EngineReader, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
-import type { Mutex } from '../mutex.ts';
-import { type Applied, putApplied } from './meta.ts';
+import type { AppliedBatch } from '../applied-batch.ts';
+import type { EngineOperation } from '../engine.ts';
+import { holdUncommitted, type IsolatedEngine, type Transaction } from '../isolated-engine.ts';
+import { type HeldView, type ReadView, readAndRelease, StoreView } from '../store-view.ts';
+import type { BlockCounts } from './block-counts.ts';
+import { type Applied, type Meta, putApplied } from './meta.ts';
+import type { RangeTombstone } from './pending-tombstones.ts';
+import { removeDeletedKeys } from './prewritten-rows.ts';
 import { currentKeyOf } from './row-keys.ts';
 import { encodeCurrent, type Version } from './row-values.ts';
-import { yieldTurn } from './yield-turn.ts';
 
 /** The maximum size of the buffered operations. A write of about the same size may also be in flight. */
 const MAX_GATHERED_BYTES = 1 << 20;
 /** The memory overhead of an operation, in addition to its key and value. */
 const OPERATION_OVERHEAD_BYTES = 64;
+/** Removing a row takes about as long as writing this many bytes. The buffer's size decides when a write is stalled. */
+const REMOVED_ROW_BYTES = 512;
 
-/** The newest version of a key, or null if it is deleted. `keyText` is the key as a latin1 string. */
-export type NewestVersion = { readonly keyText: string; readonly version: Version | null };
-
-/** Writes that must directly precede a batch, and whose intermediate states no reader may see. */
-export type Preparation = { readonly rowCount: number; run(engine: Engine, written: Applied): Promise<void> };
-/** Preparing a row takes about as long as writing this many bytes. The buffer's size decides when a write is stalled. */
-const PREPARED_ROW_BYTES = 512;
-
-/** The changes of one batch. */
-export type Changes = {
-  /** All writes except the rows of the keys' newest versions, which are built from `versions` at write time. */
+/** Returns the member's own rows and its key counts, as of the changes that a write has just taken from the buffer. */
+type LocalRows = (applied: Applied) => {
   readonly operations: readonly EngineOperation[];
-  /** The newest version of each changed key. */
-  readonly versions: readonly NewestVersion[];
-  /** The idempotent results among `operations`, which may be looked up before they are written. */
-  readonly storedResults: Iterable<readonly [rowKeyText: string, row: Buffer]>;
-  readonly applied: Applied;
-  readonly preparation?: Preparation | undefined;
+  readonly counts: BlockCounts;
 };
 
 type Gathered = {
   readonly operations: EngineOperation[];
   readonly versions: Map<string, Version | null>;
   readonly storedResults: Map<string, Buffer>;
+  readonly tombstones: RangeTombstone[];
+  /** Whether the rows of the last revision's deleted keys must be removed before the write. */
+  needsRemoval: boolean;
   bytes: number;
-  applied: Applied | null;
-  preparation?: Preparation;
+  meta: Meta | null;
 };
 
 export class WriteBuffer {
-  /** A reader that sees every change applied before each call. */
-  readonly reader: EngineReader & { readonly lookupCount: number };
-  /** Whether the engine has, or is about to have, rows of keys that are already deleted. See range-tombstones.ts. */
-  hasRangeTombstones = false;
-  /** Whether some rows of the next batch are already in the engine. See prewritten-rows.ts. */
-  #isAhead = false;
-  readonly #engine: Engine;
-  readonly #writes: Mutex;
-  readonly #alongWith: (applied: Applied) => readonly EngineOperation[];
-  /** The applied state that has been written to the engine. */
-  #written: Applied;
+  readonly #engine: IsolatedEngine;
+  readonly #localRows: LocalRows;
+  /** The transaction that has prewritten rows of the next batch. See prewritten-rows.ts. */
+  #ahead: Transaction | null = null;
   #gathered: Gathered = nothing();
   #inFlight: Gathered = NOTHING;
   /**
@@ -67,33 +54,34 @@ export class WriteBuffer {
   /** The write that starts once `#write` completes. */
   #nextWrite: Promise<void> | null = null;
 
-  /**
-   * @param written the applied state in the engine
-   * @param alongWith a function that returns extra operations for each write, called when the write takes the buffered
-   * changes
-   */
-  constructor(
-    engine: Engine,
-    writes: Mutex,
-    written: Applied,
-    alongWith: (applied: Applied) => readonly EngineOperation[] = () => [],
-  ) {
+  constructor(engine: IsolatedEngine, localRows: LocalRows) {
     this.#engine = engine;
-    this.#writes = writes;
-    this.#written = written;
-    this.#alongWith = alongWith;
-    this.reader = new AppliedReader(engine, this);
+    this.#localRows = localRows;
+  }
+
+  /** Reads a view that includes every change applied before the call. */
+  readonly readView: ReadView = async (read) => readAndRelease(await this.holdView(), read);
+
+  /** Like `readView`, for a reader that outlives one call. */
+  async holdView(): Promise<HeldView> {
+    await this.write();
+    return this.#engine.hold();
+  }
+
+  /** Like `holdView`, but includes the rows that the batch in progress has prewritten. */
+  async holdViewForBatch(): Promise<HeldView> {
+    return this.#ahead === null ? this.holdView() : holdUncommitted(this.#ahead);
   }
 
   get isEmpty(): boolean {
-    return this.#gathered.applied === null && this.#inFlight.applied === null;
+    return this.#gathered.meta === null && this.#inFlight.meta === null;
   }
 
   get bytes(): number {
     return this.#gathered.bytes + this.#inFlight.bytes;
   }
 
-  add({ operations, versions, storedResults, applied, preparation }: Changes): void {
+  applied({ operations, versions, storedResults, meta, unlisted }: AppliedBatch): void {
     const gathered = this.#gathered;
     for (const operation of operations) {
       gathered.operations.push(operation);
@@ -104,10 +92,16 @@ export class WriteBuffer {
       gathered.bytes += OPERATION_OVERHEAD_BYTES + (version?.value?.length ?? 0);
     }
     for (const [rowKeyText, row] of storedResults) gathered.storedResults.set(rowKeyText, row);
-    gathered.applied = applied;
-    if (preparation === undefined) return;
-    gathered.preparation = preparation;
-    gathered.bytes += PREPARED_ROW_BYTES * preparation.rowCount;
+    gathered.meta = meta;
+    const omittedKeys = unlisted?.prewrittenDeletes?.omittedKeys ?? 0;
+    gathered.needsRemoval ||= omittedKeys > 0;
+    gathered.bytes += REMOVED_ROW_BYTES * omittedKeys;
+  }
+
+  /** Adds the range tombstones of the last batch, and their rows. */
+  addTombstones(tombstones: readonly RangeTombstone[], operations: readonly EngineOperation[]): void {
+    this.#gathered.tombstones.push(...tombstones);
+    this.#gathered.operations.push(...operations);
   }
 
   /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */
@@ -133,28 +127,21 @@ export class WriteBuffer {
   }
 
   /**
-   * Writes rows that do not belong to a batch.
+   * Writes rows of the next batch before that batch is applied. Other writes then wait until the batch is written.
    *
-   * @param make a function that returns the operations, called at write time with the applied state in the engine
+   * @returns a view that includes these rows and the later ones of the batch
    */
-  writeBeside(make: (written: Applied) => readonly EngineOperation[]): Promise<void> {
-    return this.#writes.run(() => this.#engine.write(make(this.#written)));
+  async prewrite(operations: readonly EngineOperation[]): Promise<StoreView> {
+    await this.write();
+    this.#ahead ??= await this.#engine.begin();
+    const { engine, before } = this.#ahead;
+    await engine.write([...operations, putApplied(before.meta.applied, true)]);
+    return new StoreView(engine, before);
   }
 
-  /** Writes rows of the next batch before that batch is applied. The buffer must be empty. */
-  prewrite(operations: readonly EngineOperation[]): Promise<void> {
-    return this.writeBeside((written) => {
-      this.#isAhead = true;
-      return [...operations, this.putApplied(written)];
-    });
-  }
-
-  /**
-   * Builds the row that holds the applied index. During a large delete, the row gets a version that earlier releases
-   * refuse to open, because they would misread the store.
-   */
-  putApplied(applied: Applied): EngineOperation {
-    return putApplied(applied, this.hasRangeTombstones || this.#isAhead);
+  /** Call if a batch fails. Its prewritten rows, if it has any, are rolled back at the next start. */
+  abandonBatch(error: unknown): void {
+    this.#ahead?.fail(error);
   }
 
   /**
@@ -163,7 +150,7 @@ export class WriteBuffer {
    */
   write(): Promise<void> | null {
     if (this.isEmpty) return null;
-    if (this.#gathered.applied === null) return this.#write;
+    if (this.#gathered.meta === null) return this.#write;
     this.#nextWrite ??= this.#write.then(() => this.#begin());
     return this.#nextWrite;
   }
@@ -173,68 +160,34 @@ export class WriteBuffer {
     this.#inFlight = batch;
     this.#gathered = nothing();
     this.#nextWrite = null;
-    for (const operation of this.#alongWith(batch.applied!)) batch.operations.push(operation);
-    this.#write = this.#writes
-      .run(async () => {
-        if (batch.preparation !== undefined) {
-          // New readers wait for this write. Earlier ones must first take their snapshots or finish their lookups.
-          do await yieldTurn(this.#engine);
-          while (this.reader.lookupCount > 0);
-          await batch.preparation.run(this.#engine, this.#written);
-        }
-        this.#isAhead = false;
-        const operations = operationsOf(batch);
-        operations.push(this.putApplied(batch.applied!));
-        await this.#engine.write(operations);
-        this.#written = batch.applied!;
-      })
-      .then(() => {
-        this.#inFlight = NOTHING;
-      });
+    this.#write = this.#commit(batch, batch.meta!).then(() => {
+      this.#inFlight = NOTHING;
+    });
     return this.#write;
+  }
+
+  async #commit(batch: Gathered, meta: Meta): Promise<void> {
+    const { operations, counts } = this.#localRows(meta.applied);
+    for (const operation of operations) batch.operations.push(operation);
+    const { engine, before, commit } = this.#ahead ?? (await this.#engine.begin());
+    if (batch.needsRemoval) await removeDeletedKeys(engine, meta.applied.revision, before.meta.applied);
+    await commit(operationsOf(batch), { meta, counts, tombstones: before.tombstones.with(batch.tombstones) });
+    this.#ahead = null;
   }
 }
 
 const NOTHING = nothing();
 
-class AppliedReader implements EngineReader {
-  /** The lookups that the engine is executing. Only lookups read current rows outside a snapshot or a batch. */
-  lookupCount = 0;
-  readonly #engine: Engine;
-  readonly #writeBuffer: WriteBuffer;
-
-  constructor(engine: Engine, writeBuffer: WriteBuffer) {
-    this.#engine = engine;
-    this.#writeBuffer = writeBuffer;
-  }
-
-  async get(key: Uint8Array): Promise<Buffer | null> {
-    return (await this.getMany([key]))[0]!;
-  }
-
-  async getMany(keys: readonly Uint8Array[]): Promise<(Buffer | null)[]> {
-    await this.#writeBuffer.write();
-    this.lookupCount += 1;
-    try {
-      return await this.#engine.getMany(keys);
-    } finally {
-      this.lookupCount -= 1;
-    }
-  }
-
-  async scan(range: KeyRange, options: ScanOptions): Promise<Row[]> {
-    await this.#writeBuffer.write();
-    return this.#engine.scan(range, options);
-  }
-
-  async *pages(range: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
-    await this.#writeBuffer.write();
-    yield* this.#engine.pages(range, options);
-  }
-}
-
 function nothing(): Gathered {
-  return { operations: [], versions: new Map(), storedResults: new Map(), bytes: 0, applied: null };
+  return {
+    operations: [],
+    versions: new Map(),
+    storedResults: new Map(),
+    tombstones: [],
+    needsRemoval: false,
+    bytes: 0,
+    meta: null,
+  };
 }
 
 function operationsOf({ operations, versions }: Gathered): EngineOperation[] {

@@ -1,5 +1,6 @@
 /**
  * An in-memory engine for store tests: a sorted list of rows (key-value pairs), whose snapshots are copies of the list.
+ * A snapshot passes its list to the engine's read methods, so a test that replaces one of them sees every read.
  */
 import type { Engine, EngineOperation, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import { pagesByScans } from './pages-by-scans.ts';
@@ -17,21 +18,28 @@ export class MemoryEngine implements Engine {
     return this.#rows;
   }
 
-  async get(key: Uint8Array): Promise<Buffer | null> {
-    return getFrom(this.#openRows(), key);
+  async get(key: Uint8Array, rows: readonly Row[] = this.#rows): Promise<Buffer | null> {
+    this.#assertOpen();
+    return getFrom(rows, key);
   }
 
-  async getMany(keys: readonly Uint8Array[]): Promise<(Buffer | null)[]> {
-    const rows = this.#openRows();
+  async getMany(keys: readonly Uint8Array[], rows: readonly Row[] = this.#rows): Promise<(Buffer | null)[]> {
+    this.#assertOpen();
     return keys.map((key) => getFrom(rows, key));
   }
 
-  async scan(range: KeyRange, options: ScanOptions): Promise<Row[]> {
-    return scanIn(this.#openRows(), range, options);
+  async scan(range: KeyRange, options: ScanOptions, rows: readonly Row[] = this.#rows): Promise<Row[]> {
+    this.#assertOpen();
+    return scanIn(rows, range, options);
   }
 
-  async *pages(range: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
-    const rows = this.#openRows();
+  async *pages(
+    range: KeyRange,
+    options: PageOptions,
+    snapshot?: readonly Row[],
+  ): AsyncGenerator<Row[], void, undefined> {
+    this.#assertOpen();
+    const rows = snapshot ?? this.#rows;
     yield* pagesByScans(async (part, how) => scanIn(rows, part, how), range, options);
   }
 
@@ -56,13 +64,14 @@ export class MemoryEngine implements Engine {
   }
 
   snapshot(): EngineSnapshot {
-    const rows = this.#openRows();
+    this.#assertOpen();
+    const rows = this.#rows;
     this.openSnapshots += 1;
     return {
-      get: async (key) => getFrom(rows, key),
-      getMany: async (keys) => keys.map((key) => getFrom(rows, key)),
-      scan: async (range, options) => scanIn(rows, range, options),
-      pages: (range, options) => pagesByScans(async (part, how) => scanIn(rows, part, how), range, options),
+      get: (key) => this.get(key, rows),
+      getMany: (keys) => this.getMany(keys, rows),
+      scan: (range, options) => this.scan(range, options, rows),
+      pages: (range, options) => this.pages(range, options, rows),
       close: async () => {
         this.openSnapshots -= 1;
       },
@@ -84,9 +93,8 @@ export class MemoryEngine implements Engine {
   }
 
   /** Throws once the engine is closed, as the real engine does. */
-  #openRows(): readonly Row[] {
+  #assertOpen(): void {
     if (this.#isClosed) throw new Error('the engine is closed');
-    return this.#rows;
   }
 }
 

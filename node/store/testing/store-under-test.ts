@@ -6,8 +6,13 @@ import type { Row } from '../engine.ts';
 import type { UnreadResponse } from '../execute/responses.ts';
 import { FORMAT } from '../formats.ts';
 import { bootstrapRows } from '../initial-state.ts';
+import { IsolatedEngine } from '../isolated-engine.ts';
 import type { Recipient } from '../reads/encoded-pages.ts';
 import { rangeOf } from '../reads/range-of.ts';
+import { BlockCounts } from '../rows/block-counts.ts';
+import { readMeta } from '../rows/meta.ts';
+import { PendingTombstones } from '../rows/pending-tombstones.ts';
+import { RecentDeletes } from '../rows/recent-deletes.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
 import { MemoryEngine } from './memory-engine.ts';
@@ -24,6 +29,17 @@ export async function bootstrappedEngine(format: number = FORMAT): Promise<Memor
   const engine = new MemoryEngine();
   await engine.write(bootstrapRows({ clusterId: 'c1', format, membership: INITIAL_MEMBERS }));
   return engine;
+}
+
+/** For tests of the parts of a store. The engine must have no range tombstones. */
+export async function isolatedEngine(engine: MemoryEngine): Promise<IsolatedEngine> {
+  const meta = await readMeta(engine);
+  return new IsolatedEngine(engine, {
+    meta,
+    counts: new BlockCounts([{ from: '', count: meta.applied.keyCount, last: null }]),
+    tombstones: new PendingTombstones([]),
+    recentDeletes: new RecentDeletes(meta.applied.revision, 1),
+  });
 }
 
 /** The blocks are so small that even tests with a few keys use several. */

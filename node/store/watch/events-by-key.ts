@@ -3,26 +3,26 @@
  * that reconnect together would each repeat that scan, so the list is sorted by key once the scans have cost about as
  * much as a sort.
  */
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import { type Bounds, isWithin } from './watch-index.ts';
 
 /** Sorting a few thousand events takes about as many comparisons as this many scans. */
 const SCANS_PER_SORT = 16;
 
 export class EventsByKey {
-  readonly #events: readonly DraftEvent[];
+  readonly #events: readonly AppliedEvent[];
   /** The indexes of the events that were in the list at the last sort, ordered by key. */
   #sorted: readonly number[] = [];
   /** The number of unsorted events that were scanned since the last sort. */
   #scanned = 0;
 
   /** @param events the list, to which the caller keeps appending */
-  constructor(events: readonly DraftEvent[]) {
+  constructor(events: readonly AppliedEvent[]) {
     this.#events = events;
   }
 
   /** The events of these keys from index `first` on, in list order. */
-  within(bounds: Bounds, first: number): DraftEvent[] {
+  within(bounds: Bounds, first: number): AppliedEvent[] {
     const events = this.#events;
     this.#scanned += events.length - Math.max(first, this.#sorted.length);
     if (this.#scanned > SCANS_PER_SORT * events.length) this.#sort();
@@ -36,7 +36,7 @@ export class EventsByKey {
     return found.concat(this.#scan(bounds, sorted.length));
   }
 
-  #scan(bounds: Bounds, first: number): DraftEvent[] {
+  #scan(bounds: Bounds, first: number): AppliedEvent[] {
     return this.#events.slice(first).filter(({ keyText }) => isWithin(bounds, keyText));
   }
 

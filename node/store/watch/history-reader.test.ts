@@ -170,16 +170,20 @@ test('a watch gets a put under a pending range tombstone immediately', async () 
   assert.deepEqual(eventsOf(await range!).length, 501);
 });
 
-test('compaction during a read fails only the watches that need the compacted events', async () => {
+test('compaction during a scan fails only the watches that wait for a later scan of the compacted events', async () => {
   const subject = await StoreUnderTest.create();
   await putMany(subject, 3000);
-  const compactOnce = async (): Promise<void> => {
-    if (subject.store.compactedRevision === 0) await subject.apply({ kind: 'Compact', revision: 2500 });
-  };
-  await reopened(subject, compactOnce);
-  const [early, late] = [2, 2500].map((revision) => pull(watchFrom(subject, revision, 'k7'), { through: 3001 }));
-  await assert.rejects(early!, { code: 'compacted', compactedRevision: 2500 });
-  assert.deepEqual(eventsOf(await late!), ['2509:k7']);
+  const watchK7 = (revision: number) => pull(watchFrom(subject, revision, 'k7'), { through: 3001 });
+  let waiting: Promise<void> | undefined;
+  await reopened(subject, async () => {
+    if (waiting !== undefined) return;
+    waiting = assert.rejects(watchK7(2), { code: 'compacted', compactedRevision: 2500 });
+    await subject.apply({ kind: 'Compact', revision: 2500 });
+    await subject.compactFully(1000);
+  });
+  assert.deepEqual(eventsOf(await watchK7(1500)), ['1509:k7', '2009:k7', '2509:k7']);
+  await waiting;
+  assert.equal(subject.store.compactedRevision, 2500);
 });
 
 test('a failed engine read fails the watches that wait for it', async () => {

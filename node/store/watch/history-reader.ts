@@ -7,7 +7,8 @@
  * watcher.ts for the guarantees of every watch.
  */
 import type { Client } from '../../admission/client.ts';
-import type { History } from '../rows/history.ts';
+import { historySlices } from '../rows/history.ts';
+import type { ReadView, StoreView } from '../store-view.ts';
 import { isBefore, startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';
@@ -19,8 +20,7 @@ const MAX_DETOUR_REVISIONS = 4000;
 
 /** The part of the store that the reader uses. */
 export type ReadStore = {
-  readonly history: History;
-  readonly revision: number;
+  readonly readView: ReadView;
   /** The last revision that may have a value larger than a few KiB. */
   readonly largeValueRevision: number;
   readonly isHeld: boolean;
@@ -36,8 +36,8 @@ export class HistoryReader {
   readonly #waiting = new Set<Watcher>();
   #group = new WatchGroup(startOf(0));
   #isReading = false;
-  /** Whether the current scan began while a large delete still lacked events, which it will never see. */
-  #mayLackEvents = false;
+  /** The view that the current scan reads, once it is open. */
+  #view: StoreView | null = null;
   /** The number of the current scan, and of the last scan that each client has started. */
   #turn = 0;
   readonly #lastTurns = new WeakMap<Client, number>();
@@ -48,9 +48,10 @@ export class HistoryReader {
 
   /** Reads history for this watch until the watch has caught up, is closed, or has a full queue. */
   add(watcher: Watcher): void {
+    const group = this.#group;
     // A scan ends when its last watch leaves, so a watch must not join an empty group.
-    const canJoin = !this.#mayLackEvents && !isBefore(watcher.position, this.#group.position) && this.#group.size > 0;
-    if (canJoin) this.#group.add(watcher);
+    const isAhead = group.size > 0 && !isBefore(watcher.position, group.position);
+    if (isAhead && (this.#view === null || hasEventsFor(this.#view, watcher))) group.add(watcher);
     else this.#waiting.add(watcher);
     if (!this.#isReading) void this.#read();
   }
@@ -109,20 +110,25 @@ export class HistoryReader {
   async #pass(group: WatchGroup): Promise<void> {
     const store = this.#store;
     store.endCompacted(group);
-    while (group.size > 0 && !store.isHeld && !store.promote(group)) await this.#readThrough(store.revision, group);
+    while (group.size > 0 && !store.isHeld && !store.promote(group)) {
+      await store.readView((view) => {
+        this.#view = view;
+        return this.#scan(view, group).finally(() => {
+          this.#view = null;
+        });
+      });
+    }
   }
 
-  /** Delivers events to a group up to this revision, or until none of its watches accepts more. */
-  async #readThrough(last: number, group: WatchGroup): Promise<void> {
+  /** Delivers events to a group up to the view's revision, or until none of its watches accepts more. */
+  async #scan(view: StoreView, group: WatchGroup): Promise<void> {
     const store = this.#store;
+    if (store.isHeld || !keepServable(store, view, group)) return;
     const hasSmallValues = group.position.revision > store.largeValueRevision;
     const firstRevision = group.position.revision;
     let slices = 0;
-    this.#mayLackEvents = store.history.completeness.lacks({ key: Buffer.of(0), rangeEnd: Buffer.of(0) }, 0);
-    for await (const events of store.history.slices(group.position, last, hasSmallValues)) {
+    for await (const events of historySlices(view.reader, group.position, view.revision, hasSmallValues)) {
       if (store.isHeld) return;
-      // A compaction may have removed these events while they were read.
-      store.endCompacted(group);
       const { item, sub } = events.at(-1)!;
       const { size } = group;
       group.position = { revision: item.modRevision, sub: sub + 1 };
@@ -134,8 +140,18 @@ export class HistoryReader {
       if (group.size === 0 || (group.size < size && group.skipAhead())) return;
     }
     if (store.isHeld) return;
-    store.endCompacted(group);
-    group.position = startOf(last + 1);
+    group.position = startOf(view.revision + 1);
     group.give([], true);
   }
+}
+
+/** Removes the watches whose events a view does not have, and returns whether any watch remains. */
+export function keepServable(store: ReadStore, view: StoreView, group: WatchGroup): boolean {
+  store.endCompacted(group);
+  if (!view.tombstones.isEmpty) for (const watcher of group.watchers) if (!hasEventsFor(view, watcher)) watcher.leave();
+  return group.size > 0;
+}
+
+function hasEventsFor({ tombstones }: StoreView, { keys, position, group }: Watcher): boolean {
+  return !tombstones.lacksEvents(keys, Math.max(position.revision, group?.position.revision ?? 0));
 }

@@ -4,7 +4,8 @@
  */
 
 import { RoundRobin } from '../../admission/round-robin.ts';
-import type { ReadStore } from './history-reader.ts';
+import { eventsOfKeys } from '../rows/key-events.ts';
+import { keepServable, type ReadStore } from './history-reader.ts';
 import { startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';
@@ -42,26 +43,23 @@ export class KeyLookups {
   async #lookUp(watcher: Watcher): Promise<void> {
     const store = this.#store;
     if (store.isHeld) return;
-    const { revision } = store;
     const alone = new WatchGroup(watcher.position);
     alone.add(watcher);
     try {
-      const events = await store.history.eventsOf(watcher.keys, alone.position.revision);
-      if (store.isHeld) return;
-      store.endCompacted(alone);
-      // In the meantime, the watch may have been closed, or a large delete may have removed its keys.
-      if (alone.size === 0) return;
-      if (events === null) {
-        alone.remove(watcher);
-        this.#tooMuch(watcher);
-        return;
-      }
-      alone.giveStored(
-        events.filter(({ item }) => item.modRevision <= revision),
-        true,
-      );
-      alone.position = startOf(revision + 1);
-      if (alone.size > 0 && !store.promote(alone)) watcher.leave();
+      await store.readView(async (view) => {
+        if (store.isHeld || !keepServable(store, view, alone)) return;
+        const events = await eventsOfKeys(view.reader, watcher.keys, alone.position.revision);
+        // The watch may have been closed in the meantime.
+        if (store.isHeld || alone.size === 0) return;
+        if (events === null) {
+          alone.remove(watcher);
+          this.#tooMuch(watcher);
+          return;
+        }
+        alone.giveStored(events, true);
+        alone.position = startOf(view.revision + 1);
+        if (alone.size > 0 && !store.promote(alone)) watcher.leave();
+      });
     } catch (error) {
       // Ignore errors from a store that is being replaced, because its watches continue in the new store.
       if (alone.size > 0 && !store.isHeld) watcher.fail(error as Error);

@@ -1,5 +1,6 @@
 /** Looks up the previous versions for a batch of events. The versions can be large even if the events are small. */
-import type { History } from '../rows/history.ts';
+import { versionsAt } from '../rows/history.ts';
+import type { ReadView } from '../store-view.ts';
 import type { KeyValue, WatchBatch } from '../types.ts';
 import { dataBytesOf, QueuedBatch, type QueuedEvent } from './queued-batch.ts';
 
@@ -8,11 +9,11 @@ const MAX_VERSIONS_PER_READ = 16;
 const MAX_SMALL_VERSIONS_PER_READ = 128;
 
 export type VersionSource = {
-  readonly history: History;
+  readonly readView: ReadView;
   readonly compactedRevision: number;
   /** The last revision that may have a value larger than a few KiB. */
   readonly largeValueRevision: number;
-  /** True while `history` cannot be read, because its engine is about to be replaced. */
+  /** True while history cannot be read, because its engine is about to be replaced. */
   readonly isHeld: boolean;
 };
 
@@ -59,7 +60,13 @@ async function readVersions(
   while (versions.size < wanted.length && !store.isHeld) {
     const count = areSmall ? MAX_SMALL_VERSIONS_PER_READ : Math.min(versions.size + 1, MAX_VERSIONS_PER_READ);
     const events = wanted.slice(versions.size, versions.size + count);
-    for (const [n, version] of (await store.history.items(events.map(({ absent }) => absent!))).entries()) {
+    const found = await store.readView(({ reader }) =>
+      versionsAt(
+        reader,
+        events.map(({ absent }) => absent!),
+      ),
+    );
+    for (const [n, version] of found.entries()) {
       versions.set(events[n]!, version);
       bytes += version === null ? 0 : dataBytesOf(version);
       if (bytes >= maxBytes) return versions;

@@ -1,7 +1,7 @@
 /**
  * Batches queued for the consumer of a watch. An event that many watches need is built once and shared by their queues.
  */
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import { type Position, toKeyValue } from '../rows/row-values.ts';
 import type { KeyValue, WatchBatch, WatchedEvent } from '../types.ts';
 import { positionOf, startOf } from './position.ts';
@@ -80,11 +80,11 @@ export class QueuedBatch {
 
 /** One event as a batch, in one variant with the previous version and one without. All watches on the key share it. */
 export class SharedBatch {
-  readonly source: DraftEvent;
+  readonly source: AppliedEvent;
   #plain: QueuedBatch | null = null;
   #withPrevious: QueuedBatch | null = null;
 
-  constructor(source: DraftEvent) {
+  constructor(source: AppliedEvent) {
     this.source = source;
   }
 
@@ -98,7 +98,7 @@ export class SharedBatch {
   }
 }
 
-function queuedEventOf({ event, previous: replaced }: DraftEvent, wantsPrevious: boolean): QueuedEvent {
+function queuedEventOf({ event, previous: replaced }: AppliedEvent, wantsPrevious: boolean): QueuedEvent {
   const isAtHand = wantsPrevious && replaced !== null && replaced.value !== null;
   const previous = isAtHand ? detached(toKeyValue(replaced, replaced.value)) : null;
   const item = detached(event.item);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import { RecentEvents } from './recent-events.ts';
 
 /** Events of one revision, one for each value. */
-function eventsAt(revision: number, values: readonly Buffer[]): DraftEvent[] {
+function eventsAt(revision: number, values: readonly Buffer[]): AppliedEvent[] {
   const key = Buffer.from('k');
   return values.map((value, sub) => {
     const item = { key, value, createRevision: revision, modRevision: revision, version: 1, lease: 0n };
@@ -14,7 +14,7 @@ function eventsAt(revision: number, values: readonly Buffer[]): DraftEvent[] {
 
 const small = Buffer.from('v');
 
-function positions(events: readonly DraftEvent[]): string[] {
+function positions(events: readonly AppliedEvent[]): string[] {
   return events.map(({ event }) => `${event.item.modRevision}.${event.sub}`);
 }
 

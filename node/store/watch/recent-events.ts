@@ -2,7 +2,7 @@
  * Keeps the most recently published events, from which a slightly lagging watch catches up. Under continuous writes,
  * a watch that read only from the engine would never catch up, because new events arrive during each read.
  */
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import type { Position } from '../rows/row-values.ts';
 import { EventsByKey } from './events-by-key.ts';
 import type { Bounds } from './watch-index.ts';
@@ -14,7 +14,7 @@ const OVERHEAD_BYTES = 400;
 
 type Generation = {
   readonly firstRevision: number;
-  readonly events: DraftEvent[];
+  readonly events: AppliedEvent[];
   readonly byKey: EventsByKey;
   /**
    * The buffers that back the keys and values. A view pins its whole buffer, so each buffer is counted once, in full.
@@ -41,7 +41,7 @@ export class RecentEvents {
   }
 
   /** @param revision the store's revision after these events */
-  add(events: readonly DraftEvent[], revision: number): void {
+  add(events: readonly AppliedEvent[], revision: number): void {
     const young = this.#young;
     for (const { event, keyText } of events) {
       // Omit previous versions. The few watches that need them look them up on delivery.
@@ -58,8 +58,8 @@ export class RecentEvents {
   }
 
   /** The events from a position on, optionally limited to `bounds`. The position must not precede `firstRevision`. */
-  since(position: Position, bounds: Bounds | null = null): readonly DraftEvent[] {
-    const of = ({ events, byKey }: Generation): DraftEvent[] => {
+  since(position: Position, bounds: Bounds | null = null): readonly AppliedEvent[] {
+    const of = ({ events, byKey }: Generation): AppliedEvent[] => {
       const first = placeOf(position, events);
       return bounds === null ? events.slice(first) : byKey.within(bounds, first);
     };
@@ -68,7 +68,7 @@ export class RecentEvents {
 }
 
 function generationFrom(firstRevision: number): Generation {
-  const events: DraftEvent[] = [];
+  const events: AppliedEvent[] = [];
   return { firstRevision, events, byKey: new EventsByKey(events), buffers: new Set(), bytes: 0 };
 }
 
@@ -79,7 +79,7 @@ function hold(generation: Generation, buffer: ArrayBufferLike): void {
 }
 
 /** The index of the first event at or after this position. */
-function placeOf({ revision, sub }: Position, events: readonly DraftEvent[]): number {
+function placeOf({ revision, sub }: Position, events: readonly AppliedEvent[]): number {
   let low = 0;
   let high = events.length;
   while (low < high) {

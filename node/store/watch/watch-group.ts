@@ -3,7 +3,7 @@
  * scan. Each watch collects its matching events of a revision and delivers them together.
  */
 import type { Client } from '../../admission/client.ts';
-import type { DraftEvent } from '../execute/draft.ts';
+import type { AppliedEvent } from '../applied-batch.ts';
 import type { Position, StoredEvent } from '../rows/row-values.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
 import { SharedBatch } from './queued-batch.ts';
@@ -56,7 +56,7 @@ export class WatchGroup implements Group {
   }
 
   /** The watches that match these events' keys, or some of them if there are very many matches. */
-  watchersOf(events: readonly DraftEvent[]): ReadonlySet<Watcher> {
+  watchersOf(events: readonly AppliedEvent[]): ReadonlySet<Watcher> {
     const watchers = new Set<Watcher>();
     let matches = 0;
     for (const { keyText } of events) {
@@ -88,7 +88,7 @@ export class WatchGroup implements Group {
    *
    * @param isWhole whether the last revision is complete; otherwise the next call may continue it
    */
-  give(events: readonly DraftEvent[], isWhole: boolean): void {
+  give(events: readonly AppliedEvent[], isWhole: boolean): void {
     let shared: SharedBatch;
     let isOnlyEvent = false;
     let matches = 0;

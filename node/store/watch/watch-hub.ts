@@ -2,11 +2,13 @@
  * Manages all watches of a store. Synced watches receive events as they are applied. A watch that lags or starts in the
  * past catches up when its consumer asks for more: from memory if possible, otherwise from history.
  */
+
+import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
 import { StoreError } from '../errors.ts';
-import type { DraftEvent } from '../execute/draft.ts';
-import { overlap } from '../key-range.ts';
-import type { History } from '../rows/history.ts';
-import type { Keys, LaggingWatch, Watch, WatchOptions } from '../types.ts';
+import type { KeyRanges } from '../key-ranges.ts';
+import type { RangeTombstones } from '../rows/range-tombstones.ts';
+import type { ReadView } from '../store-view.ts';
+import type { LaggingWatch, Watch, WatchOptions } from '../types.ts';
 import { HistoryReader, type ReadStore } from './history-reader.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { startOf } from './position.ts';
@@ -21,13 +23,14 @@ const MAX_SMALL_VALUE_BYTES = 16 << 10;
 type State = { readonly revision: number; readonly compactedRevision: number };
 
 export class WatchHub implements WatchedStore, ReadStore {
-  readonly history: History;
+  readonly readView: ReadView;
   readonly synced: WatchGroup;
   compactedRevision: number;
   /** The last revision that may have a large value. Any revision from before the store was opened may have one. */
   largeValueRevision: number;
   /** Whether a snapshot is about to replace the store. The watches then pause until the new store's hub adopts them. */
   isHeld = false;
+  readonly #tombstones: Pick<RangeTombstones, 'pending' | 'nextEnd'>;
   readonly #limits: WatchLimits;
   readonly #all = new Set<Watcher>();
   readonly #nearReader = new HistoryReader(this);
@@ -45,8 +48,14 @@ export class WatchHub implements WatchedStore, ReadStore {
   #isAwaitingHistory = false;
   #recent: RecentEvents;
 
-  constructor(history: History, { revision, compactedRevision }: State, limits: WatchLimits) {
-    this.history = history;
+  constructor(
+    readView: ReadView,
+    tombstones: RangeTombstones,
+    { revision, compactedRevision }: State,
+    limits: WatchLimits,
+  ) {
+    this.readView = readView;
+    this.#tombstones = tombstones;
     this.synced = new WatchGroup(startOf(revision + 1));
     this.compactedRevision = compactedRevision;
     this.largeValueRevision = revision;
@@ -96,13 +105,21 @@ export class WatchHub implements WatchedStore, ReadStore {
     return watcher;
   }
 
-  /** Publishes the events of complete revisions, in order. They must already be visible to readers. */
-  publish(events: readonly DraftEvent[], { revision, compactedRevision }: State): void {
+  /** Publishes a batch. Watches on the keys of its unlisted changes read the whole batch from history instead. */
+  applied({ events, unlisted, meta }: AppliedBatch): void {
+    const { revision, compactedRevision } = meta.applied;
+    if (unlisted !== null) this.#leaveToHistory(unlisted.ranges, revision);
     this.compactedRevision = compactedRevision;
     if (this.synced.size > 0) this.synced.give(events, true);
     if (this.#waiting.size > 0) this.#resumeWaiting(events);
     this.synced.position = startOf(revision + 1);
-    this.#recent.add(events, revision);
+    if (unlisted === null) {
+      this.#recent.add(events, revision);
+    } else {
+      this.#recent = new RecentEvents(revision, this.#limits.recentEvents);
+      this.#tombstoneRevision = revision;
+      if (unlisted.prewrittenPuts.length > 0) this.largeValueRevision = revision;
+    }
     if (events.some(({ event }) => event.item.value.length > MAX_SMALL_VALUE_BYTES)) this.largeValueRevision = revision;
   }
 
@@ -110,30 +127,16 @@ export class WatchHub implements WatchedStore, ReadStore {
    * Resumes waiting watches whose keys were put again after a large delete. Such a put first creates the key's delete
    * event (rows/range-tombstones.ts), so history has all events of that key.
    */
-  #resumeWaiting(events: readonly DraftEvent[]): void {
-    const { completeness } = this.history;
+  #resumeWaiting(events: readonly AppliedEvent[]): void {
     for (const watcher of this.#waiting.watchersOf(events)) {
-      if (!completeness.lacks(watcher.keys, watcher.position.revision)) watcher.leave();
+      if (!this.#tombstones.pending.lacksEvents(watcher.keys, watcher.position.revision)) watcher.leave();
     }
   }
 
-  /**
-   * Publishes a batch whose last revision includes a large delete. Those delete events are not in `events`. They are
-   * written directly to history, possibly later, so watches on the deleted keys read the whole batch from history.
-   */
-  publishTombstoned(
-    events: readonly DraftEvent[],
-    { revision, compactedRevision }: State,
-    ranges: readonly Keys[],
-  ): void {
-    for (const watcher of this.#all) {
-      if (watcher.position.revision > revision || !ranges.some((keys) => overlap(keys, watcher.keys))) continue;
-      this.#leaveReaders(watcher);
-      watcher.leave();
+  #leaveToHistory(changed: KeyRanges, revision: number): void {
+    for (const watcher of this.synced.watchers) {
+      if (watcher.position.revision <= revision && changed.overlaps(watcher.keys)) watcher.leave();
     }
-    this.publish(events, { revision, compactedRevision });
-    this.#recent = new RecentEvents(revision, this.#limits.recentEvents);
-    this.#tombstoneRevision = revision;
   }
 
   /** Adopts the watches of `other`, whose store was replaced by a later state of the same log. */
@@ -158,8 +161,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.#leaveReaders(watcher);
     if (this.endIfCompacted(watcher)) return 0;
     if (position.revision >= this.#recent.firstRevision) return this.#finishAlone(watcher);
-    const { completeness } = this.history;
-    if (completeness.lacks(watcher.keys, position.revision)) {
+    if (this.#tombstones.pending.lacksEvents(watcher.keys, position.revision)) {
       this.#waiting.add(watcher);
       void this.#awaitHistory();
       return 0;
@@ -178,7 +180,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   async #awaitHistory(): Promise<void> {
     if (this.#isAwaitingHistory) return;
     this.#isAwaitingHistory = true;
-    await this.history.completeness.nextEnd;
+    await this.#tombstones.nextEnd;
     this.#isAwaitingHistory = false;
     for (const watcher of this.#waiting.watchers) watcher.leave();
   }
@@ -198,7 +200,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   /** Delivers the remaining events to a group. Each watch whose queue has space for them becomes synced. */
-  #finish(group: WatchGroup, events: readonly DraftEvent[]): void {
+  #finish(group: WatchGroup, events: readonly AppliedEvent[]): void {
     group.give(events, true);
     for (const watcher of group.watchers) {
       group.remove(watcher);

@@ -114,7 +114,7 @@ test('a slow watch fails when its position is compacted', async () => {
   assert.deepEqual([subject.store.stats().watcherCount, subject.store.stats().unsyncedWatcherCount], [0, 0]);
 });
 
-test('a watch detects compaction that runs while history is read', async () => {
+test('compaction that runs while history is read takes no event from a watch', async () => {
   const subject = await StoreUnderTest.create();
   await subject.applyAll([put('a', '1'), put('a', '2'), put('a', '3')]);
   await subject.reopen(); // so that the events are only in the engine
@@ -122,8 +122,8 @@ test('a watch detects compaction that runs while history is read', async () => {
   const pages = engine.pages.bind(engine);
   const hasRead = Promise.withResolvers<void>();
   const shouldContinue = Promise.withResolvers<void>();
-  engine.pages = async function* (range, options) {
-    for await (const rows of pages(range, options)) {
+  engine.pages = async function* (...wanted) {
+    for await (const rows of pages(...wanted)) {
       hasRead.resolve();
       await shouldContinue.promise;
       yield rows;
@@ -134,7 +134,8 @@ test('a watch detects compaction that runs while history is read', async () => {
   await subject.apply({ kind: 'Compact', revision: 4 });
   await subject.compactFully();
   shouldContinue.resolve();
-  await assert.rejects(reading, { code: 'compacted', compactedRevision: 4 });
+  const values = (await reading).flatMap(({ events }) => events.map(({ item }) => String(item.value)));
+  assert.deepEqual(values, ['1', '2', '3']);
 });
 
 test('closing a watch ends it, whether its consumer is waiting or has not started', async () => {

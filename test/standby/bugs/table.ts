@@ -51,7 +51,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'keeps reporting a complete copy while it copies compacted history',
     file: 'node/store/execute/execute-follow.ts',
-    find: 'if (session !== undefined) noteProgress(draft, replay);',
+    find: 'if (session !== undefined) noteProgress(batch, replay);',
     replace: '',
     finds: /never had these keys/,
     seeds: 500,
@@ -105,7 +105,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'forgets the staged deletes of a large revision',
     file: 'node/store/execute/execute-follow.ts',
-    find: 'if (session?.hasStagedDeletes) await deleteStaged(draft, replay);',
+    find: 'if (session?.hasStagedDeletes) await deleteStaged(batch, replay);',
     replace: '',
     finds: /never had these keys/,
     seeds: 100,

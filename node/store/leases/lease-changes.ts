@@ -12,15 +12,13 @@ const EMPTY = Buffer.alloc(0);
 
 type Attachment = { readonly key: Buffer; isAttached: boolean };
 
-export class LeaseDraft {
-  readonly #reader: EngineReader;
+export class LeaseChanges {
   readonly #base: ReadonlyMap<LeaseId, Lease>;
   readonly #changed = new Map<LeaseId, Lease | null>();
   readonly #attachments = new Map<LeaseId, Map<string, Attachment>>();
   count: number;
 
-  constructor(reader: EngineReader, base: ReadonlyMap<LeaseId, Lease>) {
-    this.#reader = reader;
+  constructor(base: ReadonlyMap<LeaseId, Lease>) {
     this.#base = base;
     this.count = base.size;
   }
@@ -61,13 +59,18 @@ export class LeaseDraft {
   }
 
   /** The keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
-  keyGroupsOf(ids: readonly LeaseId[], groupKeys: number, tombstoned: KeyRanges): AsyncIterable<string[]> {
+  keyGroupsOf(
+    reader: EngineReader,
+    ids: readonly LeaseId[],
+    groupKeys: number,
+    tombstoned: KeyRanges,
+  ): AsyncIterable<string[]> {
     const keyTexts: string[] = [];
     for (const id of ids) {
       for (const [keyText, { isAttached }] of this.#attachments.get(id) ?? []) if (isAttached) keyTexts.push(keyText);
     }
     const isChanged = (id: LeaseId, keyText: string): boolean => this.#attachments.get(id)?.has(keyText) ?? false;
-    return attachedKeyGroups(this.#reader, ids, keyTexts.sort(), isChanged, groupKeys, tombstoned);
+    return attachedKeyGroups(reader, ids, keyTexts.sort(), isChanged, groupKeys, tombstoned);
   }
 
   /** The leases whose set of keys changed in this batch. */

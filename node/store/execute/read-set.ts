@@ -1,0 +1,147 @@
+/**
+ * What a command reads: a view of the store, and the single keys that are loaded from it. A read-only transaction and a
+ * prescan need nothing else. A batch of entries adds its changes (write-batch.ts).
+ */
+import type { AppliedEvent } from '../applied-batch.ts';
+import type { EngineReader } from '../engine.ts';
+import { invariant } from '../errors.ts';
+import { LeaseChanges } from '../leases/lease-changes.ts';
+import type { BlockCounts } from '../rows/block-counts.ts';
+import type { LargestItem } from '../rows/largest-item.ts';
+import type { Meta } from '../rows/meta.ts';
+import { loadValues, type RowSource } from '../rows/row-source.ts';
+import type { Version } from '../rows/row-values.ts';
+import { yieldTurn } from '../rows/yield-turn.ts';
+import type { StoreView } from '../store-view.ts';
+import type { Thresholds } from '../thresholds.ts';
+import type { Keys, Lease, LeaseId, Prescan } from '../types.ts';
+import { SizeBounds } from './size-bounds.ts';
+
+/** The state before the first command. */
+export type BaseState = {
+  readonly meta: Meta;
+  readonly leases: ReadonlyMap<LeaseId, Lease>;
+  readonly blocks: { readonly counts: BlockCounts };
+  readonly largestItem: LargestItem;
+  readonly thresholds: Thresholds;
+  /** Returns a view of this state. Opening it writes the buffered changes, which most batches never need. */
+  readonly view: () => Promise<StoreView>;
+};
+
+export type LoadedKey = {
+  readonly key: Buffer;
+  readonly keyText: string;
+  version: Version | null;
+  readonly wasStored: boolean;
+  isChanged: boolean;
+};
+
+const OPERATIONS_PER_SLICE = 4096;
+
+export class ReadSet {
+  readonly thresholds: Thresholds;
+  readonly view: () => Promise<StoreView>;
+  readonly bounds: SizeBounds;
+  readonly leases: LeaseChanges;
+  /** The events that the view does not have. */
+  readonly events: AppliedEvent[] = [];
+  revision: number;
+  compactedRevision: number;
+  /** The prescan of the current command, if it has one. */
+  prescan: Prescan | null = null;
+  protected readonly keys: Map<string, LoadedKey> = new Map();
+  protected loadedBytes = 0;
+  #operationCount = 0;
+
+  constructor({ meta, leases, blocks, largestItem, thresholds, view }: BaseState) {
+    this.thresholds = thresholds;
+    this.view = view;
+    this.bounds = new SizeBounds(blocks, largestItem, this);
+    this.leases = new LeaseChanges(leases);
+    this.revision = meta.applied.revision;
+    this.compactedRevision = meta.applied.compactedRevision;
+  }
+
+  /** Returns true if it is time to call `yieldTurn`. */
+  countOperation(weight = 1): boolean {
+    this.#operationCount += weight;
+    if (this.#operationCount < OPERATIONS_PER_SLICE) return false;
+    this.#operationCount = 0;
+    return true;
+  }
+
+  async yieldTurn(): Promise<void> {
+    await yieldTurn((await this.view()).reader);
+  }
+
+  isLoaded(keyText: string): boolean {
+    return this.keys.has(keyText);
+  }
+
+  /** Loads the stored versions of `keys`, so that `version` can return them. */
+  async load(keys: readonly Buffer[]): Promise<void> {
+    const absent = keys.filter((key) => !this.keys.has(textOf(key)));
+    if (absent.length === 0) return;
+    const versions = await (await this.view()).newest(absent);
+    for (const [n, key] of absent.entries()) this.remember(key, textOf(key), versions[n]!);
+  }
+
+  /** Records a version that is known to be the newest. */
+  remember(key: Buffer, keyText: string, version: Version | null): void {
+    this.keys.set(keyText, { key, keyText, version, wasStored: version !== null, isChanged: false });
+  }
+
+  /** Loads the large values, which are stored only with the key's event in history. The keys must already be loaded. */
+  async loadValues(keys: readonly Buffer[], reader?: EngineReader): Promise<void> {
+    const entries = new Set(keys.map((key) => this.loaded(textOf(key))));
+    const absent = [...entries].filter(({ version }) => version?.value === null);
+    if (absent.length === 0) return;
+    const values = await loadValues(
+      reader ?? (await this.view()).reader,
+      absent.map(({ version }) => version!),
+    );
+    absent.forEach((entry, n) => {
+      entry.version = { ...entry.version!, value: values[n]! };
+      this.loadedBytes += values[n]!.length;
+    });
+  }
+
+  forEachWithoutValue(visit: (keyText: string, version: Version) => void): void {
+    this.keys.forEach(({ version }, keyText) => {
+      if (version?.value === null) visit(keyText, version);
+    });
+  }
+
+  /** The newest version of a loaded key. */
+  version(key: Buffer): Version | null {
+    return this.loaded(textOf(key)).version;
+  }
+
+  /**
+   * The row source for a range read at a revision. Revision 0 is the newest and includes the current command's writes.
+   *
+   * @param keys the only range that the caller may read. This keeps the cost independent of the size of the batch.
+   */
+  async source(revision: number, keys: Keys): Promise<RowSource> {
+    const view = await this.view();
+    if (revision === 0) return this.newestIn(view, keys);
+    return view.at(
+      revision,
+      this.events.map(({ event }) => event),
+    );
+  }
+
+  protected newestIn(view: StoreView, _keys: Keys): RowSource {
+    return view.current();
+  }
+
+  protected loaded(keyText: string): LoadedKey {
+    const entry = this.keys.get(keyText);
+    invariant(entry !== undefined, 'a key is used that was not loaded');
+    return entry;
+  }
+}
+
+export function textOf(key: Buffer): string {
+  return key.toString('latin1');
+}

@@ -1,0 +1,56 @@
+/** The changes of an entry whose events do not fit in memory. Such an entry ends its batch. */
+import type { EngineOperation } from '../engine.ts';
+import { includes, keyAfter } from '../key-range.ts';
+import { KeyRanges } from '../key-ranges.ts';
+import { forgetPrewrittenRows } from '../rows/prewritten-rows.ts';
+import type { RemovalCounts } from '../rows/removal-counts.ts';
+import type { Position, Version } from '../rows/row-values.ts';
+import type { Authorship, Keys } from '../types.ts';
+import type { PrewrittenDeletes } from './prewritten-deletes.ts';
+
+/** A range that is deleted with a range tombstone. */
+export type TombstonedRange = {
+  readonly keys: Keys;
+  /** The position of the range's first event. */
+  readonly first: Position;
+  /** The number of deleted keys in the blocks that the range covers only partly, at its two ends. */
+  readonly ends: RemovalCounts;
+  readonly authorship: Authorship | null;
+};
+
+export class UnlistedChanges {
+  /** Their events are written after the batch (rows/range-tombstones.ts). */
+  readonly tombstoned: TombstonedRange[] = [];
+  /** The events of these deletes and puts are written before the batch (rows/prewritten-rows.ts). */
+  prewrittenDeletes: PrewrittenDeletes | null = null;
+  readonly prewrittenPuts: Version[] = [];
+
+  get isEmpty(): boolean {
+    return this.tombstoned.length === 0 && !this.hasPrewritten;
+  }
+
+  get hasPrewritten(): boolean {
+    return this.prewrittenDeletes !== null || this.prewrittenPuts.length > 0;
+  }
+
+  isTombstoned(key: Buffer): boolean {
+    return this.tombstoned.some(({ keys }) => includes(keys, key));
+  }
+
+  get tombstonedKeys(): KeyRanges {
+    return new KeyRanges(this.tombstoned.map(({ keys }) => keys));
+  }
+
+  /** Ranges that cover all changed keys. */
+  get ranges(): KeyRanges {
+    const ranges = this.tombstoned.map(({ keys }) => keys);
+    for (const { key } of this.prewrittenPuts) ranges.push({ key, rangeEnd: keyAfter(key) });
+    const span = this.prewrittenDeletes?.span ?? null;
+    return new KeyRanges(span === null ? ranges : [...ranges, span]);
+  }
+
+  /** The operations that complete the prewritten changes. */
+  operations(): EngineOperation[] {
+    return this.hasPrewritten ? [forgetPrewrittenRows, ...(this.prewrittenDeletes?.operations() ?? [])] : [];
+  }
+}
