@@ -7,7 +7,7 @@ import type { ClientTls } from '../client/tls.ts';
 import { UserError } from '../node/config/user-error.ts';
 import { readDocument } from './input.ts';
 import { askPassword, readPassword } from './password.ts';
-import { parseDurationMs, parseEndpoints, parseUser, type User } from './values.ts';
+import { parseDurationMs, parseEndpointsOrAddresses, parseUser, type User } from './values.ts';
 
 /** The client URLs of the first three members of `quorate up`. */
 export const defaultEndpoints: readonly string[] = [2379, 2381, 2383].map((port) => `http://127.0.0.1:${port}`);
@@ -27,9 +27,9 @@ export type ConnectionOptions = {
 /** @param timeout the command's default for --timeout */
 export function addConnectionOptions(command: Command, timeout = '5s'): Command {
   const options = [
-    new Option('--endpoints <URL,...>', 'client URLs of the members; the command fails over between them')
+    new Option('--endpoints <URL,...>', 'client URLs of the members, or HOST:PORT; the command fails over between them')
       .env('QUORATE_ENDPOINTS')
-      .argParser(parseEndpoints)
+      .argParser(parseEndpointsOrAddresses)
       .default([...defaultEndpoints], 'the endpoints of quorate up'),
     new Option('--timeout <TIME>', 'timeout for the command, including retries')
       .argParser(parseDurationMs)
@@ -49,7 +49,19 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
     new Option('--json', 'print JSON'),
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
-  return command.hook('preAction', (_, acting) => preferCommandLine(acting));
+  return command.hook('preAction', (_, acting) => {
+    preferCommandLine(acting);
+    addSchemes(acting);
+  });
+}
+
+/** As in etcdctl, `HOST:PORT` means TLS if the command has certificates. */
+function addSchemes(command: Command): void {
+  const { endpoints, ca, cert } = command.opts<Partial<ConnectionOptions>>();
+  if (endpoints === undefined || endpoints.every((endpoint) => endpoint.includes('://'))) return;
+  const scheme = (ca ?? cert) === undefined ? 'http' : 'https';
+  const urls = endpoints.map((endpoint) => (endpoint.includes('://') ? endpoint : `${scheme}://${endpoint}`));
+  command.setOptionValueWithSource('endpoints', urls, command.getOptionValueSource('endpoints'));
 }
 
 /** The mutually exclusive ways to authenticate. */

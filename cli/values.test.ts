@@ -18,7 +18,12 @@ test('whole numbers are exact', () => {
 
 test('a lease id keeps all its digits', () => {
   assert.equal(parseLease('9223372036854775807'), '9223372036854775807');
-  for (const wrong of ['0', 'abc', '-5', '01']) assert.throws(() => parseLease(wrong), /decimal lease ID/);
+  assert.equal(parseLease('694d5765fc71500b'), '7587817042727751691');
+  assert.equal(parseLease('0000000000000010'), '16');
+  assert.equal(parseLease('1000000000000000'), '1000000000000000');
+  assert.equal(parseLease('0x1000000000000000'), '1152921504606846976');
+  for (const wrong of ['0', 'abc', '-5', '01', '0x0', 'ffffffffffffffff'])
+    assert.throws(() => parseLease(wrong), /decimal lease ID/);
 });
 
 test('a user comes with a password, which may have colons, or without', () => {

@@ -43,11 +43,17 @@ export function parseUser(text: string): User {
   return { name, password };
 }
 
-/** Parses a lease ID: a decimal int64, as in the API. */
+/**
+ * Parses a lease ID to a decimal int64, as in the API. etcdctl prints 16 hexadecimal digits. If those also form a
+ * decimal number, they need the prefix `0x`.
+ */
 export function parseLease(text: string): string {
-  if (!/^[1-9]\d{0,18}$/.test(text))
-    throw new InvalidArgumentError('It must be a decimal lease ID, as printed by `lease grant`.');
-  return text;
+  if (/^[1-9]\d{0,18}$/.test(text)) return text;
+  const id = /^(?:0x[\da-f]{1,16}|[\da-f]{16})$/i.test(text) ? BigInt(text.replace(/^(?:0x)?/i, '0x')) : 0n;
+  if (id > 0n && id < 2n ** 63n) return String(id);
+  throw new InvalidArgumentError(
+    'It must be a decimal lease ID, or a hexadecimal one with 16 digits or the prefix 0x.',
+  );
 }
 
 /**
@@ -61,12 +67,22 @@ export function parseDataDirectory(directory: string): string {
 }
 
 export function parseEndpoints(text: string): string[] {
+  return endpointsOf(text, false);
+}
+
+export function parseEndpointsOrAddresses(text: string): string[] {
+  return endpointsOf(text, true);
+}
+
+/** @param mayOmitScheme whether `HOST:PORT` is accepted; it is returned as it is */
+function endpointsOf(text: string, mayOmitScheme: boolean): string[] {
   const endpoints = text
     .split(',')
     .map((endpoint) => endpoint.trim().replace(/^https?:/i, (scheme) => scheme.toLowerCase()))
     .filter((endpoint) => endpoint !== '');
   for (const endpoint of endpoints) {
-    if (!/^https?:\/\/[^/]+\/?$/.test(endpoint) || !URL.canParse(endpoint)) {
+    const url = mayOmitScheme && /^[^/]+:\d+$/.test(endpoint) ? `http://${endpoint}` : endpoint;
+    if (!/^https?:\/\/[^/]+\/?$/.test(url) || !URL.canParse(url)) {
       throw new InvalidArgumentError(`'${endpoint}' is not a URL such as http://127.0.0.1:2379.`);
     }
   }
