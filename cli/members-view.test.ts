@@ -41,6 +41,15 @@ test('rows show the lag behind the newest commit, and why a member is unhealthy'
   );
 });
 
+test('a member that does not respond has the name by which the others know it', () => {
+  const dead = { id: 2, name: 'm2', peer_address: '', incarnation: '', role: 'Voter', client_url: 'http://b' } as const;
+  const rows = statusRows([
+    { endpoint: 'http://a', status: { ...status, members: [dead] }, problem: null },
+    { endpoint: 'http://b', status: null, problem: 'connection refused' },
+  ]);
+  assert.equal(rows[1]![0], 'm2');
+});
+
 test('queries each discovered member once', async () => {
   const ready = { ready: true, checks: [{ name: 'leader', ok: true }] };
   const notReady = { ready: false, checks: [{ name: 'leader', ok: false, message: 'no leader known' }] };

@@ -78,9 +78,11 @@ export const statusHeaders: readonly string[] = [
 
 export function statusRows(views: readonly MemberView[]): Cell[][] {
   const newestCommit = Math.max(0, ...views.map(({ status }) => status?.commit ?? 0));
+  const members = views.flatMap(({ status }) => status?.members ?? []);
   return views.map(({ endpoint, status, problem }) => {
     const healthy = problem === null ? 'yes' : `no: ${problem}`;
-    if (status === null) return [null, endpoint, null, null, null, null, null, null, healthy];
+    const knownName = members.find(({ client_url }) => client_url === endpoint)?.name ?? null;
+    if (status === null) return [knownName, endpoint, null, null, null, null, null, null, healthy];
     const { name, term, commit, applied, db_size_bytes: size } = status;
     const lag = applied === undefined ? null : newestCommit - applied;
     const figures = [term ?? null, commit ?? null, applied ?? null, lag, size === undefined ? null : formatBytes(size)];
