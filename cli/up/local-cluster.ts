@@ -104,6 +104,8 @@ export class LocalCluster {
       '  npx quorate put greeting hello',
       '  npx quorate get greeting',
       '  npx quorate status',
+      '',
+      `The web console is at ${this.#members[0]!.endpoint}/ui`,
     ];
   }
 

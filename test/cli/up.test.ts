@@ -27,6 +27,7 @@ test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', a
     await program.printed(/m1 .*\n(.*\n)*m3 /);
     assert.match(program.stdout, /MEMBER +ENDPOINT +ROLE +TERM +COMMIT\n/);
     assert.match(program.stdout, new RegExp(`export QUORATE_ENDPOINTS=${endpointsFrom(port).join(',')}`));
+    await program.printed(`The web console is at http://127.0.0.1:${port}/ui\n`);
     const [first, second, third] = endpointsFrom(port).map((endpoint) => createClient({ endpoints: [endpoint] }));
     const { revision } = await first!.put('greeting', 'hello');
     for (const client of [second!, third!]) assert.equal((await client.get('greeting'))?.modRevision, revision);
