@@ -1,11 +1,12 @@
 /** Reads the input of commands: a file, or standard input under the name `-`. */
 import { readFile } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
 import { UserError } from '../node/config/user-error.ts';
 import { reasonOf } from '../node/text/file-error-reason.ts';
 import { documentText, NotUtf8 } from '../node/text/utf8.ts';
 
 export async function readInput(file: string): Promise<Buffer> {
-  if (file === '-') return readStandardInput();
+  if (file === '-') return buffer(standardInput());
   try {
     return await readFile(file);
   } catch (error) {
@@ -22,9 +23,7 @@ export async function readDocument(file: string): Promise<string> {
   }
 }
 
-async function readStandardInput(): Promise<Buffer> {
+export function standardInput(): NodeJS.ReadStream {
   if (process.stdin.isTTY) process.stderr.write('reading from the terminal; finish with Ctrl-D\n');
-  const chunks: Buffer[] = [];
-  for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
+  return process.stdin;
 }

@@ -1,23 +1,30 @@
 /** Prints command output as text, or as JSON with `--json`. */
+import { isUtf8 } from 'node:buffer';
+import type { Bytes } from '../client/bytes.ts';
+import { escapeHidden, printable } from './printable.ts';
 
+/** Each element stays one line, whatever text it quotes. Use `printable` for fields that must also be distinct. */
 export function printLines(lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+  process.stdout.write(lines.map((line) => `${escapeHidden(line, process.stdout.isTTY, '\t')}\n`).join(''));
 }
 
 export function printJson(value: unknown): void {
-  process.stdout.write(`${JSON.stringify(value)}\n`);
+  printLines([JSON.stringify(value)]);
 }
 
-/** Prints the result of a command. */
-export function printOutcome({ json }: { readonly json?: true }, value: object, line: string): void {
+/** Prints the result of a command. @param line a sentence, or the fields of a tab-separated line */
+export function printOutcome({ json }: { readonly json?: true }, value: object, line: string | readonly Bytes[]): void {
   if (json) printJson(value);
-  else printLines([line]);
+  else
+    printLines([typeof line === 'string' ? escapeHidden(line, false) : line.map((one) => printable(one)).join('\t')]);
 }
 
-/** Prints a value byte for byte. On a terminal, it adds a missing final newline. */
+/** Prints a value byte for byte. On a terminal, it quotes a value that hides something, and ends the last line. */
 export function printValue(value: Uint8Array): void {
-  process.stdout.write(value);
-  if (process.stdout.isTTY && value.at(-1) !== 0x0a) process.stdout.write('\n');
+  if (!process.stdout.isTTY) return void process.stdout.write(value);
+  const text = isUtf8(value) ? Buffer.from(value).toString() : null;
+  const isPlain = text !== null && escapeHidden(text, true, '\t\n') === text && !/^".*\\.*"$/.test(text);
+  process.stdout.write(isPlain ? text.replace(/\n?$/, '\n') : `${printable(value)}\n`);
 }
 
 /** Shows progress on standard error: an updating line on a terminal, and otherwise only the final line. */
@@ -34,8 +41,14 @@ export class Progress {
   }
 
   done(text: string): void {
-    if (this.#isLive) this.#write(`${text}\n`);
-    else process.stderr.write(`${text}\n`);
+    this.clear();
+    process.stderr.write(`${escapeHidden(text, this.#isLive)}\n`);
+  }
+
+  /** Removes the updating line, so that other output can follow. */
+  clear(): void {
+    if (this.#width > 0) process.stderr.write(`\r${' '.repeat(this.#width)}\r`);
+    this.#width = 0;
   }
 
   #write(text: string): void {

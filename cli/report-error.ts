@@ -2,6 +2,7 @@
 import { CommanderError } from 'commander';
 import { reasonOf } from '../node/text/file-error-reason.ts';
 import { ownerHint } from '../node/text/file-owner-hint.ts';
+import { escapeHidden } from './printable.ts';
 
 export type ErrorTexts = {
   /** Names of additional errors whose messages are meant for users. */
@@ -19,7 +20,9 @@ export function reportError(program: string, error: unknown, words: ErrorTexts):
     process.exitCode = error.exitCode === 0 || error.code === 'commander.help' ? error.exitCode : 2;
     return;
   }
-  process.stderr.write(`${program}: ${messageOf(error, words)}\n`);
+  // A member's message is one line, so a newline in it comes from a key or a name.
+  const kept = error instanceof Error && error.name === 'QuorateError' ? '' : '\n';
+  process.stderr.write(`${program}: ${escapeHidden(messageOf(error, words), process.stderr.isTTY, kept)}\n`);
   process.exitCode =
     error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number' ? error.exitCode : 1;
 }

@@ -1,7 +1,8 @@
 /** Text tables with fitted column widths and right-aligned numbers. */
-import { inOneLine } from './one-line.ts';
+import type { Bytes } from '../client/bytes.ts';
+import { printable } from './printable.ts';
 
-export type Cell = string | number | null;
+export type Cell = Bytes | number | null;
 
 /** The lines of the table, without newlines. Null is shown as a dash. */
 export function renderTable(headers: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
@@ -17,7 +18,7 @@ export function renderTable(headers: readonly string[], rows: readonly (readonly
 }
 
 function textOf(cell: Cell): string {
-  return cell === null ? '-' : inOneLine(String(cell));
+  return cell === null ? '-' : printable(typeof cell === 'number' ? String(cell) : cell);
 }
 
 /** Formats a size, such as `1.5 MiB`. */

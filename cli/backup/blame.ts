@@ -4,8 +4,8 @@ import { visitChanges } from '../../backup/log/changes.ts';
 import { selectTimeline } from '../../backup/timelines/select.ts';
 import type { KeyChange } from '../../client/history.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { timelinesOf } from './catalogs.ts';
 import type { TimelineOptions } from './options.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
@@ -37,8 +37,8 @@ export async function blame(name: string, options: BlameOptions): Promise<void> 
 }
 
 function lineOf(change: KeyChange): string {
-  const { key, modRevision } = change.item;
-  return [modRevision, timeOf(change) ?? '-', authorOf(change) ?? '-', key, shownValue(change)]
-    .map((cell) => inOneLine(String(cell)))
+  const { keyBytes, modRevision } = change.item;
+  return [String(modRevision), timeOf(change) ?? '-', authorOf(change) ?? '-', keyBytes, shownValue(change)]
+    .map((cell) => printable(cell))
     .join('\t');
 }

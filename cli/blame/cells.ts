@@ -1,4 +1,5 @@
 /** Formats the time, author and value of a change for display. */
+import type { Bytes } from '../../client/bytes.ts';
 import type { KeyChange } from '../../client/history.ts';
 import { formatBytes } from '../table.ts';
 
@@ -15,10 +16,10 @@ export function authorOf({ user, lease_ended }: KeyChange): string | null {
   return lease_ended ? '(lease ended)' : (user ?? null);
 }
 
-export function shownValue({ type, item }: KeyChange): string {
+export function shownValue({ type, item }: KeyChange): Bytes {
   if (type === 'delete') return 'deleted';
-  const { valueBytes, value } = item;
-  return valueBytes.length > LONGEST_SHOWN ? formatBytes(valueBytes.length) : value;
+  const { valueBytes } = item;
+  return valueBytes.length > LONGEST_SHOWN ? formatBytes(valueBytes.length) : valueBytes;
 }
 
 function localTime(time: Date): string {

@@ -4,6 +4,7 @@ import { UserError } from '../../node/config/user-error.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { type Cell, renderTable } from '../table.ts';
 import { parsePositive } from '../values.ts';
 
@@ -39,6 +40,6 @@ async function blame(key: string, { limit, ...options }: Options): Promise<void>
     count += 1;
     if (count === limit) break;
   }
-  if (count === 0) throw new UserError(`no history found for key '${key}'`);
+  if (count === 0) throw new UserError(`no history found for key '${printable(key)}'`);
   if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', 'VALUE'], rows));
 }

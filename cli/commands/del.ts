@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import { UserError } from '../../node/config/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { parseWhole } from '../values.ts';
 
 type Options = ConnectionOptions & { prefix?: true; all?: true; ifRevision?: number; prev?: true };
@@ -43,6 +43,6 @@ async function del(key: string | undefined, options: Options): Promise<void> {
   if (options.json) return printJson(response);
   printLines([
     `deleted ${response.deleted} at revision ${response.revision}`,
-    ...response.previous.map((item) => `${inOneLine(item.key)}\t${inOneLine(item.value)}`),
+    ...response.previous.map((item) => `${printable(item.keyBytes)}\t${printable(item.valueBytes)}`),
   ]);
 }

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { UserError } from '../../node/config/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines, printValue } from '../output.ts';
+import { printable } from '../printable.ts';
 import { parsePositive } from '../values.ts';
 
 type Options = ConnectionOptions & {
@@ -29,7 +29,8 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
-With --prefix, a key or value that contains newlines, tabs or other control characters is printed as a JSON string.
+With --prefix, a key or value that contains control characters or invalid UTF-8 is printed as a quoted string.
+A terminal also shows invisible characters that way. A single value is exact when it is piped or redirected.
 
 Examples:
   quorate get greeting                 print the value; exit code 1 if the key does not exist
@@ -51,7 +52,7 @@ async function get(key: string | undefined, options: Options): Promise<void> {
     if (options[other] !== undefined) throw new UserError('--keys-only, --count and --limit require --prefix', 2);
   }
   const item = await client.get(key!, readOptions(options));
-  if (item === null) throw new UserError(`key '${key}' not found`);
+  if (item === null) throw new UserError(`key '${printable(key!)}' not found`);
   if (options.json) printJson(item);
   else printValue(item.valueBytes);
 }
@@ -67,14 +68,14 @@ async function getMany(client: Client, prefix: string, options: Options): Promis
   for await (const { items } of pages) {
     const wanted = items.slice(0, left);
     if (options.json) for (const item of wanted) printJson(item);
-    else printLines(wanted.map(({ key, value }) => lineOf(key, options.keysOnly ? null : value)));
+    else printLines(wanted.map(({ keyBytes, valueBytes }) => lineOf(keyBytes, options.keysOnly ? null : valueBytes)));
     left -= wanted.length;
     if (left === 0) return;
   }
 }
 
-function lineOf(key: string, value: string | null): string {
-  return value === null ? inOneLine(key) : `${inOneLine(key)}\t${inOneLine(value)}`;
+function lineOf(key: Uint8Array, value: Uint8Array | null): string {
+  return value === null ? printable(key) : `${printable(key)}\t${printable(value)}`;
 }
 
 function readOptions({ revision, serializable }: Options): {

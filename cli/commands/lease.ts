@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import { UserError } from '../../node/config/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { renderTable } from '../table.ts';
 import { parseLease, parsePositive } from '../values.ts';
 
@@ -100,7 +100,10 @@ async function status(id: string, options: ConnectionOptions): Promise<void> {
   const client = await connect(options);
   const lease = await client.lease(id, { keys: true });
   if (options.json) return printJson(lease);
-  printLines([`${lease.remaining_seconds} of ${lease.ttl_seconds} s left`, ...(lease.keys ?? []).map(inOneLine)]);
+  printLines([
+    `${lease.remaining_seconds} of ${lease.ttl_seconds} s left`,
+    ...(lease.keys ?? []).map((key) => printable(key)),
+  ]);
 }
 
 async function list(options: ConnectionOptions): Promise<void> {

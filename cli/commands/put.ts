@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readInput } from '../input.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { parseLease, parseWhole } from '../values.ts';
 
 type Options = ConnectionOptions & { lease?: string; ifRevision?: number; ifAbsent?: true; prev?: true };
@@ -36,5 +36,5 @@ async function put(key: string, value: string | undefined, options: Options): Pr
   const { lease, ifRevision, ifAbsent, prev } = options;
   const { revision, previous } = await client.put(key, bytes, { lease, ifRevision, ifAbsent, prev });
   if (options.json) return printJson({ revision, ...(previous === null ? {} : { previous }) });
-  printLines([`revision ${revision}`, ...(previous === null ? [] : [`was ${inOneLine(previous.value)}`])]);
+  printLines([`revision ${revision}`, ...(previous === null ? [] : [`was ${printable(previous.valueBytes)}`])]);
 }

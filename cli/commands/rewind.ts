@@ -1,21 +1,20 @@
 /** `quorate rewind` */
 import type { Command } from 'commander';
-import { jsonField, toText } from '../../client/bytes.ts';
+import { jsonField } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
-import type { QuorateError } from '../../client/errors.ts';
 import type { RangeOptions } from '../../client/options.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { type Moment, parseMoment } from '../moment.ts';
-import { inOneLine } from '../one-line.ts';
 import { Progress, printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { type Change, changesBetween, shrinkingFirst } from '../rewind/changes.ts';
+import { connectRunner } from '../rewind/connect-runner.ts';
 import { LeaseCache } from '../rewind/lease-cache.ts';
 import { revisionOf } from '../rewind/revision-of.ts';
-import { StepRunner } from '../rewind/step-runner.ts';
+import type { StepRunner } from '../rewind/step-runner.ts';
 import { type Step, stepsOf } from '../rewind/steps.ts';
-import { writeRateOf } from '../rewind/write-rate.ts';
 
 type Options = ConnectionOptions & { prefix?: true; to: Moment; yes?: true };
 
@@ -59,10 +58,7 @@ type Preview = { readonly changeCount: number; readonly stepCount: number };
 async function rewind(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
     throw new UserError('specify a key, or use --prefix for all keys', 2);
-  let isThrottled = false;
-  const client = await connectObserving(options, ({ code }) => {
-    isThrottled ||= code === 'rate_limited';
-  });
+  const { client, runner, writeRate } = await connectRunner(options, key ?? '', options.prefix === true);
   const range = options.prefix ? (key ? { prefix: key } : {}) : { from: key!, to: `${key}\0` };
   const leases = new LeaseCache(client);
   const revision = await revisionOf(client, options.to);
@@ -71,23 +67,10 @@ async function rewind(key: string | undefined, options: Options): Promise<void> 
   // applied.
   const changes = () =>
     changesBetween(client.range({ ...range, revision }), client.range({ ...range, revision: shownRevision }), leases);
-  const writeRate = await writeRateOf(client, key ?? '', options.prefix === true);
   const preview = await show(stepsOf(printed(changes(), options.json), writeRate), revision, options);
   if (preview.stepCount === 0) return;
   if (!(await isWanted(options))) throw new UserError('nothing was changed');
-  const runner = new StepRunner(client, writeRate, () => isThrottled);
   await runSteps(runner, stepsOf(shrinkingFirst(changes), writeRate), preview, options);
-}
-
-/** Connects, and also reports the errors that the client retries on its own. */
-async function connectObserving(options: Options, observe: (error: QuorateError) => void): Promise<Client> {
-  const { createClient } = await import('../../client/client.ts');
-  const settings = await clientOptions(options);
-  const onRetry = (error: QuorateError): void => {
-    observe(error);
-    settings.onRetry?.(error);
-  };
-  return createClient({ ...settings, onRetry });
 }
 
 async function newestRevision(client: Client, range: RangeOptions): Promise<number> {
@@ -122,7 +105,7 @@ async function* printed(changes: AsyncIterable<Change>, json: true | undefined):
     const { key, modRevision: mod_revision } = change;
     const kind = change.kind.toLowerCase();
     if (json) printJson({ change: kind, ...jsonField('key', key), mod_revision });
-    else printLines([`${kind}\t${inOneLine(toText(key))}`]);
+    else printLines([`${kind}\t${printable(key)}`]);
     yield change;
   }
 }

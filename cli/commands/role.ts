@@ -3,6 +3,7 @@ import { Argument, type Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys, grantedKeys, type KeysOptions } from '../granted-keys.ts';
 import { printJson, printLines, printOutcome } from '../output.ts';
+import { printable } from '../printable.ts';
 import { renderTable } from '../table.ts';
 import { connectToUsers, permissionsOf } from '../users.ts';
 
@@ -80,7 +81,7 @@ async function get(role: string, options: ConnectionOptions): Promise<void> {
 async function list(options: ConnectionOptions): Promise<void> {
   const { roles = [] } = await (await connectToUsers(options)).read<{ roles?: string[] }>('role/list', {});
   if (options.json) printJson(roles);
-  else printLines(roles);
+  else printLines(roles.map((role) => printable(role)));
 }
 
 async function grant(

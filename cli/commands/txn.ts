@@ -5,8 +5,8 @@ import type { ApiTxn } from '../../client/types.ts';
 import { UserError } from '../../node/config/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readDocument } from '../input.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(
@@ -70,7 +70,7 @@ function describeResult(result: TxnResult): string[] {
       const { items, count } = result.get;
       return items.length === 0
         ? [`found ${count}`]
-        : items.map(({ key, value }) => `${inOneLine(key)}\t${inOneLine(value)}`);
+        : items.map(({ keyBytes, valueBytes }) => `${printable(keyBytes)}\t${printable(valueBytes)}`);
     }
     case 'txn':
       return describe(result.txn).map((line) => `  ${line}`);

@@ -5,6 +5,7 @@ import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys } from '../granted-keys.ts';
 import { printJson, printLines, printOutcome } from '../output.ts';
 import { askPassword, readPassword } from '../password.ts';
+import { printable } from '../printable.ts';
 import { renderTable } from '../table.ts';
 import { connectToUsers, permissionsOf } from '../users.ts';
 import { parseUser, type User } from '../values.ts';
@@ -101,7 +102,7 @@ async function get(name: string, options: ConnectionOptions): Promise<void> {
 async function list(options: ConnectionOptions): Promise<void> {
   const { users = [] } = await (await connectToUsers(options)).read<{ users?: string[] }>('user/list', {});
   if (options.json) printJson(users);
-  else printLines(users);
+  else printLines(users.map((name) => printable(name)));
 }
 
 async function changePassword(user: User, options: PasswordOptions): Promise<void> {

@@ -4,8 +4,8 @@ import type { WatchEvent } from '../../client/watch.ts';
 import { UserError } from '../../node/config/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { parsePositive } from '../values.ts';
 
 type Options = ConnectionOptions & { prefix?: true; startRevision?: number; prev?: true; count?: number };
@@ -53,7 +53,7 @@ async function watch(key: string | undefined, options: Options): Promise<void> {
 }
 
 function lineOf(revision: number, { type, item, previous }: WatchEvent): string {
-  const key = inOneLine(item.key);
-  const cells = type === 'put' ? [revision, type, key, inOneLine(item.value)] : [revision, type, key];
-  return [...cells, ...(previous === null ? [] : [`was ${inOneLine(previous.value)}`])].join('\t');
+  const key = printable(item.keyBytes);
+  const cells = type === 'put' ? [revision, type, key, printable(item.valueBytes)] : [revision, type, key];
+  return [...cells, ...(previous === null ? [] : [`was ${printable(previous.valueBytes)}`])].join('\t');
 }

@@ -4,8 +4,8 @@ import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { UserError } from '../../node/config/user-error.ts';
 import { createAtomically } from '../atomic-files.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { parsePositive } from '../values.ts';
 import { callTarget, type Target, targetNamed } from './targets.ts';
 
@@ -38,5 +38,5 @@ export async function runProfile(targets: readonly Target[], flags: ProfileFlags
     await writeFile(unfinished, JSON.stringify(profile));
   });
   if (isJson) printJson({ member: target.name, file });
-  else printLines([`saved a CPU profile of ${inOneLine(target.name)} to ${file}`]);
+  else printLines([`saved a CPU profile of ${printable(target.name)} to ${file}`]);
 }

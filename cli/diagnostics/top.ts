@@ -2,8 +2,8 @@
 import { type Command, Option } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
+import { printable } from '../printable.ts';
 import { parsePositive } from '../values.ts';
 import { callTarget, type Target, type TargetCall, targetNamed } from './targets.ts';
 import { topLines } from './top-lines.ts';
@@ -89,7 +89,7 @@ function print<T>(
     );
   }
   for (const one of outcomes) {
-    const name = inOneLine(one.member);
-    printLines('error' in one ? [`${name}: ${inOneLine(one.error.message)}`] : linesOf(name, one.response));
+    const name = printable(one.member);
+    printLines('error' in one ? [`${name}: ${printable(one.error.message)}`] : linesOf(name, one.response));
   }
 }

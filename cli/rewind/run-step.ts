@@ -1,10 +1,9 @@
-/** Runs one step (one transaction) of `quorate rewind`, unless one of its keys has changed since the preview. */
-import { toText } from '../../client/bytes.ts';
+/** Runs one step (one transaction) of a rewind or an import, unless one of its keys has changed since it was read. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import type { Change } from './changes.ts';
-import { fitsTransaction, type Step, transactionOf } from './steps.ts';
+import { printable } from '../printable.ts';
+import { fitsTransaction, type Step, transactionOf, type Write } from './steps.ts';
 
 /**
  * @returns the revision of the step
@@ -25,7 +24,7 @@ async function runTogether(client: Client, step: Step): Promise<number> {
 }
 
 /** A value of the maximum size does not fit into a JSON transaction, so it needs a plain put. */
-async function putAlone(client: Client, change: Change): Promise<number> {
+async function putAlone(client: Client, change: Write): Promise<number> {
   const { key, modRevision, past } = change;
   const condition = modRevision === 0 ? { ifAbsent: true } : { ifRevision: modRevision };
   try {
@@ -35,10 +34,10 @@ async function putAlone(client: Client, change: Change): Promise<number> {
   }
 }
 
-function changedSince(changes: readonly Change[]): UserError {
-  const named = changes.slice(0, 5).map(({ key }) => `'${toText(key)}'`);
+function changedSince(changes: Step): UserError {
+  const named = changes.slice(0, 5).map(({ key }) => `'${printable(key)}'`);
   const others = changes.length > named.length ? ` and ${changes.length - named.length} more` : '';
   return new UserError(
-    `${named.join(', ')}${others} changed since the preview, so this transaction was not applied: run rewind again`,
+    `${named.join(', ')}${others} changed in the meantime, so this transaction was not applied: run the command again`,
   );
 }

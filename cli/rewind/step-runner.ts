@@ -1,4 +1,4 @@
-/** Applies the steps (batches of changes) of `quorate rewind` within the cluster's quotas and transaction limits. */
+/** Applies the steps (batches of changes) of a rewind or an import within the cluster's quotas and transaction limits. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';

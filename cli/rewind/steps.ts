@@ -3,31 +3,39 @@
  * to be split.
  */
 import { jsonField } from '../../client/bytes.ts';
+import type { KeyValue } from '../../client/key-value.ts';
 import { compare, operation } from '../../client/transaction.ts';
 import type { ApiTxn } from '../../client/types.ts';
 import type { Change } from './changes.ts';
 
+/** The parts of a change that its transaction needs. `past` is the state to write. */
+export type Write = Pick<Change, 'key' | 'modRevision'> & {
+  readonly kind?: Change['kind'];
+  readonly past: Pick<KeyValue, 'valueBytes' | 'lease'> | null;
+};
+
 /** The changes of one step; never empty. */
-export type Step = readonly Change[];
+export type Step = readonly Write[];
 
 /** The defaults of `--max-txn-operations` and `--max-request-size`. */
-const MAX_OPERATIONS = 128;
-const MAX_BYTES = 1.5 * 1024 * 1024;
+export const MAX_OPERATIONS = 128;
+export const MAX_BYTES = 1.5 * 1024 * 1024;
 
 /**
  * Groups changes in order, skipping expired keys. A change that is too large for any transaction is a step of its own.
  * @param maxPuts the maximum number of puts per step; null for no limit
  */
 export async function* stepsOf(
-  changes: AsyncIterable<Change>,
+  changes: AsyncIterable<Write> | Iterable<Write>,
   maxPuts: number | null,
 ): AsyncGenerator<Step, void, void> {
-  let step: Change[] = [];
+  let step: Write[] = [];
   let stepBytes = 0;
   for await (const change of changes) {
     if (change.kind === 'Expired') continue;
     const bytes = transactionBytes([change]);
-    const isFull = step.length === MAX_OPERATIONS || (change.past !== null && putsIn(step) === maxPuts);
+    const isFull =
+      step.length === MAX_OPERATIONS || (maxPuts !== null && change.past !== null && putsIn(step) === maxPuts);
     if (isFull || (step.length > 0 && stepBytes + bytes > MAX_BYTES)) {
       yield step;
       step = [];

@@ -1,4 +1,5 @@
-/** Finds the quota on the write rate that `quorate rewind` has to respect. */
+/** Finds the quota on the write rate that a rewind or an import has to respect. */
+import type { Bytes } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 
@@ -6,7 +7,7 @@ import { QuorateError } from '../../client/errors.ts';
  * The lowest `writes_per_second` among the quotas that cover the keys. Null if no quota applies, or if the quotas
  * cannot be listed, for example because the user is not an administrator.
  */
-export async function writeRateOf(client: Client, key: string, isPrefix: boolean): Promise<number | null> {
+export async function writeRateOf(client: Client, key: Bytes, isPrefix: boolean): Promise<number | null> {
   const quotas = await client.limits().catch((error: unknown) => {
     if (error instanceof QuorateError) return [];
     throw error;

@@ -31,7 +31,7 @@ class Administrator implements AsyncDisposable {
   async quorate(...args: string[]): Promise<void> {
     const { code, stderr } = await run(args, { env: { QUORATE_ENDPOINTS: this.client.endpoints[0]! } });
     // A rewind yields to a concurrent write.
-    assert.ok(code === 0 || /changed since|lease/.test(stderr), stderr);
+    assert.ok(code === 0 || /in the meantime|lease/.test(stderr), stderr);
   }
 
   async revision(): Promise<number> {

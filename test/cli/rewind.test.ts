@@ -44,7 +44,7 @@ describe('quorate rewind', () => {
     const last = await client.put('other', '2');
 
     const shown =
-      'revert\tmixed/changed\nrestore\tmixed/deleted\ndelete\tmixed/new\nrestore\t"mixed/\ufffd\\u0000\ufffd"\n';
+      'revert\tmixed/changed\nrestore\tmixed/deleted\ndelete\tmixed/new\nrestore\t"mixed/\\udcff\\u0000\\udc80"\n';
     const asked = await cluster.run(['rewind', 'mixed/', '--prefix', `--to=${revision}`]);
     assert.deepEqual([asked.code, asked.stdout], [1, shown]);
     assert.match(asked.stderr, /4 to change in one transaction\nquorate: nothing was changed: .* --yes\n$/);
@@ -123,7 +123,7 @@ describe('quorate rewind', () => {
       { kind: 'Restore', key: Buffer.from('guarded/b'), modRevision: 0, past, grows: true },
       { kind: 'Revert', key: Buffer.from('guarded/a'), modRevision: revision, past, grows: false },
     ] as const;
-    await assert.rejects(runStep(client, steps), /^UserError: 'guarded\/a' changed since the preview, /);
+    await assert.rejects(runStep(client, steps), /^UserError: 'guarded\/a' changed in the meantime, /);
     assert.equal(await client.get('guarded/b'), null);
   });
 

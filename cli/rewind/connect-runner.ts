@@ -1,0 +1,24 @@
+/** Connects a command that writes many keys within the cluster's quotas. */
+import type { Bytes } from '../../client/bytes.ts';
+import type { Client } from '../../client/client.ts';
+import type { QuorateError } from '../../client/errors.ts';
+import { type ConnectionOptions, clientOptions } from '../connection.ts';
+import { StepRunner } from './step-runner.ts';
+import { writeRateOf } from './write-rate.ts';
+
+export async function connectRunner(
+  options: ConnectionOptions,
+  key: Bytes,
+  isPrefix: boolean,
+): Promise<{ client: Client; runner: StepRunner; writeRate: number | null }> {
+  const { createClient } = await import('../../client/client.ts');
+  const settings = await clientOptions(options);
+  let isThrottled = false;
+  const onRetry = (error: QuorateError): void => {
+    isThrottled ||= error.code === 'rate_limited';
+    settings.onRetry?.(error);
+  };
+  const client = createClient({ ...settings, onRetry });
+  const writeRate = await writeRateOf(client, key, isPrefix);
+  return { client, runner: new StepRunner(client, writeRate, () => isThrottled), writeRate };
+}
