@@ -4,6 +4,8 @@
 import { Command } from 'commander';
 import { UserError } from '../node/config/user-error.ts';
 import { VERSION } from '../node/process/version.ts';
+import { completionsOf, resolveWords, typedWords } from './command-line.ts';
+import { printLines } from './output.ts';
 import { type ErrorTexts, reportError } from './report-error.ts';
 
 type Definition = {
@@ -32,8 +34,15 @@ const definitions: readonly Definition[] = [
     group: RUN,
     load: () => import('./commands/operator.ts'),
   },
+  {
+    name: 'completion',
+    summary: 'print a completion script for bash, zsh or fish',
+    group: RUN,
+    load: () => import('./commands/completion.ts'),
+  },
   { name: 'put', summary: 'write a key', group: KEYS, load: () => import('./commands/put.ts') },
   { name: 'get', summary: 'read a key or a prefix', group: KEYS, load: () => import('./commands/get.ts') },
+  { name: 'ls', summary: 'list one level of keys', group: KEYS, load: () => import('./commands/ls.ts') },
   { name: 'del', summary: 'delete a key or a prefix', group: KEYS, load: () => import('./commands/del.ts') },
   { name: 'watch', summary: 'watch keys for changes', group: KEYS, load: () => import('./commands/watch.ts') },
   {
@@ -54,6 +63,18 @@ const definitions: readonly Definition[] = [
     summary: 'revert keys to an earlier revision or time',
     group: KEYS,
     load: () => import('./commands/rewind.ts'),
+  },
+  {
+    name: 'export',
+    summary: 'write the keys of a prefix as JSON',
+    group: KEYS,
+    load: () => import('./commands/export.ts'),
+  },
+  {
+    name: 'import',
+    summary: 'load keys exported from Quorate, etcd or Consul',
+    group: KEYS,
+    load: () => import('./commands/import.ts'),
   },
   {
     name: 'compact',
@@ -178,11 +199,15 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
       if (name.startsWith('QUORATE_') && value === '') delete process.env[name];
     }
     if (args[0] === 'etcd') return await (await import('./etcd/run.ts')).runEtcd(args.slice(1));
-    const wanted = args.find((arg) => definitions.some(({ name }) => name === arg));
+    const isCompleting = args[0] === '__complete';
+    const words = isCompleting ? args.slice(1) : args;
+    const { path, rest } = resolveWords(await quorateProgram(() => false), isCompleting ? typedWords(words) : words);
+    const wanted = path[0] ?? rest.find((word) => definitions.some(({ name }) => name === word));
     const program = await quorateProgram((name) => name === wanted);
-    await program.parseAsync([...args], { from: 'user' });
+    if (isCompleting) printLines(completionsOf(program, words).map((candidate) => candidate.join('\t')));
+    else await program.parseAsync(resolveWords(program, words).args, { from: 'user' });
   } catch (error) {
-    reportError('quorate', error, words);
+    reportError('quorate', error, errorTexts);
   }
 }
 
@@ -215,7 +240,7 @@ function sentence(summary: string): string {
   return `${summary[0]!.toUpperCase()}${summary.slice(1)}.`;
 }
 
-const words: ErrorTexts = {
+const errorTexts: ErrorTexts = {
   expected: new Set([
     'BackupError',
     'CompactedError',

@@ -8,9 +8,10 @@ import type { CommandLine } from './run-commands.ts';
 export type Place = {
   readonly port: number;
   readonly directory: string;
-  /** Paths of a snapshot file and a transaction file. */
+  /** Paths of a snapshot file, a transaction file and a file to import. */
   readonly snapshot: string;
   readonly transaction: string;
+  readonly keys: string;
   readonly kubeconfig: string;
   /** A file with the admin token. */
   readonly tokenFile: string;
@@ -40,6 +41,8 @@ const byName: Readonly<Record<string, (place: Place) => string>> = {
 /** Command-specific arguments, which replace the generated ones. */
 const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> = {
   'quorate txn': ({ transaction }) => [transaction],
+  'quorate import': ({ keys }) => [keys],
+  'quorate completion': () => ['bash'],
   'quorate limit set': () => ['1', '--keys=1'],
   'quorate drill': ({ directory }) => ['--for=100ms', `--report-file=${directory}/report`],
   'quorate rewind': () => ['1', '--to=1', '--yes'],

@@ -62,6 +62,7 @@ before(async () => {
   directory = await mkdtemp(join(tmpdir(), 'quorate-ending-'));
   [cluster, kubernetes] = await Promise.all([LocalCluster.form(1), startOneMember()]);
   await writeFile(`${directory}/transaction`, '{"if": [], "then": [{"put": {"key": "1", "value": "2"}}]}');
+  await writeFile(`${directory}/keys`, '{"key": "2", "value": "2"}');
   await writeFile(`${directory}/token`, 'token');
   const client = cluster.client();
   await client.put('1', 'value');
@@ -140,6 +141,7 @@ function prepare(
         directory: own,
         snapshot: `${directory}/snapshot`,
         transaction: `${directory}/transaction`,
+        keys: `${directory}/keys`,
         tokenFile: `${directory}/token`,
         kubeconfig: `${own}/kubeconfig`,
         ...given,

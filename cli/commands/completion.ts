@@ -1,0 +1,40 @@
+/** `quorate completion`. The scripts ask the program for candidates, so they never become outdated. */
+import { Argument, type Command } from 'commander';
+
+/** Each script passes the words before the cursor and the current word. Without candidates, it completes file names. */
+const scripts = {
+  bash: `_quorate() {
+  mapfile -t COMPREPLY < <("\${COMP_WORDS[0]}" __complete "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null | cut -f1)
+}
+complete -o default -F _quorate quorate
+`,
+  zsh: `#compdef quorate
+_quorate() {
+  local -a candidates=(\${(f)"$(\${~words[1]} __complete "\${(@)words[2,CURRENT]}" 2>/dev/null)"})
+  candidates=("\${(@)candidates/$'\\t'/:}")
+  if (( $#candidates )); then _describe quorate candidates; else _files; fi
+}
+if [[ $funcstack[1] == _quorate ]]; then _quorate "$@"; else compdef _quorate quorate; fi
+`,
+  fish: `function __quorate_complete
+  set -l words (commandline -opc)
+  set -l current (commandline -ct)
+  $words[1] __complete $words[2..] "$current" 2>/dev/null | string match '*'; or __fish_complete_path "$current"
+end
+complete -c quorate -f -a '(__quorate_complete)'
+`,
+};
+
+export function define(command: Command): void {
+  command
+    .addArgument(new Argument('<SHELL>').choices(Object.keys(scripts)))
+    .addHelpText(
+      'after',
+      `
+Examples:
+  source <(quorate completion bash)    in ~/.bashrc
+  source <(quorate completion zsh)     in ~/.zshrc, after compinit
+  quorate completion fish | source     in ~/.config/fish/config.fish`,
+    )
+    .action((shell: keyof typeof scripts) => void process.stdout.write(scripts[shell]));
+}

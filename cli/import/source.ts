@@ -1,0 +1,33 @@
+/** The input of an import, which is read twice: first to validate it, and then to write its keys. */
+import { createReadStream } from 'node:fs';
+import { type FileHandle, mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { UserError } from '../../node/config/user-error.ts';
+import { reasonOf } from '../../node/text/file-error-reason.ts';
+import { standardInput } from '../input.ts';
+
+const CHUNK_BYTES = 64 * 1024;
+
+/** Opens a file. Standard input (`-`) and other pipes are first copied to a temporary file without a name. */
+export async function openSource(file: string): Promise<FileHandle> {
+  const status = file === '-' ? null : await stat(file);
+  if (status?.isDirectory()) throw new UserError(`${file} is a directory: specify a file`);
+  if (status?.isFile()) return open(file);
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-import-'));
+  const copy = await open(join(directory, 'input'), 'w+', 0o600);
+  await rm(directory, { recursive: true });
+  await writeFile(copy, file === '-' ? standardInput() : createReadStream(file)).catch((error: unknown) => {
+    throw new UserError(`cannot copy the input to ${tmpdir()}: ${reasonOf(error)}; pass a file, or set TMPDIR`);
+  });
+  return copy;
+}
+
+export async function* chunksOf(source: FileHandle): AsyncGenerator<Buffer> {
+  for (let position = 0; ; ) {
+    const { buffer, bytesRead } = await source.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
+    if (bytesRead === 0) return;
+    position += bytesRead;
+    yield buffer.subarray(0, bytesRead);
+  }
+}

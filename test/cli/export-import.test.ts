@@ -1,0 +1,200 @@
+/** `quorate export`, `import` and `ls`, and the habits of etcdctl's users, against a real member. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { after, before, test } from 'node:test';
+import { createClient } from '../../client/client.ts';
+import { operation } from '../../client/transaction.ts';
+import { startTestApi } from '../../node/api/testing/start-test-api.ts';
+import { assertPrints, linesOf, root } from '../docs/console-lines.ts';
+import { UpCluster } from './testing/cluster.ts';
+import { run } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
+
+let cluster: UpCluster;
+before(async () => {
+  cluster = await UpCluster.start(1);
+});
+after(() => cluster[Symbol.asyncDispose]());
+
+async function ok(args: readonly string[], input?: string): Promise<string> {
+  const { code, stdout, stderr } = await cluster.run([...args, '--timeout=60s'], input);
+  assert.equal(code, 0, `quorate ${args.join(' ')}: ${stderr}`);
+  return stdout;
+}
+
+const linesFor = (prefix: string, count: number): string =>
+  Array.from({ length: count }, (_, at) => `{"key":"${prefix}${1000 + at}","value":"${at}"}\n`).join('');
+
+/** Returns the keys without their prefix, and the values, in hexadecimal. */
+async function contentsOf(prefix: string): Promise<string[]> {
+  const { items } = (await cluster.client.pages({ prefix }).next()).value!;
+  const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
+  return items.map(({ keyBytes, valueBytes }) => `${hex(keyBytes.subarray(prefix.length))} ${hex(valueBytes)}`);
+}
+
+test('the guide works', async () => {
+  await using directory = await temporaryDirectory();
+  await cluster.client.put('config/color', 'green');
+  await cluster.client.put('config/db/host', 'db');
+  const env = { ...process.env, ...cluster.env, PATH: `${root}/bin:${process.env['PATH']}` };
+  for (const line of linesOf('docs/guides/export-import.md')) {
+    const { stdout, stderr } = spawnSync('sh', ['-c', line.text], { cwd: directory.path, env, encoding: 'utf8' });
+    assertPrints(line, stdout + stderr);
+  }
+});
+
+test('binary keys and values, and a value of the maximum size, are copied exactly', async () => {
+  const everyByte = Uint8Array.from({ length: 256 }, (_, byte) => byte);
+  await cluster.client.put(Buffer.concat([Buffer.from('from/'), everyByte]), everyByte);
+  await cluster.client.put('from/\ufeff🎉\n', '\ufeff"grüße"\r\n\u2028\x7f');
+  await cluster.client.put('from/empty', '');
+  await cluster.client.put('from/large', Buffer.alloc(1.5 * 1024 * 1024 - 10, 0xff));
+  const exported = await ok(['export', 'from/']);
+  assert.match(exported, /^[\n -~]+$/);
+  assert.equal(await ok(['import', '-', '--to-prefix=to/'], exported), '4 created, 0 overwritten, 0 unchanged\n');
+  assert.deepEqual(await contentsOf('to/'), await contentsOf('from/'));
+});
+
+test('existing and leased keys are written only when asked, and a dry run writes nothing', async () => {
+  await cluster.client.put('own/same', '1');
+  await cluster.client.put('own/different', 'mine');
+  const file = `{"key":"own/same","value":"1"}{"key":"own/different","value":"2"}{"key":"own/lock","value":"3","lease":"5"}`;
+  const all = ['import', '-', '--overwrite', '--include-leased'];
+  assert.equal(
+    await ok([...all, '--dry-run'], file),
+    'overwritten\town/different\ncreated\town/lock\ndry run: 1 created, 1 overwritten, 1 unchanged\n',
+  );
+  const careful = await cluster.run(['import', '-'], file);
+  assert.equal(careful.code, 1);
+  assert.match(
+    careful.stdout,
+    /^kept\town\/different\n0 created, .* 1 kept .*--overwrite.* 1 skipped .*--include-leased/,
+  );
+  assert.equal(await ok(['get', '--prefix', 'own/']), 'own/different\tmine\nown/same\t1\n');
+  await ok(all, file);
+  assert.equal(await ok(['get', '--prefix', 'own/']), 'own/different\t2\nown/lock\t3\nown/same\t1\n');
+  assert.equal((await cluster.client.get('own/lock'))?.lease, null);
+  assert.equal((await cluster.client.get('own/same'))?.version, 1);
+});
+
+test('with --overwrite, the last of two entries for a key wins', async () => {
+  await ok(['import', '-', '--overwrite'], '{"key":"twice","value":"1"}{"key":"twice","value":"2"}');
+  assert.equal((await cluster.client.get('twice'))?.value, '2');
+});
+
+test('a truncated export writes nothing', async () => {
+  const { code, stderr } = await cluster.run(
+    ['import', '-'],
+    `{"quorate_export":1,"prefix":""}\n${linesFor('cut/', 3000)}`,
+  );
+  assert.equal(code, 1);
+  assert.match(stderr, /^quorate: standard input, line 3001: the export is truncated/);
+  assert.equal(await cluster.client.count({ prefix: 'cut/' }), 0);
+});
+
+test('an import that a quota stops can be repeated', async () => {
+  await cluster.client.setLimit('team/', { keys: 200 });
+  const stopped = await cluster.run(['import', '-'], linesFor('team/', 300));
+  assert.equal(stopped.code, 1);
+  assert.match(
+    stopped.stderr,
+    /^stopped at key 'team\/1200' \(line 201\) after writing 200 keys\nquorate: .*200 of 200 keys/,
+  );
+  await cluster.client.setLimit('team/', { keys: 300, writes_per_second: 80 });
+  assert.equal(await ok(['import', '-'], linesFor('team/', 300)), '100 created, 0 overwritten, 200 unchanged\n');
+});
+
+test('an import adapts to members that allow only small transactions', async (t) => {
+  const { url } = await startTestApi(t, { limits: { maxTxnOperations: 10 } });
+  const { stdout } = await run(['import', '-', `--endpoints=${url}`], { input: linesFor('a/', 50) });
+  assert.equal(stdout, '50 created, 0 overwritten, 0 unchanged\n');
+  assert.equal(await createClient({ endpoints: [url] }).count(), 50);
+});
+
+for (const isCompacted of [false, true]) {
+  test(`an export ${isCompacted ? 'fails if its revision is compacted' : 'ignores later writes'}`, async (t) => {
+    const { url, member } = await startTestApi(t, { limits: { maxPageItems: 2 } });
+    const client = createClient({ endpoints: [url] });
+    await client.txn({ then: ['a', 'b', 'c'].map((key) => operation.put(key, 'old')) });
+    const range = member.range.bind(member);
+    t.mock.method(member, 'range', async (...args: Parameters<typeof range>) => {
+      const page = await range(...args);
+      const { revision } = await client.put('c', 'new');
+      if (isCompacted) await client.compact(revision);
+      return page;
+    });
+    const { code, stdout, stderr } = await run(['export', `--endpoints=${url}`]);
+    assert.equal(code, isCompacted ? 1 : 0);
+    assert.equal(stdout.includes('quorate_export_end'), !isCompacted);
+    if (isCompacted) assert.match(stderr, /revision 2 was compacted during the export/);
+    else assert.match(stdout, /"key":"c","value":"old"/);
+  });
+}
+
+test('ls lists one level, also across pages', async () => {
+  const keys = ['ls/', 'ls/a', 'ls/a.b', 'ls/a/', 'ls/a0', 'ls/new\nline/x', 'ls0'];
+  await ok(['import', '-'], linesFor('ls/a/', 600) + keys.map((key) => JSON.stringify({ key, value: '' })).join(''));
+  assert.equal(await ok(['ls', 'ls/']), 'ls/\nls/a\nls/a.b\nls/a/\nls/a0\n"ls/new\\nline/"\n');
+  assert.equal(await ok(['ls', 'ls', '--json']), '{"prefix":"ls/"}\n{"key":"ls0"}\n');
+  assert.equal((await ok(['ls', 'ls/a/'])).split('\n').length, 602);
+});
+
+test("etcdctl's habits work", async () => {
+  const address = new URL(cluster.endpoints[0]!).host;
+  await cluster.client.grantLease(600, { id: String(0x694d5765fc71500bn) });
+  const put = await run(['--endpoints', address, 'put', 'habit', '1', '--lease=694d5765fc71500b']);
+  assert.equal(put.code, 0, put.stderr);
+  assert.match((await run([`--endpoints=${address}`, 'lease', 'status', '694d5765fc71500b'])).stdout, /\nhabit\n$/);
+});
+
+test("users' text cannot forge lines or escape sequences, and binary keys stay distinct", async () => {
+  const name = 'a\nb\x1b[2J';
+  const escaped = 'a\\nb\\u001b[2J';
+  for (const kind of ['user', 'role']) {
+    const options = kind === 'user' ? ['--no-password'] : [];
+    assert.equal(await ok([kind, 'add', name, ...options]), `added ${kind} '${escaped}'\n`);
+    assert.equal(await ok([kind, 'list']), `"${escaped}"\n`);
+  }
+  assert.equal((await cluster.run(['get', name])).stderr, `quorate: key '"${escaped}"' not found\n`);
+  for (const byte of [0xfe, 0xff]) await cluster.client.put(Uint8Array.of(0x7e, byte), 'a\u200bb');
+  assert.equal(await ok(['get', '--prefix', '~']), '"~\\udcfe"\ta\u200bb\n"~\\udcff"\ta\u200bb\n');
+  await cluster.client.put('screen', '\x1b[2J');
+  assert.equal(await ok(['get', 'screen']), '\x1b[2J');
+  const command = `${root}/bin/quorate get --prefix '~'; ${root}/bin/quorate get screen`;
+  const terminal = spawnSync('script', ['--quiet', '--command', command, '/dev/null'], {
+    env: { ...process.env, ...cluster.env },
+  });
+  assert.equal(String(terminal.stdout), '"~\\xfe"\t"a\\u200bb"\r\n"~\\xff"\t"a\\u200bb"\r\n"\\u001b[2J"\r\n');
+});
+
+test('the bash script completes a subcommand', () => {
+  const script =
+    'source <(quorate completion bash); COMP_WORDS=(quorate lease k); COMP_CWORD=2; _quorate; echo $COMPREPLY';
+  const env = { ...process.env, PATH: `${root}/bin:${process.env['PATH']}` };
+  assert.equal(spawnSync('bash', ['-c', script], { env, encoding: 'utf8' }).stdout, 'keep-alive\n');
+});
+
+// This test enables authentication, so it is the last one.
+test('a user exports and imports within its permissions', async () => {
+  await using directory = await temporaryDirectory();
+  for (const line of [
+    'user add root:secret',
+    'user add app:secret',
+    'role add app',
+    'role grant-permission app readwrite app/ --prefix',
+    'user grant-role app app',
+    'auth enable',
+  ])
+    await ok(line.split(' '));
+  const file = `${directory.path}/keys.jsonl`;
+  await writeFile(file, linesFor('app/', 2));
+  await ok(['import', file, '--user=app:secret']);
+  assert.match(await ok(['export', 'app/', '--user=app:secret']), /"app\/1001"/);
+  const { code, stderr } = await cluster.run(['import', file, '--to-prefix=other/', '--user=app:secret']);
+  assert.equal(code, 1);
+  assert.match(
+    stderr,
+    /^stopped at key 'other\/app\/1000' \(line 1\) after writing 0 keys\nquorate: .*(?:permission|may not)/,
+  );
+});
