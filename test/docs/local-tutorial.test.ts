@@ -21,7 +21,7 @@ const BLOCKS: readonly (readonly [first: number, offset: number])[] = [
 ];
 const PORTS = 14;
 
-test('the walkthrough of the local tutorial works', {
+test('the walkthrough of the local tutorial works after the commands of the README', {
   timeout: 600_000,
   skip: process.platform === 'linux' ? false : 'platform: the terminal is one of Linux',
 }, async () => {
@@ -40,8 +40,11 @@ test('the walkthrough of the local tutorial works', {
   const endpoints = [2379, 2381, 2383].map((port) => exchange(`http://127.0.0.1:${port}`)).join(',');
   const env = { QUORATE_ENDPOINTS: endpoints, PATH: `${root}/bin:${process.env['PATH']}` };
   await using terminal = await Terminal.open(directory.path, env);
+  for (const line of linesOf('README.md', 'Try it locally'))
+    assertPrints(line, await terminal.type(exchange(line.text).replace(/^npx /, '')));
+  let blamedRevision = '';
   for (const line of linesOf(PAGE, 'Walkthrough')) {
-    const text = exchange(line.text);
+    const text = exchange(line.text).replace('REVISION', blamedRevision);
     if (text.startsWith('pkill ')) {
       // Kill only this cluster's member; pkill could match other processes.
       process.kill(processWith(`--data-dir=${data}/m1`), 'SIGKILL');
@@ -53,7 +56,9 @@ test('the walkthrough of the local tutorial works', {
       await until('the watch to be connected', () => isWatched(endpoints.split(',')));
     } else if (text.startsWith('quorate put config/')) {
       await terminal.type(text);
-      for (const shown of line.shown) await terminal.prints(shown);
+      for (const shown of line.shown) await terminal.prints(shown.replace('…', ''));
+    } else if (text.startsWith('quorate blame')) {
+      blamedRevision = /^ *(\d+) .*green/m.exec(await terminal.type(text))![1]!;
     } else if (text.startsWith('quorate member list')) {
       await until('m4 to join', async () => (/m4 +Voter/.test(await terminal.type(text)) ? true : null));
     } else if (text.startsWith('quorate rewind')) {
