@@ -189,6 +189,7 @@ function agreementParts(
     ...callHandlers,
     hash: (request) => loop.hashes().own(request),
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
+    revisionAfter: (position) => state.revisionAfter(position),
     scrubFinished: async () => {
       scrubber.finished('hashes');
       return null;

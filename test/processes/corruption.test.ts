@@ -91,11 +91,53 @@ for (const { age, finder, flags } of [
   });
 }
 
+for (const { role, side, isBusy } of [
+  { role: 'follower', side: 'behind', isBusy: false },
+  { role: 'leader', side: 'ahead', isBusy: false },
+  { role: 'follower', side: 'ahead', isBusy: true },
+  { role: 'leader', side: 'behind', isBusy: true },
+]) {
+  test(`a ${role} whose revision is ${side} is marked in ${isBusy ? 'a busy' : 'an idle'} cluster`, async () => {
+    const cluster = await LocalCluster.form(3);
+    try {
+      const client = cluster.client();
+      await client.put('damaged', 'b');
+      await cluster.settled();
+      const leader = await cluster.leader();
+      const victim = cluster.members.find((member) => member !== leader)!;
+      const victimId = (await cluster.reportedStatusOf(victim)).member_id!;
+      await cluster.stop(victim);
+      await flipBit(victim, currentKey(Buffer.from('damaged')));
+      cluster.restart(victim);
+      await cluster.settled();
+      if (role === 'leader') await client.transferLeader({ to: victimId });
+      const writeUntilRejected = async (): Promise<void> => {
+        for (;;) await client.put('busy', 'x');
+      };
+      const writers = Array.from({ length: isBusy ? 16 : 0 }, () => writeUntilRejected().catch(({ code }) => code));
+      // Only the victim has the value `c`, so it takes the other branch.
+      await post(leader, '/v3/kv/txn', {
+        compare: [{ key: btoa('damaged'), target: 'VALUE', value: btoa(side === 'ahead' ? 'c' : 'b') }],
+        success: [{ request_put: { key: btoa('branch'), value: btoa('taken') } }],
+      });
+      await until('the alarm', async () => ((await alarms(leader, {})).length > 0 ? true : null));
+      assert.deepEqual(await alarms(leader, {}), [{ memberID: String(victimId), alarm: 'CORRUPT' }]);
+      for (const code of await Promise.all(writers)) assert.equal(code, 'corrupt');
+    } finally {
+      await cluster.remove();
+    }
+  });
+}
+
 async function alarms(member: Member, request: object): Promise<readonly Alarm[]> {
-  const response = await fetch(`${member.url}/v3/maintenance/alarm`, { method: 'POST', body: JSON.stringify(request) });
-  const reply = (await response.json()) as { alarms?: readonly Alarm[] };
+  return ((await post(member, '/v3/maintenance/alarm', request)) as { alarms?: readonly Alarm[] }).alarms ?? [];
+}
+
+async function post(member: Member, path: string, request: object): Promise<unknown> {
+  const response = await fetch(`${member.url}${path}`, { method: 'POST', body: JSON.stringify(request) });
+  const reply: unknown = await response.json();
   assert.equal(response.status, 200, JSON.stringify(reply));
-  return reply.alarms ?? [];
+  return reply;
 }
 
 /** Modifies the value at the end of a row, with a valid RocksDB checksum. */

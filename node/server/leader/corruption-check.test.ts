@@ -45,6 +45,7 @@ function subject({ keyCount = 20, scrubbedAtMs = 0, compactedRevision = 0, corru
     logged: [] as object[],
     proposed: [] as Command[],
     hashOf: async (_member: number): Promise<string> => 'same',
+    revisionOf: async (_member: number): Promise<number | null> => 50,
     checksumOf: async (_member: number): Promise<CompactionChecksum | null> => ({ afterRevision: 5, crc: 1 }),
   };
   const check = new CorruptionCheck({
@@ -52,6 +53,7 @@ function subject({ keyCount = 20, scrubbedAtMs = 0, compactedRevision = 0, corru
     clock,
     observer: { ...silentObserver, log: (_level, event, fields) => void world.logged.push({ event, ...fields }) },
     membership: () => world.membership,
+    committed: () => ({ index: 70, term: 2 }),
     scrubIntervalMs: DAY_MS,
     isScrubDue: () => clock.nowMs() - world.scrubbedAtMs >= DAY_MS,
     hashes: {
@@ -63,6 +65,7 @@ function subject({ keyCount = 20, scrubbedAtMs = 0, compactedRevision = 0, corru
         return world.hashOf(member);
       },
       checksumOf: (member) => world.checksumOf(member),
+      revisionOf: (member) => world.revisionOf(member),
     },
     propose: async (command) => void world.proposed.push(command),
   });
@@ -298,3 +301,89 @@ test('a member that lacks the compacted revision is marked', async () => {
   await tick();
   assert.deepEqual(proposed, [MARK_2]);
 });
+
+const secondAt = (revision: number) => async (member: number) => (member === 2 ? revision : 50);
+
+for (const revision of [49, 51]) {
+  test(`a member at revision ${revision} is marked without hashing if a quorum is at 50`, async () => {
+    const { world, tick, asked, proposed } = subject(LARGE);
+    world.revisionOf = secondAt(revision);
+    await tick();
+    assert.deepEqual([proposed, asked], [[MARK_2], []]);
+  });
+}
+
+for (const [situation, revisionOfSecond] of [
+  ['is past the entry', async () => null],
+  ['is down', () => Promise.reject(new NotConnected(2))],
+  ['lags', () => Promise.reject(new RequestError('timeout', ''))],
+  ['runs an older release', () => Promise.reject(new UnknownCall(2, 'revisionAfter'))],
+] as const) {
+  test(`a member that ${situation} is silently left out of the revision comparison`, async () => {
+    const { world, tick, asked, proposed, logged } = subject();
+    world.revisionOf = async (member) => (member === 2 ? revisionOfSecond() : 50);
+    await tick();
+    assert.deepEqual([proposed, asked, logged], [[], [], []]);
+  });
+}
+
+test('revisions are compared every two seconds, one round at a time', async () => {
+  const { world, tick, clock } = subject();
+  const { promise, resolve } = Promise.withResolvers<number>();
+  const roundSeconds: number[] = [];
+  world.revisionOf = (member) => {
+    if (member === 1) roundSeconds.push(clock.nowMs() / 1000);
+    return promise;
+  };
+  for (let second = 0; second < 10; second++) {
+    if (second === 5) resolve(50);
+    await tick();
+    clock.advance(1000);
+  }
+  assert.deepEqual(roundSeconds, [0, 7, 9]);
+});
+
+test('the hash of an older member at the highest revision breaks a tie between two revisions', async () => {
+  const { world, tick, asked, proposed, clock } = subject(LARGE);
+  world.revisionOf = (member) => (member === 3 ? Promise.reject(new UnknownCall(3, '')) : secondAt(51)(member));
+  world.hashOf = async (member) => (member === 2 ? 'ahead' : Promise.reject(new RequestError('future_revision', '')));
+  for (const expected of [[], [], [MARK_2]]) {
+    await tick();
+    assert.deepEqual(proposed, expected);
+    clock.advance(2000);
+  }
+  assert.deepEqual(asked[0], [1, 51]);
+});
+
+test('a tie between revisions starts no second hash while the first is running', async () => {
+  const { world, tick, asked, clock } = subject(LARGE);
+  world.revisionOf = async (member) => (member === 3 ? null : 50 + member);
+  world.hashOf = () => new Promise(() => {});
+  for (let round = 0; round < 5; round++) {
+    await tick();
+    clock.advance(2000);
+  }
+  assert.equal(asked.length, 3);
+});
+
+for (const [end, changes] of [
+  ['the next compaction', { store: { compactedRevision: 9 }, world: {} }],
+  [
+    'the marked member is removed',
+    { store: {}, world: { membership: { ...THREE, members: THREE.members.slice(0, 2) } } },
+  ],
+] as const) {
+  test(`after a disarm, revisions are not compared until ${end}`, async () => {
+    const { world, tick, store } = subject({ corrupt: [3] });
+    const compared: number[] = [];
+    world.revisionOf = async (member) => compared.push(member) && 50;
+    await tick();
+    store.corrupt = [];
+    await tick();
+    assert.equal(compared.length, 0);
+    Object.assign(store, changes.store);
+    Object.assign(world, changes.world);
+    await tick();
+    assert.notEqual(compared.length, 0);
+  });
+}

@@ -1,10 +1,11 @@
 /**
- * The leader's corruption check. After each compaction, the leader compares checksums of the newly compacted events,
- * which compaction reads anyway. Hashing all keys is expensive, so the leader does that only if the checksums differ,
- * and in a periodic scrub that finds damage to old keys. Only a differing hash marks a member as corrupt.
+ * The leader's corruption check. Every few seconds, the leader compares the members' revisions after one entry. After
+ * each compaction, it compares checksums of the newly compacted events, which compaction reads anyway. Hashing all keys
+ * is expensive, so the leader does that only if those comparisons are inconclusive, and in a periodic scrub that finds
+ * damage to old keys.
  */
 import { backoffMs } from '../../pacing/backoff.ts';
-import type { MemberId } from '../../raft/types.ts';
+import type { MemberId, Position } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import { isUnclaimed } from '../../store/execute/membership.ts';
 import type { Store } from '../../store/store.ts';
@@ -15,7 +16,7 @@ import { UnknownCall } from '../peers/calls.ts';
 import type { HashRequest } from '../peers/member-calls.ts';
 import { NotConnected, type StateHashes } from '../reads/state-hashes.ts';
 import { RequestError } from '../request-error.ts';
-import { divergedMembers, doChecksumsDiffer } from './diverged-members.ts';
+import { divergedMembers, doChecksumsDiffer, UNKNOWN_MEMBER_ID } from './diverged-members.ts';
 
 export type CorruptionCheckDependencies = {
   readonly store: Pick<Store, 'revision' | 'compactedRevision' | 'keyCount' | 'format' | 'corrupt'>;
@@ -26,10 +27,15 @@ export type CorruptionCheckDependencies = {
   readonly isScrubDue: () => boolean;
   /** The newest membership that is durable and in use. */
   readonly membership: () => Membership;
-  readonly hashes: Pick<StateHashes, 'of' | 'checksumOf' | 'reportScrub'>;
+  /** The last committed entry. No member has applied a later one. */
+  readonly committed: () => Position;
+  readonly hashes: Pick<StateHashes, 'of' | 'checksumOf' | 'revisionOf' | 'reportScrub'>;
   readonly propose: (command: Command) => Promise<unknown>;
 };
 
+const REVISION_INTERVAL_MS = 2000;
+/** If no quorum agrees on a revision, a member that lags or restarts gets this many rounds to break the tie. */
+const MAX_TIED_ROUNDS = 3;
 /** Hashing this many keys takes milliseconds, so such a store is hashed after every compaction. */
 const SMALL_STORE_KEYS = 1000;
 /** To limit the load of hashing all keys, the next hash waits for this multiple of the last one's duration. */
@@ -37,7 +43,8 @@ const REST_PER_WORK = 10;
 /** If a connected member did not respond, usually because it lags, the check is retried with exponential backoff. */
 const BACKOFF = { minMs: 5000, maxMs: 60_000 };
 
-type Check = 'scrub' | 'compaction' | 'checksums';
+type HashCause = 'scrub' | 'compaction' | 'revisions';
+type Check = HashCause | 'checksums';
 
 export class CorruptionCheck {
   readonly #deps: CorruptionCheckDependencies;
@@ -50,9 +57,14 @@ export class CorruptionCheck {
   readonly #notBeforeMs = {
     scrub: Number.NEGATIVE_INFINITY,
     compaction: Number.NEGATIVE_INFINITY,
+    revisions: Number.NEGATIVE_INFINITY,
     checksums: Number.NEGATIVE_INFINITY,
   };
-  readonly #consecutiveFailures = { scrub: 0, compaction: 0, checksums: 0 };
+  readonly #consecutiveFailures = { scrub: 0, compaction: 0, revisions: 0, checksums: 0 };
+  #nextRevisionsMs = Number.NEGATIVE_INFINITY;
+  #tiedRounds = 0;
+  /** The last alarm in this leadership, which the user may have disarmed. */
+  #alarm: { readonly members: readonly MemberId[]; readonly compactedRevision: number } | null = null;
 
   constructor(dependencies: CorruptionCheckDependencies) {
     this.#deps = dependencies;
@@ -65,8 +77,12 @@ export class CorruptionCheck {
   tick(): void {
     const { store, clock, membership } = this.#deps;
     // If the user disarms the alarm without replacing the member, the next compaction must raise it again.
-    if (store.corrupt.length > 0) this.#needsHashes = true;
+    if (store.corrupt.length > 0) {
+      this.#needsHashes = true;
+      this.#alarm = { members: store.corrupt, compactedRevision: store.compactedRevision };
+    }
     if (store.format < COMMANDS.MarkCorrupt.since || store.corrupt.length > 0 || membership().leaving !== null) return;
+    if (clock.nowMs() >= this.#nextRevisionsMs && !this.#isDisarmed()) void this.#compareRevisions();
     if (this.#deps.isScrubDue()) {
       this.#startHashing('scrub', store.revision, () => {
         for (const { id } of membership().members) this.#deps.hashes.reportScrub(id);
@@ -81,6 +97,41 @@ export class CorruptionCheck {
       this.#checkedRevision = Math.max(this.#checkedRevision, revision);
       this.#needsHashes = false;
     });
+  }
+
+  /** A disarm lasts until the next compaction, or until the marked members are removed. */
+  #isDisarmed(): boolean {
+    if (this.#alarm?.compactedRevision !== this.#deps.store.compactedRevision) return false;
+    return this.#alarm.members.some((id) => id === UNKNOWN_MEMBER_ID || this.#memberIds().includes(id));
+  }
+
+  /**
+   * If a quorum agrees on the revision, the other members are marked without hashing. Hashes take minutes in a large
+   * store, and they race with writes: correct members may or may not have reached a diverged member's revision.
+   */
+  async #compareRevisions(): Promise<void> {
+    const { hashes, observer, clock, membership, committed } = this.#deps;
+    this.#nextRevisionsMs = Number.POSITIVE_INFINITY;
+    const position = committed();
+    const revisions = new Map<MemberId, string>();
+    // A member that is down, lags or runs an older release is left out of this round.
+    await Promise.allSettled(
+      this.#memberIds().map(async (id) => {
+        const revision = await hashes.revisionOf(id, position);
+        if (revision !== null) revisions.set(id, String(revision));
+      }),
+    );
+    this.#nextRevisionsMs = clock.nowMs() + REVISION_INTERVAL_MS;
+    const members = divergedMembers(revisions, membership().voters);
+    this.#tiedRounds = members.includes(UNKNOWN_MEMBER_ID) ? this.#tiedRounds + 1 : 0;
+    if (members.length === 0) return;
+    const revision = Math.max(...[...revisions.values()].map(Number));
+    const evidence = { revision, index: position.index, revisions: Object.fromEntries(revisions) };
+    // If the proposal fails, the next round repeats it.
+    if (this.#tiedRounds === 0) return this.#mark(members, evidence).catch(() => {});
+    observer.log('warn', 'revisions_differ', evidence);
+    // Older releases can report a hash. It must be at the highest revision, because the lower ones may all be equal.
+    if (this.#tiedRounds >= MAX_TIED_ROUNDS) this.#startHashing('revisions', revision, () => {});
   }
 
   async #compareChecksums(revision: number): Promise<void> {
@@ -104,7 +155,7 @@ export class CorruptionCheck {
   }
 
   /** Does nothing while hashing for this cause is in progress or has just ended. */
-  #startHashing(cause: 'scrub' | 'compaction', revision: number, onComplete: () => void): void {
+  #startHashing(cause: HashCause, revision: number, onComplete: () => void): void {
     const { clock } = this.#deps;
     const startedMs = clock.nowMs();
     if (startedMs < this.#notBeforeMs[cause]) return;
@@ -121,7 +172,7 @@ export class CorruptionCheck {
 
   /** Returns false if a connected member's hash is missing. Retrying for one that is down would only burden the others. */
   async #compareHashes(request: HashRequest): Promise<boolean> {
-    const { observer, membership, hashes, propose } = this.#deps;
+    const { observer, membership, hashes } = this.#deps;
     const { revision } = request;
     const { responses, errors } = await this.#askAll(revision, (id) =>
       hashes.of(id, request).catch((error: unknown) => {
@@ -133,19 +184,25 @@ export class CorruptionCheck {
     const isComplete = errors.every(isNotConnected);
     if (request.isThrottled && isComplete)
       observer.log('info', 'scrub_finished', { revision, compared: [...responses.keys()] });
-    if (members.length > 0) {
-      observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(responses) });
-      await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
-    }
+    if (members.length > 0) await this.#mark(members, { revision, hashes: Object.fromEntries(responses) });
     return isComplete;
+  }
+
+  async #mark(members: readonly MemberId[], evidence: object): Promise<void> {
+    this.#deps.observer.log('error', 'members_differ', { members, ...evidence });
+    await this.#deps.propose({ kind: 'MarkCorrupt', members, isCorrupt: true });
+  }
+
+  #memberIds(): readonly MemberId[] {
+    return this.#deps.membership().members.flatMap((member) => (isUnclaimed(member) ? [] : [member.id]));
   }
 
   async #askAll<T>(
     revision: number,
     ask: (member: MemberId) => Promise<T>,
   ): Promise<{ readonly responses: ReadonlyMap<MemberId, T>; readonly errors: readonly unknown[] }> {
-    const { observer, membership } = this.#deps;
-    const ids = membership().members.flatMap((member) => (isUnclaimed(member) ? [] : [member.id]));
+    const { observer } = this.#deps;
+    const ids = this.#memberIds();
     const responses = new Map<MemberId, T>();
     const errors: unknown[] = [];
     const askOne = async (id: MemberId): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Determines which members have diverged, from their hashes at one revision. */
+/** Determines which members have diverged, from their hashes at one revision or their revisions at one index. */
 import type { MemberId } from '../../raft/types.ts';
 import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import { agreedHash } from '../reads/quorum-hash.ts';

@@ -3,6 +3,7 @@
  * wall-clock time and upgrading the cluster's data format. They start once the leader has applied an entry of its own
  * term, and with it all entries of earlier terms. They end with its leadership.
  */
+import type { Position } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import { AUTHORS_FORMAT, FORMAT } from '../../store/formats.ts';
 import { acceptsWrites } from '../../store/replication/state.ts';
@@ -25,6 +26,7 @@ export type LeaderDutiesDependencies = {
   readonly observer: Observer;
   readonly propose: (command: Command) => Promise<Result>;
   readonly membership: () => Membership;
+  readonly committed: () => Position;
   readonly hashes: StateHashes;
   readonly isScrubDue: () => boolean;
   readonly scrubIntervalMs: number;

@@ -96,6 +96,7 @@ export class Leadership {
       leaderTimeMs: () => writes.leaderTimeMs,
       propose: (command) => writes.submit(command, { timeoutMs, mayForward: false, isWanted, proposer: BY_MEMBER }),
       membership: () => state.membership as Membership,
+      committed: () => ({ index: raft.status().commit, term }),
       hashes,
       isScrubDue: () => this.#deps.scrubber.isDue('hashes'),
       scrubIntervalMs: options.scrubIntervalMs,

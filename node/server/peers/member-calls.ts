@@ -7,7 +7,7 @@
  */
 
 import * as z from 'zod';
-import type { MemberId } from '../../raft/types.ts';
+import type { MemberId, Position } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { MembershipChange, Proposer } from '../../store/types.ts';
@@ -41,6 +41,8 @@ export type MemberCalls = {
   readonly hash: Call<HashRequest, string>;
   /** Returns the checksum of the compaction at a revision once it is complete, or null if the member has none. */
   readonly compactionChecksum: Call<{ readonly revision: number }, CompactionChecksum | null>;
+  /** Returns the revision right after a committed entry, or null if the member can no longer tell. */
+  readonly revisionAfter: Call<Position, number | null>;
   /** Reports that the leader has compared the called member's keys in a scrub. */
   readonly scrubFinished: Call<null, null>;
   /** Reports that the calling voter cannot keep up with the writes. */
@@ -95,6 +97,7 @@ export const callSchemas: {
   membersWithoutSpace: { body: z.null(), response: z.array(integer) },
   reportSpace: { body: z.boolean(), response: z.null() },
   hash: { body: z.object({ revision: integer, isThrottled: z.exactOptional(z.boolean()) }), response: z.string() },
+  revisionAfter: { body: z.object({ index: integer, term: integer }), response: integer.nullable() },
   scrubFinished: { body: z.null(), response: z.null() },
   reportLag: { body: z.null(), response: z.null() },
   compactionChecksum: {

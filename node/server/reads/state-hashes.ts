@@ -1,9 +1,9 @@
 /**
- * Collects the members' hashes of all keys at a revision, and their compaction checksums. The leader compares them with
- * each other, and backup verification compares a backup with the quorum's hash.
+ * Collects the members' hashes of all keys at a revision, their compaction checksums and their revisions. The leader
+ * compares them with each other, and backup verification compares a backup with the quorum's hash.
  */
 
-import type { MemberId } from '../../raft/types.ts';
+import type { MemberId, Position } from '../../raft/types.ts';
 import type { CompactionChecksum } from '../../store/rows/compaction.ts';
 import type { Clock } from '../clock.ts';
 import type { Calls } from '../peers/calls.ts';
@@ -27,6 +27,8 @@ export type StateHashesDependencies = {
 
 /** The timeout is long because reading a large store takes minutes. */
 const HASH_TIMEOUT_MS = 1_800_000;
+/** A member that lags by more than this is compared once it has caught up. */
+const REVISION_TIMEOUT_MS = 3000;
 
 export class NotConnected extends RequestError {
   constructor(member: MemberId) {
@@ -48,6 +50,11 @@ export class StateHashes {
   /** Rejects with `UnknownCall` if the member's release has no checksums. */
   checksumOf(member: MemberId, revision: number): Promise<CompactionChecksum | null> {
     return this.#ask(member, 'compactionChecksum', { revision }, HASH_TIMEOUT_MS);
+  }
+
+  /** Rejects with `UnknownCall` if the member's release is older than 0.4.0. */
+  revisionOf(member: MemberId, position: Position): Promise<number | null> {
+    return this.#ask(member, 'revisionAfter', position, REVISION_TIMEOUT_MS);
   }
 
   /** A member that misses this report only scrubs early if it becomes the leader, so failures are ignored. */

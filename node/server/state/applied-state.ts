@@ -4,7 +4,7 @@
  */
 
 import type { Pacer } from '../../admission/pacer.ts';
-import type { Entry, HardState, MemberId } from '../../raft/types.ts';
+import type { Entry, HardState, MemberId, Position } from '../../raft/types.ts';
 import type {
   ClusterId,
   DataDirectory,
@@ -145,6 +145,11 @@ export class AppliedState {
   /** Whether engine writes are stalled, so that committed entries cannot be applied. */
   get isStalled(): boolean {
     return this.#writeBack.isStalled;
+  }
+
+  /** See `Applier.revisionAfter`. */
+  async revisionAfter(position: Position): Promise<number | null> {
+    return this.#applier?.revisionAfter(position) ?? null;
   }
 
   /** See `Store.hash`. @throws RequestError */

@@ -65,3 +65,30 @@ test('the results of a batch are limited in size, and the remaining entries foll
   const older = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
   assert.throws(() => applier.replaceStore(older), /snapshot 1 is older/);
 });
+
+test('the revision after an entry is reported even if the entry is queued among others', async () => {
+  const { store } = await StoreUnderTest.create();
+  const applier = new Applier(store, new ManualClock(), silentObserver, {
+    waitingClients: () => NO_CLIENTS,
+    entriesApplied: () => {},
+    configurationApplied: async () => {},
+    fatal: assert.fail,
+  });
+  const { appliedIndex, appliedTerm: term, revision } = store;
+  const after = (count: number) => ({ index: appliedIndex + count, term });
+  const superseded = applier.revisionAfter(after(1));
+  const awaited = applier.revisionAfter(after(3));
+  const data = encodeProposal({
+    origin: 1,
+    sequence: 1,
+    timeMs: 0,
+    idempotency: null,
+    proposer: BY_MEMBER,
+    command: put('key', 'value'),
+  });
+  applier.apply([1, 2, 3, 4, 5].map((count) => ({ ...after(count), kind: EntryKind.Normal, data })));
+  assert.deepEqual(await Promise.all([superseded, awaited]), [null, revision + 3]);
+  assert.equal(await applier.revisionAfter(after(5)), revision + 5);
+  assert.equal(await applier.revisionAfter(after(4)), null, 'the store is past this entry');
+  assert.equal(await applier.revisionAfter({ ...after(5), term: term + 1 }), null, 'the store applied another entry');
+});

@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../raft/invariant.ts';
-import { type Entry, EntryKind } from '../../raft/types.ts';
+import { type Entry, EntryKind, type Position } from '../../raft/types.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import type { Store } from '../../store/store.ts';
@@ -30,6 +30,7 @@ const MAX_BATCH_ENTRIES = 1024;
 const MAX_BATCH_BYTES = 4 << 20;
 
 type Between = { readonly run: () => Promise<void>; readonly reject: (error: unknown) => void };
+type RevisionRequest = Position & { readonly resolve: (revision: number | null) => void };
 
 export class Applier {
   readonly #clock: Clock;
@@ -38,6 +39,7 @@ export class Applier {
   #store: Store;
   #queue: Entry[] = [];
   #between: Between[] = [];
+  #revisionRequest: RevisionRequest | null = null;
   #batchStartedMs: number | null = null;
   #isRunning = false;
   #isStopped = false;
@@ -82,6 +84,26 @@ export class Applier {
     });
   }
 
+  /**
+   * Resolves to the store's revision right after the entry at `position`. Resolves to null if this member is already
+   * past that entry, skips it with a snapshot, or gets a newer request first.
+   */
+  revisionAfter(position: Position): Promise<number | null> {
+    this.#revisionRequest?.resolve(null);
+    return new Promise((resolve) => {
+      this.#revisionRequest = { ...position, resolve };
+      if (!this.#isRunning && !this.#isStopped) this.#reportRevision();
+    });
+  }
+
+  #reportRevision(): void {
+    const request = this.#revisionRequest;
+    if (request === null || this.#store.appliedIndex < request.index) return;
+    const { appliedIndex, appliedTerm, revision } = this.#store;
+    this.#revisionRequest = null;
+    request.resolve(appliedIndex === request.index && appliedTerm === request.term ? revision : null);
+  }
+
   /** Switches to the store of an installed snapshot, and drops the entries that it covers. Call within `between`. */
   replaceStore(store: Store): void {
     const { appliedIndex } = this.#store;
@@ -114,6 +136,7 @@ export class Applier {
       const action = this.#between.shift();
       if (action !== undefined) await action.run();
       else await this.#applyBatch(this.#takeBatch());
+      this.#reportRevision();
     }
     this.#ended();
   }
@@ -149,7 +172,7 @@ export class Applier {
       const entry = this.#queue[end] as Entry;
       bytes += entry.data.length;
       end++;
-      if (entry.kind === EntryKind.Configuration) break;
+      if (entry.kind === EntryKind.Configuration || entry.index === this.#revisionRequest?.index) break;
     }
     return this.#queue.splice(0, end);
   }
