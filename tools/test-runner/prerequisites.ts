@@ -16,12 +16,19 @@ export type Prerequisite = {
 };
 
 const programsDirectory = path.join(cacheDirectory, 'programs');
+const QUINT_VERSION = '0.35.0';
 const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
 
 /** The directories that the install commands below write to. The runner puts them first on PATH. */
-export const programDirectories: readonly string[] = ['go', 'etcd', 'helm', 'kubectl', 'kube-apiserver', 'kubeadm'].map(
-  (name) => path.join(programsDirectory, name, 'bin'),
-);
+export const programDirectories: readonly string[] = [
+  'go',
+  'etcd',
+  'helm',
+  'kubectl',
+  'kube-apiserver',
+  'kubeadm',
+  'quint',
+].map((name) => path.join(programsDirectory, name, 'bin'));
 
 /** In installation order: later commands use earlier programs. */
 export const prerequisites = {
@@ -65,6 +72,14 @@ export const prerequisites = {
   kubectl: programs(['kubectl'], fromCondaForge('kubectl', 'kubernetes-client=1.34.3')),
   'kube-apiserver': programs(['kube-apiserver'], fromCondaForge('kube-apiserver', 'kubernetes-server=1.34.3')),
   kubeadm: programs(['kubeadm'], fromCondaForge('kubeadm', 'kubernetes-node=1.34.3')),
+  // Not a devDependency, because it would add 44 MB to every checkout for one test file.
+  quint: {
+    description: `Quint ${QUINT_VERSION}`,
+    isMet: () => spawnSync('quint', ['--version'], { encoding: 'utf8' }).stdout?.trim() === QUINT_VERSION,
+    remedy: {
+      command: `npm install --global --ignore-scripts --prefix "${programsDirectory}/quint" @informalsystems/quint@${QUINT_VERSION}`,
+    },
+  },
   'git-history': {
     description: 'a git clone with the commits of all releases',
     isMet: () => releases.every(({ commit }) => isCommitKnown(commit)),

@@ -91,6 +91,7 @@ const integration: Suite = {
   'test/docs/monitoring-compose.test.ts': ['prometheus'],
   'test/docs/monitoring.test.ts': ['curl', 'prometheus'],
   'test/kubectl/': [],
+  'test/model/': ['quint'],
   'test/monitoring/': ['prometheus'],
   'test/monitoring/etcd-mixin.test.ts': ['prometheus', 'go'],
   'test/operator/simulation/injected-bugs.test.ts': [],
