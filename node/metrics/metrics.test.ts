@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
+import type { ElectionReason, RaftEvent } from '../raft/types.ts';
 import type { MemberStatus } from '../server/member-status.ts';
+import type { ProposalRefusal } from '../server/observer.ts';
 import { PRIMARY } from '../store/replication/state.ts';
 import type { MetricSources } from './collect.ts';
 import { grpcMetrics } from './grpc-metrics.ts';
@@ -310,6 +312,53 @@ test('driver events are counted', async () => {
     'quorate_snapshot_received_bytes_total 200',
   ]) {
     assertLine(text, line);
+  }
+});
+
+test('the counters of rare events start at 0 for every reason', async () => {
+  type Why<Kind> = Extract<RaftEvent, { kind: Kind; why: string }>['why'];
+  // The compiler reports a reason that is missing here.
+  const reasonsOf = <Reason extends string>(all: Record<Reason, 0>): string[] => Object.keys(all);
+  const reasons = {
+    elections_started: reasonsOf<ElectionReason>({ Timeout: 0, LeaderLost: 0, Start: 0, Transfer: 0, Single: 0 }),
+    elections_lost: reasonsOf<Why<'ElectionLost'>>({
+      Rejected: 0,
+      OtherLeader: 0,
+      HigherTerm: 0,
+      TimedOut: 0,
+      Yielded: 0,
+    }),
+    step_downs: reasonsOf<Why<'SteppedDown'>>({
+      HigherTerm: 0,
+      NoQuorum: 0,
+      DiskStalled: 0,
+      StateStalled: 0,
+      Removed: 0,
+      Transferred: 0,
+    }),
+    proposals_refused: reasonsOf<ProposalRefusal>({
+      NotLeader: 0,
+      NoLeader: 0,
+      LeadershipTransfer: 0,
+      NotCommittedInTerm: 0,
+      Stopping: 0,
+      NoSpace: 0,
+      UncommittedLimit: 0,
+      UnappliedLimit: 0,
+      Overloaded: 0,
+      ConfigurationPending: 0,
+      JointConfiguration: 0,
+    }),
+  };
+  const metrics = createMetrics(false);
+  metricsObserver(metrics);
+  const text = await scrape(metrics, leading);
+  for (const [name, all] of Object.entries(reasons)) {
+    for (const reason of all) assertLine(text, `quorate_${name}_total{reason="${reason}"} 0`);
+  }
+  for (const name of ['sent', 'received']) {
+    for (const outcome of ['Installed', 'Failed'])
+      assertLine(text, `quorate_snapshots_${name}_total{outcome="${outcome}"} 0`);
   }
 });
 

@@ -3,15 +3,10 @@
  * through `observeRequest`. On each scrape, `collect` adds the member's current state.
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { EVENT_LOOP_SAMPLE_MS, monitorLongestDelay } from './event-loop.ts';
 import { FastCounter } from './fast-counter.ts';
 import { FastHistogram } from './fast-histogram.ts';
 import type { EtcdMetrics } from './types.ts';
-
-/**
- * Sampling interval for the event loop delay. Each sample wakes an idle process, and the measured delay includes this
- * interval.
- */
-const EVENT_LOOP_SAMPLE_MS = 25;
 
 export type Metrics = Readonly<ReturnType<typeof declareMetrics>> & {
   readonly registry: Registry;
@@ -23,9 +18,14 @@ export type Metrics = Readonly<ReturnType<typeof declareMetrics>> & {
 export function createMetrics(withProcess = true, etcd: EtcdMetrics | null = null): Metrics {
   const registry = new Registry();
   // Process metrics keep their standard names, which existing dashboards expect.
-  if (withProcess) {
-    collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS });
-  }
+  if (withProcess) collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS });
+  const longestDelaySeconds = withProcess ? monitorLongestDelay() : () => 0;
+  const eventLoopDelay: Gauge = new Gauge({
+    name: 'quorate_event_loop_delay_max_seconds',
+    help: 'Longest time that the event loop was blocked in the last 30 to 60 seconds.',
+    registers: [registry],
+    collect: () => eventLoopDelay.set(longestDelaySeconds()),
+  });
   return { registry, etcd, ...declareMetrics(registry) };
 }
 
@@ -91,7 +91,7 @@ function declareMetrics(registry: Registry) {
     ),
     proposalsCommitted: counter(
       'proposals_committed_total',
-      'Number of writes received by this member that were committed.',
+      'Number of writes received by this member that were committed. Excludes maintenance, such as compaction.',
     ),
     proposalsRefused: counter('proposals_refused_total', 'Number of writes rejected by this member.', ['reason']),
     logAppendSeconds: seconds('log_append_seconds', 'Latency of appending and fsyncing one batch to the Raft log.'),

@@ -4,6 +4,7 @@ import type { Metrics } from './metrics.ts';
 import type { MetricsObserver } from './types.ts';
 
 export function metricsObserver(metrics: Metrics): MetricsObserver {
+  startAtZero(metrics);
   let lastLeader = NO_MEMBER;
   const seenLeader = (leader: number): void => {
     if (leader === NO_MEMBER || leader === lastLeader) return;
@@ -42,6 +43,24 @@ export function metricsObserver(metrics: Metrics): MetricsObserver {
     },
   };
   return metrics.etcd?.observer(observer) ?? observer;
+}
+
+/** Creates the series of rare events, because `increase()` misses the event with which a series first appears. */
+function startAtZero(metrics: Metrics): void {
+  const reasonsByCounter = [
+    [metrics.electionsStarted, 'Timeout LeaderLost Start Transfer Single'],
+    [metrics.electionsLost, 'Rejected OtherLeader HigherTerm TimedOut Yielded'],
+    [metrics.stepDowns, 'HigherTerm NoQuorum DiskStalled StateStalled Removed Transferred'],
+    [metrics.proposalsRefused, 'NotLeader NoLeader LeadershipTransfer NotCommittedInTerm Stopping NoSpace Overloaded'],
+    [metrics.proposalsRefused, 'UncommittedLimit UnappliedLimit ConfigurationPending JointConfiguration'],
+  ] as const;
+  for (const [counter, reasons] of reasonsByCounter) {
+    for (const reason of reasons.split(' ')) counter.inc({ reason }, 0);
+  }
+  for (const outcome of ['Installed', 'Failed']) {
+    metrics.snapshotsSent.inc({ outcome }, 0);
+    metrics.snapshotsReceived.inc({ outcome }, 0);
+  }
 }
 
 function countElection(metrics: Metrics, event: RaftEvent): void {

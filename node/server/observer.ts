@@ -19,6 +19,7 @@ export type Observer = {
   batchApplied(seconds: number, entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void;
   /** The duration of one write of the applied changes to RocksDB. */
   wroteOut(seconds: number): void;
+  /** Writes from this member's clients were applied. Writes of other members and replayed entries do not count. */
   proposalsCommitted(count: number): void;
   proposalRefused(reason: ProposalRefusal): void;
   snapshotSent(seconds: number, outcome: 'Installed' | 'Failed'): void;

@@ -50,7 +50,9 @@ function setUp() {
   const written = () => api.writes.map(({ object }) => object);
   const refused = () => parts.memory.refusals.all.map(({ kind, words }) => `${kind}: ${words}`);
   const errors = async () =>
-    (await metrics.reconcileErrors.get()).values.map(({ labels, value }) => [labels.error, value]);
+    (await metrics.reconcileErrors.get()).values.flatMap(({ labels, value }) =>
+      value > 0 ? [[labels.error, value]] : [],
+    );
   return { api, reported, run, written, refused, errors };
 }
 

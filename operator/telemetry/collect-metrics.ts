@@ -32,6 +32,9 @@ export function collectClusters(
       metrics.clusterCondition.set({ namespace, name, type, status: holds, reason }, 1);
     }
     for (const { role, ready: isReady } of status?.members ?? []) metrics.members.inc({ role, ready: String(isReady) });
+    if (status?.conditions?.some(({ type }) => type === 'BackedUp')) {
+      for (const outcome of ['Proved', 'Failed']) metrics.backupRuns.inc({ namespace, name, outcome }, 0);
+    }
     const { lastProved, log } = status?.backup ?? {};
     if (lastProved !== undefined) {
       metrics.backupVerified.set({ namespace, name }, Date.parse(lastProved.takenAt) / 1000);
@@ -46,6 +49,7 @@ export function collectClusters(
 
 export function collectCaches(metrics: OperatorMetrics, caches: readonly Cache<KubeObject>[], nowMs: number): void {
   for (const { kind, lastContactMs } of caches) {
+    metrics.cacheFailures.inc({ kind: kind.kind }, 0);
     if (Number.isFinite(lastContactMs)) {
       metrics.cacheContactAgeSeconds.set({ kind: kind.kind }, (nowMs - lastContactMs) / 1000);
     }

@@ -32,12 +32,21 @@ export type OperatorMetrics = {
 const reconcileBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const requestSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
+const actionKinds = `Record Bootstrap AddLearner Join Promote SetVoters TransferLeader SetAuthentication RemoveMember
+  MarkVolume DeleteVolume ReleaseVolume ShieldVolumes GrowVolume ScaleSet EvictPod DeletePod RecoverQuorum DisposeVolume
+  LetStop LeaveServices AddFinalizer RemoveFinalizer StopCascade MarkCluster`;
+const childKinds = `StatefulSet Service EndpointSlice PodDisruptionBudget NetworkPolicy Deployment PodMonitor
+  PrometheusRule GrafanaDashboard`;
+/** The codes of the API server, and those of members that are unavailable. */
+const errorCodes = `NotFound KindNotServed Conflict AlreadyExists Gone Invalid BadRequest TooManyRequests Unauthorized
+  Forbidden ServerError Unreachable Timeout TooLate Aborted Error no_leader unreachable`;
+
 export function createOperatorMetrics(): OperatorMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   const registers = [registry];
   const named = (name: string, help: string) => ({ name: `quorate_operator_${name}`, help, registers });
-  return {
+  const metrics: OperatorMetrics = {
     registry,
     leader: new Gauge(named('leader', '1 if this operator replica is the leader.')),
     reconcileSeconds: new Histogram({
@@ -132,4 +141,19 @@ export function createOperatorMetrics(): OperatorMetrics {
       named('lease_failures_total', 'Failed attempts to acquire or renew the leader election Lease.'),
     ),
   };
+  startAtZero(metrics);
+  return metrics;
+}
+
+/** Creates the series of rare events, because `increase()` misses the event with which a series first appears. */
+function startAtZero({ actions, childWrites, reconcileErrors }: OperatorMetrics): void {
+  for (const kind of actionKinds.split(/\s+/)) {
+    for (const outcome of ['Done', 'Superseded', 'Refused', 'Failed']) actions.inc({ kind, outcome }, 0);
+  }
+  for (const kind of childKinds.split(/\s+/)) {
+    for (const verb of ['Create', 'Change', 'PutBack', 'Delete']) childWrites.inc({ verb, kind }, 0);
+  }
+  childWrites.inc({ verb: 'Issue', kind: 'Secret' }, 0);
+  childWrites.inc({ verb: 'Label', kind: 'Pod' }, 0);
+  for (const error of errorCodes.split(/\s+/)) reconcileErrors.inc({ error }, 0);
 }

@@ -20,9 +20,6 @@ import {
   volumeClaim,
 } from './raft-cluster.ts';
 
-/** Metrics that have series only after an API server failure. */
-const ONLY_AFTER_FAILURES = ['quorate_operator_cache_failures_total'];
-
 test("every panel of the operator's dashboard shows data", async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name } = cluster;
@@ -51,11 +48,9 @@ test("every panel of the operator's dashboard shows data", async (t) => {
 
   const missing: string[] = [];
   for (const { panel, expr } of panelQueries('operator', '1m')) {
-    if (ONLY_AFTER_FAILURES.some((series) => expr.includes(series))) await prometheus.query(expr);
-    else
-      await eventually(expr, 60_000, () => hasData(expr)).catch((error: Error) =>
-        missing.push(`${panel}: ${error.message}`),
-      );
+    await eventually(expr, 60_000, () => hasData(expr)).catch((error: Error) =>
+      missing.push(`${panel}: ${error.message}`),
+    );
   }
   assert.deepEqual(missing, []);
 });

@@ -4,7 +4,7 @@
 
 import type { MemberId, RaftCore, Refusal } from '../../raft/types.ts';
 import { decodeProposal, encodeProposal, stampTime } from '../../store/codec/codec.ts';
-import { growsStore } from '../../store/commands.ts';
+import { growsStore, isMemberCommand } from '../../store/commands.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import { AUTHORS_FORMAT, PRESCAN_FORMAT } from '../../store/formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
@@ -193,18 +193,19 @@ export class WritePath {
 
   /** Resolves the pending writes among these entries. */
   completeApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void {
-    let count = 0;
+    let hasWrite = false;
+    let receivedCount = 0;
     for (let i = 0; i < entries.length; i++) {
       const { term, proposal } = entries[i] as CommittedEntry;
       this.#own.reachedTerm(term);
       if (proposal === null) continue;
       const result = results[i];
       if (result) this.#own.complete(proposal, result);
-      count += 1;
+      hasWrite = true;
+      if (proposal.origin === this.#own.origin && !isMemberCommand(proposal.command)) receivedCount += 1;
     }
-    if (count === 0) return;
-    this.#own.lastAppliedMs = this.#deps.clock.nowMs();
-    this.#deps.observer.proposalsCommitted(count);
+    if (hasWrite) this.#own.lastAppliedMs = this.#deps.clock.nowMs();
+    if (receivedCount > 0) this.#deps.observer.proposalsCommitted(receivedCount);
   }
 
   /**
