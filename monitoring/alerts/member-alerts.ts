@@ -1,6 +1,6 @@
 /** Alerts based on the members' own metrics, for clusters inside and outside Kubernetes. */
 
-import { CLUSTER_LABEL, CLUSTER_LABELS, MEMBER_LABELS } from '../labels.ts';
+import { CLUSTER_LABELS, MEMBER_LABELS } from '../labels.ts';
 import { FAST_CALLS, SERVER_ERRORS } from './grpc.ts';
 import { processSeries, quantile, series } from './series.ts';
 import type { Alert } from './types.ts';
@@ -13,19 +13,25 @@ function shareOf(what: 'keys' | 'bytes', labels: string): string {
 const clients = 'route!~"/livez|/readyz|/metrics"';
 
 export const memberAlerts: readonly Alert[] = [
+  /**
+   * The second condition keeps the alert firing when no member is left to report. It does not count targets against a
+   * majority, because targets include read replicas and members that are being added or were removed. A hibernated
+   * cluster has no targets.
+   */
   {
     name: 'QuorateNoLeader',
     severity: 'critical',
     for: '1m',
-    expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_leader_known', labels)}) == 0`,
+    expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_leader_known', labels)}) == 0
+      or max by (${CLUSTER_LABELS}) (${processSeries('up', labels)}) == 0`,
     summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no leader',
     description:
-      'No reachable member has a leader, so writes and linearizable reads time out. Either a quorum of voters is ' +
-      'not running, or the voters cannot reach each other.',
+      'No member is reachable, or none has a leader, so writes and linearizable reads time out. Either a quorum of ' +
+      'voters is not running, or the voters cannot reach each other.',
   },
   /**
    * The cluster would lose quorum if one more voter failed. Excludes clusters of one or two voters, for which this is
-   * always true.
+   * always true, and clusters that have already lost quorum.
    */
   {
     name: 'QuorateQuorumAtRisk',
@@ -33,7 +39,8 @@ export const memberAlerts: readonly Alert[] = [
     for: '5m',
     expr: (labels) =>
       `max by (${CLUSTER_LABELS}) (${series('quorate_quorum_critical', labels)}) == 1
-      and on (${CLUSTER_LABELS}) max by (${CLUSTER_LABELS}) (${series('quorate_cluster_members', labels, 'role="Voter"')}) >= 3`,
+      and on (${CLUSTER_LABELS}) max by (${CLUSTER_LABELS}) (${series('quorate_cluster_members', labels, 'role="Voter"')}) >= 3
+      unless max by (${CLUSTER_LABELS}) (${series('quorate_leader_known', labels)}) == 0`,
     summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} will lose quorum if one more voter fails',
     description:
       'Writes stop if one more voter fails. In a cluster of three voters, this means that one is down. A normal ' +
@@ -43,7 +50,7 @@ export const memberAlerts: readonly Alert[] = [
     name: 'QuorateMemberDown',
     severity: 'warning',
     for: '5m',
-    expr: (labels) => `${series('up', labels, `${CLUSTER_LABEL}!=""`)} == 0`,
+    expr: (labels) => `${processSeries('up', labels)} == 0`,
     summary: '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is down',
     description:
       'Prometheus cannot scrape this member: it is not running, cannot start, or its node is unreachable. The ' +
@@ -292,16 +299,18 @@ export const memberAlerts: readonly Alert[] = [
       '$labels.quorate_dev_cluster }}',
     description: 'Requests of the largest consumers wait or fail. Run quorate top to find these clients.',
   },
+  /** The second condition covers members before 0.4.0, which do not export the longest delay. */
   {
     name: 'QuorateEventLoopLagging',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
-      `max by (${MEMBER_LABELS}) (avg_over_time(${processSeries('nodejs_eventloop_lag_p99_seconds', labels)}[5m])) > 0.2`,
+      `max by (${MEMBER_LABELS}) (avg_over_time(${series('quorate_event_loop_delay_max_seconds', labels)}[5m])) > 0.2
+      or max by (${MEMBER_LABELS}) (avg_over_time(${processSeries('nodejs_eventloop_lag_p99_seconds', labels)}[5m])) > 0.2`,
     summary:
-      'The event loop of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} lags by {{ ' +
-      '$value | humanizeDuration }} (p99)',
-    description: 'The lag delays every request and heartbeat. Check for CPU throttling, and run quorate top.',
+      'The event loop of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} stalls for {{ ' +
+      '$value | humanizeDuration }}',
+    description: 'Each stall delays all requests and heartbeats. Check for CPU throttling, and run quorate top.',
   },
   {
     name: 'QuorateConnectionsNearLimit',

@@ -14,6 +14,8 @@ const rate = (metric: string, ...more: readonly string[]): string =>
 const byMember = (expr: string): string => `sum by (${MEMBER_LABELS}) (${expr})`;
 /** For metrics that other programs export too, because `All` also selects their series. */
 const onlyMembers = (expr: string): string => `${expr} and on (${MEMBER_LABELS}, instance) quorate_info`;
+/** Adds a 0 for each member that cannot be scraped, so that a panel shows a number when all members are down. */
+const orZeroIfDown = (expr: string): string => `(${expr} or 0 * ${series('up', `${CLUSTER_LABEL}!=""`)})`;
 const quantiles = (histogram: string): Query[] =>
   [0.5, 0.99].map((q) =>
     query(
@@ -49,15 +51,15 @@ export const membersDashboard: Dashboard = {
         number(
           'Active members',
           'Members in the state Member.',
-          `sum by (${CLUSTER_LABELS}) (${series('quorate_member_state', 'state="Member"')})`,
+          `sum by (${CLUSTER_LABELS}) ${orZeroIfDown(series('quorate_member_state', 'state="Member"'))}`,
           {
             redBelow: 1,
           },
         ),
         number(
           'Without a leader',
-          'Members that have no leader.',
-          `sum by (${CLUSTER_LABELS}) (${series('quorate_leader_known')} == bool 0)`,
+          'Members that have no leader or are down.',
+          `sum by (${CLUSTER_LABELS}) (${orZeroIfDown(series('quorate_leader_known'))} == bool 0)`,
           {
             redFrom: 1,
           },
@@ -157,7 +159,7 @@ export const membersDashboard: Dashboard = {
         graph(
           'Committed writes',
           'ops',
-          'Writes received by each member, whether or not it is the leader.',
+          'Writes that each member received from its clients. The sum is the write rate of the cluster.',
           query(MEMBER, byMember(rate('quorate_proposals_committed_total'))),
         ),
         graph(
@@ -226,7 +228,13 @@ export const membersDashboard: Dashboard = {
           'Commits',
           'ops',
           'Log entries committed per second, as seen by each member.',
-          query(MEMBER, byMember(rate('quorate_commit_index'))),
+          // The index can fall in a restart, which `rate` would show as if the whole log had been committed again.
+          query(
+            MEMBER,
+            byMember(
+              `${rate('quorate_commit_index')} unless resets(${series('quorate_commit_index')}[$__rate_interval]) > 0`,
+            ),
+          ),
         ),
         graph(
           'Replication lag',
@@ -270,7 +278,7 @@ export const membersDashboard: Dashboard = {
         graph(
           'Applied entries',
           'ops',
-          'Entries applied to the store per second.',
+          'Entries applied to the store per second, including those that a restarted member replays from its log.',
           query(MEMBER, byMember(rate('quorate_applied_entries_total'))),
         ),
       ],
@@ -473,8 +481,8 @@ export const membersDashboard: Dashboard = {
         graph(
           'Event loop',
           's',
-          'Event loop delay (p99), which adds to every request and heartbeat.',
-          query(MEMBER, onlyMembers(series('nodejs_eventloop_lag_p99_seconds'))),
+          'The longest recent stall of the event loop. A stall delays all requests and heartbeats.',
+          query(MEMBER, `max_over_time(${series('quorate_event_loop_delay_max_seconds')}[$__rate_interval])`),
         ),
         graph(
           'Open files',

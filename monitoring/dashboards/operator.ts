@@ -11,6 +11,9 @@ const clustersWith = (type: string, status: string, more = ''): string =>
   `sum(quorate_operator_cluster_condition{${CLUSTERS},type="${type}",status="${status}"${more}}) or vector(0)`;
 const quantile = (q: number, histogram: string, by: string): string =>
   `histogram_quantile(${q}, sum by (${by}) (rate(${histogram}_bucket[$__rate_interval])))`;
+/** Events per five minutes. Omits the many series that are still at their initial 0. */
+const occurred = (by: string, counter: string): string =>
+  `sum by (${by}) (increase(${counter}[5m]) and ${counter} > 0)`;
 
 export const operatorDashboard: Dashboard = {
   uid: 'quorate-operator',
@@ -136,14 +139,14 @@ export const operatorDashboard: Dashboard = {
           'Actions',
           'none',
           'Actions on members, pods and volumes per five minutes.',
-          query('{{kind}}: {{outcome}}', 'sum by (kind, outcome) (increase(quorate_operator_acts_total[5m]))'),
+          query('{{kind}}: {{outcome}}', occurred('kind, outcome', 'quorate_operator_acts_total')),
         ),
         graph(
           'Child object writes',
           'none',
           'Writes per five minutes. Should be 0 in a steady state; otherwise another controller is reverting ' +
             "the operator's changes.",
-          query('{{verb}} {{kind}}', 'sum by (verb, kind) (increase(quorate_operator_child_writes_total[5m]))'),
+          query('{{verb}} {{kind}}', occurred('verb, kind', 'quorate_operator_child_writes_total')),
         ),
         graph(
           'Status updates and dropped events',
@@ -177,7 +180,7 @@ export const operatorDashboard: Dashboard = {
           'Errors',
           'none',
           'Failed reconciliations and rejected object writes per five minutes, by error code. All are retried.',
-          query('{{error}}', 'sum by (error) (increase(quorate_operator_reconcile_errors_total[5m]))'),
+          query('{{error}}', occurred('error', 'quorate_operator_reconcile_errors_total')),
         ),
         graph(
           'Queue',
@@ -250,7 +253,12 @@ export const operatorDashboard: Dashboard = {
           query('{{pod}}', `rate(process_cpu_seconds_total[$__rate_interval]) ${OPERATORS}`),
         ),
         graph('Memory', 'bytes', 'Resident memory.', query('{{pod}}', `process_resident_memory_bytes ${OPERATORS}`)),
-        graph('Event loop', 's', 'Delay (p99).', query('{{pod}}', `nodejs_eventloop_lag_p99_seconds ${OPERATORS}`)),
+        graph(
+          'Event loop',
+          's',
+          'The longest stall between two scrapes, without the sampling interval of 10 ms.',
+          query('{{pod}}', `clamp_min(nodejs_eventloop_lag_max_seconds - 0.01, 0) ${OPERATORS}`),
+        ),
       ],
     },
   ],

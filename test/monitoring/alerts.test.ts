@@ -10,6 +10,7 @@ import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
 import { operatorAlerts } from '../../monitoring/alerts/operator-alerts.ts';
 import { type Alert, ruleGroup } from '../../monitoring/alerts/types.ts';
 import type { AlertCase } from './alert-case.ts';
+import { timelines } from './alert-timelines.ts';
 import { memberAlertCases } from './member-alert-cases.ts';
 import { operatorAlertCases } from './operator-alert-cases.ts';
 
@@ -29,6 +30,25 @@ describe('fires only on its firing case', () => {
       const rules = path.join(directory, `${alert.name}.yaml`);
       writeFileSync(rules, stringify({ groups: [ruleGroup(alert)] }));
       assert.equal(promtool('test', writeTests(rules, alert, example)), '');
+    });
+  }
+});
+
+describe('exactly these alerts fire, at these minutes', () => {
+  const rules = path.join(directory, 'members.yaml');
+  writeFileSync(rules, stringify({ groups: memberAlerts.map((alert) => ruleGroup(alert)) }));
+  for (const { incident, series, firingByMinute } of timelines) {
+    test(incident, () => {
+      const checks = Object.entries(firingByMinute).map(([minute, names]) => ({
+        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: `${minute}m`,
+        exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      }));
+      const inputs = Object.entries(series).map(([name, values]) => ({ series: name, values }));
+      const tests = [{ interval: '1m', input_series: inputs, promql_expr_test: checks }];
+      const file = path.join(directory, 'timeline.test.yaml');
+      writeFileSync(file, stringify({ rule_files: [rules], evaluation_interval: '1m', tests }));
+      assert.equal(promtool('test', file), '');
     });
   }
 });

@@ -268,6 +268,7 @@ export const memberAlertCases: readonly AlertCase[] = [
     atMinutes: 20,
     firing: { [ofFirst('nodejs_eventloop_lag_p99_seconds')]: '0.3x30' },
     quiet: {
+      [ofFirst('quorate_event_loop_delay_max_seconds')]: '0.15x30',
       [ofFirst('nodejs_eventloop_lag_p99_seconds')]: '0.15x30',
       'nodejs_eventloop_lag_p99_seconds{pod="web"}': '5x30',
     },

@@ -88,20 +88,20 @@ async function live(cluster: LocalCluster, newMember: Member, prometheus: Promet
     ),
   );
   // A member's counters are lost when its process exits, so it must be scraped twice first.
-  await until('a scraped step down', () => dataOf(prometheus, 'increase(quorate_step_downs_total[5m])'));
+  await until('a scraped step down', () => dataOf(prometheus, 'increase(quorate_step_downs_total[5m]) > 0'));
   await joinCluster(client, cluster.client([newMember]), { asLearner: true });
-  await until('a scraped snapshot', () => dataOf(prometheus, 'increase(quorate_snapshots_sent_total[5m])'));
+  await until('a scraped snapshot', () => dataOf(prometheus, 'increase(quorate_snapshots_sent_total[5m]) > 0'));
   const first = await cluster.leader(initialMembers);
   await cluster.kill(first);
   const second = await cluster.leader(initialMembers.filter((member) => member !== first));
   await cluster.kill(second);
   // The third member is alone, so it loses its elections.
-  await until('a lost election', () => dataOf(prometheus, 'quorate_elections_lost_total{reason="TimedOut"}'));
+  await until('a lost election', () => dataOf(prometheus, 'quorate_elections_lost_total{reason="TimedOut"} > 0'));
   for (const member of [first, second]) cluster.restart(member);
   await cluster.settled();
   await until('refused writes', async () => {
     await client.put('one more', 'value').catch((error: unknown) => assert.ok(error instanceof QuorateError));
-    return dataOf(prometheus, 'rate(quorate_proposals_refused_total[1m])');
+    return dataOf(prometheus, 'rate(quorate_proposals_refused_total[1m]) > 0');
   });
   await watch.close();
 }

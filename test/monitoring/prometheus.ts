@@ -70,8 +70,9 @@ export class Prometheus {
   }
 
   /** @throws Error with Prometheus's response if it rejects the query */
-  async query(expr: string): Promise<readonly Sample[]> {
-    const response = await fetch(`${this.#url}/api/v1/query?${new URLSearchParams({ query: expr })}`);
+  async query(expr: string, atMs: number = Date.now()): Promise<readonly Sample[]> {
+    const parameters = new URLSearchParams({ query: expr, time: String(atMs / 1000) });
+    const response = await fetch(`${this.#url}/api/v1/query?${parameters}`);
     const reply = (await response.json()) as { status: string; error?: string; data?: { result: Sample[] } };
     if (reply.status !== 'success') throw new Error(`${expr}: ${reply.error}`);
     return reply.data!.result;

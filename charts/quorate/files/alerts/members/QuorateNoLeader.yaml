@@ -2,14 +2,16 @@ groups:
   - name: QuorateNoLeader
     rules:
       - alert: QuorateNoLeader
-        expr: max by (namespace, quorate_dev_cluster) (quorate_leader_known) == 0
+        expr: >-
+          max by (namespace, quorate_dev_cluster) (quorate_leader_known) == 0
+                or max by (namespace, quorate_dev_cluster) (up{quorate_dev_cluster!=""}) == 0
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no
             leader"
-          description: No reachable member has a leader, so writes and linearizable reads
-            time out. Either a quorum of voters is not running, or the voters
-            cannot reach each other.
+          description: No member is reachable, or none has a leader, so writes and
+            linearizable reads time out. Either a quorum of voters is not
+            running, or the voters cannot reach each other.
           runbook: docs/runbooks/QuorateNoLeader.md

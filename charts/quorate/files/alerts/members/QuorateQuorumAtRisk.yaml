@@ -5,6 +5,7 @@ groups:
         expr: >-
           max by (namespace, quorate_dev_cluster) (quorate_quorum_critical) == 1
                 and on (namespace, quorate_dev_cluster) max by (namespace, quorate_dev_cluster) (quorate_cluster_members{role="Voter"}) >= 3
+                unless max by (namespace, quorate_dev_cluster) (quorate_leader_known) == 0
         for: 5m
         labels:
           severity: warning
