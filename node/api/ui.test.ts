@@ -22,6 +22,12 @@ const { changesBetween, describeEvent, entryAt, leaderOf, roleOf, stripWindow } 
 const { sumByName } = (await import(path.join(directory, 'tiles.js'))) as {
   sumByName(exposition: string): Map<string, number>;
 };
+const { healthOf } = (await import(path.join(directory, 'health.js'))) as {
+  healthOf(view: ApiClusterView): { level: string; text: string };
+};
+const { diffLines } = (await import(path.join(directory, 'diff.js'))) as {
+  diffLines(before: string, after: string): string[];
+};
 
 test('the console and all its files are served with a strict content security policy', async (t) => {
   const { request } = await startTestApi(t);
@@ -91,6 +97,36 @@ test('elections, leader changes, failures and membership changes are described',
     describeEvent({ time_ms: 0, kind: 'ElectionStarted', term: 5, reason: 'silence' }, 'm1')?.text,
     'm1 started an election for term 5: silence',
   );
+});
+
+test('the health says why writes fail', () => {
+  const healthWith = (own: Partial<ApiStatus>, other: Partial<ApiStatus> | string = {}) => {
+    const self = { ...member(1, { name: 'm1', leader: 1, role: 'Leader', ...own }), is_self: true };
+    const { level, text } = healthOf(view(self, member(2, other)));
+    return `${level}: ${text}`;
+  };
+  assert.equal(healthWith({ following: 'abc' }), 'good: 2 of 2 reachable · read-only standby');
+  assert.equal(healthWith({}, { state: 'Parked' }), 'warning: 2 of 2 reachable, 1 parked · accepts writes');
+  assert.match(healthWith({ state: 'Parked', leader: 0 }), /^bad: .* writes fail: m1 is parked/);
+  assert.match(healthWith({}, { no_space: true }), /^bad: .* writes fail: out of space/);
+  assert.match(healthWith({ corrupt_members: [2] }), /^bad: .* writes fail: the members' data differs/);
+  // A status that cannot be read does not make a working member unreachable.
+  const peers = (last_contact_ms: number) => [
+    { id: 2, match: 1, state: 'Replicate' as const, last_contact_ms, round_trip_ms: 1 },
+  ];
+  assert.match(healthWith({ peers: peers(50) }, 'certificate required'), /^good: 2 of 2/);
+  assert.match(healthWith({ peers: peers(9000) }, 'certificate required'), /^warning: 1 of 2/);
+  assert.match(healthWith({}, 'http://m2/v1/status returned HTTP 401'), /^good: 2 of 2/);
+});
+
+test('a difference has the changed lines and two lines of context', () => {
+  const diff = (before: string, after: string) => diffLines([...before].join('\n'), [...after].join('\n')).join('|');
+  assert.equal(diff('abcdefghijklm', 'abcXefghijkm'), '…|  b|  c|- d|+ X|  e|  f|…|  j|  k|- l|  m');
+  assert.equal(diff('aa', 'aaa'), '  a|  a|+ a');
+  assert.equal(diff('abc', 'cab'), '+ c|  a|  b|- c');
+  assert.equal(diff('abc', 'abc'), '…');
+  const many = (mark: string) => Array.from({ length: 3000 }, (_, at) => `${mark}${at}`).join('\n');
+  assert.equal(diffLines(many('a'), many('b')).length, 6000);
 });
 
 test('the log strips of all members show the same indexes', () => {

@@ -26,6 +26,10 @@ test('an administrator sees a running request as text, and disconnects its clien
   await page.getByText('the admin token was rejected').waitFor();
   await enter('admin');
   await page.getByLabel('Running requests').getByText('<img src=x>\\xff').waitFor();
+  const button = await page.getByLabel('disconnect 10.0.0.9:50000').elementHandle();
+  await page.getByLabel('disconnect 10.0.0.9:50000').focus();
+  await button!.waitForElementState('hidden');
+  assert.equal(await page.locator(':focus').getAttribute('aria-label'), 'disconnect 10.0.0.9:50000');
   await page.check('#load-paused');
   page.once('dialog', (dialog) => dialog.accept());
   await page.getByLabel('disconnect 10.0.0.9:50000').click();

@@ -10,8 +10,16 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
     etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'app', password });
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
   await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 'app' });
-  const perm = { permType: 2, key: Buffer.from('app/'), range_end: Buffer.from('app0') };
-  await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', { name: 'app', perm });
+  const [READ, WRITE, READWRITE] = [0, 1, 2];
+  for (const [permType, key, end] of [
+    [READWRITE, 'app/', 'app0'],
+    [READ, 'b', 'd'],
+    [WRITE, 'inbox/', 'inbox0'],
+    [READ, 'motd', ''],
+  ] as const) {
+    const perm = { permType, key: Buffer.from(key), range_end: Buffer.from(end) };
+    await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', { name: 'app', perm });
+  }
   await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'app', role: 'app' });
   await etcd.asRootOf('KV/Put', 'PutRequest', { key: Buffer.from('app/a'), value: Buffer.from('secret') });
 
@@ -26,9 +34,18 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   await logIn('wrong');
   await page.locator('#log-in-note', { hasText: 'invalid user ID or password' }).waitFor();
   await logIn('p');
-  await note("user 'app' lacks read permission on the whole keyspace: enter a prefix that this user can read");
-  await page.fill('#prefix', 'app/');
+  await note("user 'app' lacks read permission on the whole keyspace");
+  await page.locator('#grants').getByText('motd').click();
+  await page.locator('#editor[open] #editor-title', { hasText: 'motd' }).waitFor();
+  await page.click('#editor-close');
+  assert.deepEqual(await page.locator('#grants > *').allTextContents(), ['app/', '[b, d)', 'motd']);
+  await page.click('#grants a');
+  await note('1 key,');
+  await page.fill('#prefix', 'other/');
   await page.press('#prefix', 'Enter');
+  await note('lacks read permission');
+  assert.equal(await page.locator('#key-rows tr').count(), 0, 'the rows of the previous prefix are gone');
+  await page.click('#grants a');
   await note('1 key,');
   assert.equal(await page.locator('#log-in').isVisible(), false);
 

@@ -20,11 +20,13 @@ const events = new EventList();
 const tiles = new Tiles();
 /** @type {import('./members.js').ClusterView | null} */
 let view = null;
+/** @type {number | undefined} */
+let storeRevision;
 
 offerThemes();
 showTab();
 addEventListener('hashchange', showTab);
-new KeyList();
+new KeyList(() => storeRevision);
 new Load();
 new Connection({
   view: (next) => {
@@ -41,6 +43,7 @@ refreshTiles();
 setInterval(refreshTiles, metricsIntervalMs);
 
 function show(/** @type {import('./members.js').ClusterView} */ shown) {
+  storeRevision = shown.members.find((member) => member.is_self)?.status?.revision;
   ring.show(shown);
   logs.show(shown);
   summarize(shown);

@@ -1,4 +1,5 @@
 /** Builds elements from text, never from markup, so that stored data cannot inject HTML. */
+import { visible } from './visible-text.js';
 
 export function byId(/** @type {string} */ id) {
   const element = document.getElementById(id);
@@ -14,6 +15,12 @@ export function element(
   return fill(document.createElement(name), attributes, children);
 }
 
+export function button(/** @type {string} */ text, /** @type {() => void} */ click, attributes = {}) {
+  const made = element('button', { type: 'button', ...attributes }, text);
+  made.addEventListener('click', click);
+  return made;
+}
+
 export function svgElement(
   /** @type {string} */ name,
   /** @type {Record<string, string | number>} */ attributes = {},
@@ -24,7 +31,16 @@ export function svgElement(
 
 /** Sets the text only if it changed, to avoid needless layout. */
 export function setText(/** @type {Element} */ target, /** @type {string} */ text) {
-  if (target.textContent !== text) target.textContent = text;
+  const shown = visible(text);
+  if (target.textContent !== shown) target.textContent = shown;
+}
+
+/** Replaces the children, and moves the keyboard focus to the new element with the same `data-focus`. */
+export function redraw(/** @type {Element} */ target, /** @type {Node[]} */ children) {
+  const focused = target.querySelector(':focus')?.getAttribute('data-focus');
+  target.replaceChildren(...children);
+  const successor = focused ? target.querySelector(`[data-focus="${CSS.escape(focused)}"]`) : null;
+  if (successor instanceof HTMLElement) successor.focus({ preventScroll: true });
 }
 
 export function setClass(/** @type {Element} */ target, /** @type {string} */ names) {
@@ -41,6 +57,6 @@ export function messageOf(/** @type {unknown} */ error) {
  */
 function fill(made, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, String(value));
-  made.append(...children);
+  made.append(...children.map((child) => (typeof child === 'string' ? visible(child) : child)));
   return made;
 }

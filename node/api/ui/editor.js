@@ -2,18 +2,23 @@
  * The key editor dialog. A save succeeds only if the key is still at the revision that the dialog displayed. After a
  * concurrent change, it shows the new value next to the user's input and lets the user choose.
  */
-import { readBytes } from './bytes-text.js';
+import { previewOf } from './bytes-text.js';
 import { byId, messageOf, setText } from './dom.js';
 import { History } from './history.js';
 import { isJson, layOut, putTogether } from './json-layout.js';
 import { keyText } from './key-text.js';
-import { deleteKey, Refusal, readKey, writeKey } from './keys-api.js';
+import { deleteKey, Refusal, readKey, revokeLease, writeKey } from './keys-api.js';
+import { isLockKey } from './locks.js';
 import { bytes as sizeText } from './text.js';
+import { decode, visible } from './visible-text.js';
 
 /** @typedef {import('./key-text.js').KeyName} KeyName */
 /** @typedef {import('./keys-api.js').Value} Value */
 
 const longestConflict = 20_000;
+/** Browsers take seconds to lay out a larger value in a text area, so it is only previewed until the user edits it. */
+const largeBytes = 128 * 1024;
+const previewBytes = 4096;
 
 export class Editor {
   #dialog = /** @type {HTMLDialogElement} */ (byId('editor'));
@@ -24,6 +29,8 @@ export class Editor {
   #save = /** @type {HTMLButtonElement} */ (byId('editor-save'));
   #delete = byId('editor-delete');
   #close = byId('editor-close');
+  #edit = byId('editor-edit');
+  #download = /** @type {HTMLAnchorElement} */ (byId('editor-download'));
   #conflict = byId('conflict');
   #history = new History((old) => void this.#carryOut(() => this.#putBack(old)));
   #changed;
@@ -34,23 +41,38 @@ export class Editor {
   /** The original single-line style of a pretty-printed value. @type {import('./json-layout.js').Style | null} */
   #style = null;
   #shownText = '';
+  /** A text area turns all line endings into \n, so saving restores the value's own. */
+  #lineEnding = '\n';
+  #wasJson = false;
 
   constructor(/** @type {() => void} */ changed) {
     this.#changed = changed;
     byId('editor-form').addEventListener('submit', (event) => {
       event.preventDefault();
-      void this.#carryOut(() => this.#write());
+      const isBroken = this.#wasJson && !isJson(this.#value.value);
+      if (!isBroken || isAskedTwice(this.#save, 'save invalid JSON')) void this.#carryOut(() => this.#write());
+      else this.#showMessage('Not saved: the value is no longer valid JSON.', 'bad');
     });
     this.#delete.addEventListener('click', () => {
-      if (isAskedTwice(this.#delete, 'confirm delete')) void this.#carryOut(() => this.#remove());
+      const lease = this.#lockLease();
+      if (isAskedTwice(this.#delete, lease === null ? 'confirm delete' : 'revoke the lease')) {
+        void this.#carryOut(() => this.#remove());
+      } else if (lease !== null) {
+        const effect = `Revoking lease ${lease} tells its owner that the lock is lost, and deletes all keys of that lease.`;
+        this.#showMessage(`This key belongs to a lock. ${effect}`, 'bad');
+      }
     });
+    this.#edit.addEventListener('click', () => this.#show(this.#known, true));
     this.#close.addEventListener('click', () => this.#leave());
     this.#dialog.addEventListener('cancel', (event) => {
       event.preventDefault();
       this.#leave();
     });
     this.#value.addEventListener('input', () => {
-      if (this.#style !== null) this.#showMessage(isJson(this.#value.value) ? 'JSON' : 'The value is not valid JSON.');
+      if (this.#conflict.hidden) this.#clearWarning();
+      if (!this.#wasJson || this.#value.value.length > largeBytes) return;
+      if (isJson(this.#value.value)) this.#showMessage('JSON');
+      else this.#showMessage('The value is not valid JSON.', 'bad');
     });
     this.#key.addEventListener('input', () => {
       // The user changed the key's name, so the value that was read for the old name no longer applies.
@@ -81,35 +103,67 @@ export class Editor {
   }
 
   /** Fills the dialog with the key's value. */
-  #show(/** @type {Value | null} */ known) {
-    const { text, isText } = known === null ? { text: '', isText: true } : readBytes(known.bytes);
-    const laidOut = isText ? layOut(text) : null;
+  #show(/** @type {Value | null} */ known, editsLarge = false) {
+    const bytes = known?.bytes ?? new Uint8Array();
+    const text = decode(bytes);
+    this.#lineEnding = text?.includes('\r\n') ? '\r\n' : '\n';
+    // A text area would lose NUL characters and mixed line endings.
+    const isText = text !== null && !text.split(this.#lineEnding).some((line) => /[\r\n\0]/.test(line));
+    const isLarge = bytes.length > largeBytes;
+    const isEditable = isText && (!isLarge || editsLarge);
+    const laidOut = isText && !isLarge ? layOut(text) : null;
     this.#known = known;
     this.#style = laidOut?.style ?? null;
-    this.#shownText = laidOut?.text ?? text;
-    this.#value.value = this.#shownText;
-    this.#value.readOnly = !isText;
-    this.#save.disabled = !isText;
+    this.#wasJson = isText && /^\s*[{[]/.test(text) && isJson(text);
+    this.#value.value = isEditable ? (laidOut?.text ?? text) : previewOf(bytes, previewBytes);
+    this.#shownText = this.#value.value;
+    this.#value.readOnly = !isEditable;
+    this.#save.disabled = !isEditable;
+    this.#edit.hidden = isEditable || !isText;
+    URL.revokeObjectURL(this.#download.href);
+    this.#download.href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+    this.#download.download = this.#item?.key?.split('/').at(-1) || 'value';
+    this.#download.hidden = known === null;
     setText(this.#title, this.#item === null ? 'New key' : keyText(this.#item));
     byId('editor-name').hidden = this.#item !== null;
     this.#delete.hidden = known === null;
     this.#conflict.hidden = true;
     this.#clearWarning();
     this.#history.of(this.#item, known);
-    this.#showMessage(describe(known, this.#item === null, isText, laidOut !== null));
+    const notes = [];
+    if (laidOut !== null) notes.push('single-line JSON, formatted for display');
+    if (!isText) notes.push('binary value or mixed line endings, not editable here');
+    else if (!isEditable) notes.push('large value, only its start is shown');
+    else if (visible(this.#shownText) !== this.#shownText)
+      notes.push('has invisible characters, which the history shows');
+    if (isText && this.#lineEnding !== '\n') notes.push('CRLF line endings');
+    this.#showMessage(describe(known, this.#item === null, notes));
   }
 
   async #write() {
     const key = this.#openKey();
     if (key.key === '') throw new Error('the key must not be empty');
     const text = this.#style === null ? this.#value.value : putTogether(this.#value.value, this.#style);
-    await writeKey(key, text, this.#known?.revision ?? null, this.#known?.lease ?? null);
+    await writeKey(
+      key,
+      text.replaceAll('\n', this.#lineEnding),
+      this.#known?.revision ?? null,
+      this.#known?.lease ?? null,
+    );
     this.#dialog.close();
   }
 
   async #remove() {
-    if (this.#known !== null) await deleteKey(this.#openKey(), this.#known.revision);
+    const lease = this.#lockLease();
+    if (lease !== null) await revokeLease(lease);
+    else if (this.#known !== null) await deleteKey(this.#openKey(), this.#known.revision);
     this.#dialog.close();
+  }
+
+  /** The lease of a lock's key. etcd's clients watch only that lease, and would keep acting if just the key were gone. */
+  #lockLease() {
+    const lease = this.#known?.lease ?? null;
+    return isLockKey(this.#openKey().key, lease) ? lease : null;
   }
 
   async #putBack(/** @type {Value} */ old) {
@@ -143,7 +197,7 @@ export class Editor {
         ? 'This key no longer exists.'
         : `The key now has this value, from revision ${present.revision}:`;
     setText(byId('conflict-title'), happened);
-    setText(byId('conflict-value'), present === null ? '' : readBytes(present.bytes).text.slice(0, longestConflict));
+    setText(byId('conflict-value'), present === null ? '' : previewOf(present.bytes, longestConflict));
     setText(this.#save, present === null ? 'create with my value' : 'overwrite with my value');
     byId('conflict-take').hidden = present === null;
     this.#delete.hidden = present === null;
@@ -182,12 +236,10 @@ function isAskedTwice(/** @type {Element} */ button, /** @type {string} */ quest
   return isAsked;
 }
 
-/** @param {Value | null} value @param {boolean} isNew @param {boolean} isText @param {boolean} isJsonLaidOut */
-function describe(value, isNew, isText, isJsonLaidOut) {
+/** @param {Value | null} value @param {boolean} isNew @param {string[]} notes */
+function describe(value, isNew, notes) {
   if (value === null) return isNew ? 'Saving does not overwrite an existing key.' : 'This key does not exist.';
   const facts = [`revision ${value.revision}`, sizeText(value.bytes.length)];
   if (value.lease !== null) facts.push(`attached to lease ${value.lease}`);
-  if (isJsonLaidOut) facts.push('single-line JSON, formatted for display');
-  if (!isText) facts.push('binary value, not editable here');
-  return facts.join(', ');
+  return [...facts, ...notes].join(', ');
 }

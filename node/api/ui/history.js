@@ -1,9 +1,12 @@
-/** A key's change history with user and time: newest first, paginated, with a restore button for each value. */
-import { fromBase64, readBytes } from './bytes-text.js';
-import { byId, element, messageOf, setText } from './dom.js';
+/** A key's change history with user and time: newest first, paginated, where each value can be compared and restored. */
+import { fromBase64, previewOf } from './bytes-text.js';
+import { diffLines } from './diff.js';
+import { button, byId, element, messageOf, setText } from './dom.js';
+import { layOut } from './json-layout.js';
 import { readHistory } from './keys-api.js';
 import { clockOf } from './revision-times.js';
 import { bytes as sizeText } from './text.js';
+import { decode, exactText } from './visible-text.js';
 
 /** @typedef {import('./keys-api.js').Value} Value */
 /** @typedef {import('../../../client/types.ts').ApiKeyChange} Change */
@@ -16,11 +19,14 @@ export class History {
   #rows = byId('history-rows');
   #note = byId('history-note');
   #older = byId('history-older');
+  #difference = byId('difference');
   #putBack;
   /** @type {import('./key-text.js').KeyName | null} */
   #item = null;
-  /** The revision of the current value. */
-  #present = 0;
+  /** The current value. @type {Value | null} */
+  #present = null;
+  /** The values to compare, in the order of selection. @type {Map<HTMLInputElement, Value>} */
+  #selected = new Map();
   /** @type {string | undefined} */
   #cursor;
 
@@ -35,7 +41,9 @@ export class History {
   /** @param {import('./key-text.js').KeyName | null} item @param {Value | null} present its current value */
   of(item, present) {
     this.#item = item;
-    this.#present = present?.revision ?? 0;
+    this.#present = present;
+    this.#selected.clear();
+    this.#difference.hidden = true;
     this.#cursor = undefined;
     this.#details.open = false;
     this.#details.hidden = item === null || present === null;
@@ -66,13 +74,45 @@ export class History {
     const facts = [`revision ${old.revision}`, what, ...authorship(change)].join(', ');
     const note = element('div', { class: 'note' }, facts);
     if (type === 'delete') return element('li', {}, note);
-    const { text } = readBytes(old.bytes.subarray(0, previewBytes));
-    const value = element('code', {}, old.bytes.length > previewBytes ? `${text}…` : text);
-    if (old.revision === this.#present) return element('li', {}, note, value);
-    const button = element('button', { type: 'button' }, 'restore');
-    button.addEventListener('click', () => this.#putBack(old));
-    return element('li', {}, note, value, button);
+    const value = element('code', {}, previewOf(old.bytes, previewBytes));
+    const box = /** @type {HTMLInputElement} */ (element('input', { type: 'checkbox' }));
+    box.addEventListener('change', () => this.#select(box, old));
+    const actions = element('div', { class: 'actions' }, element('label', {}, box, ' compare'));
+    if (old.bytes.length > previewBytes) {
+      const expand = button('whole value', () => {
+        setText(value, exactText(old.bytes));
+        expand.remove();
+      });
+      actions.append(expand);
+    }
+    if (old.revision !== this.#present?.revision) actions.append(button('restore', () => this.#putBack(old)));
+    return element('li', {}, note, value, actions);
   }
+
+  /** Compares the last two selected values, or the only selected value with the current one. */
+  #select(/** @type {HTMLInputElement} */ box, /** @type {Value} */ value) {
+    if (box.checked) this.#selected.set(box, value);
+    for (const one of [...this.#selected.keys()].filter(({ checked }) => checked).slice(0, -2)) one.checked = false;
+    for (const one of this.#selected.keys()) if (!one.checked) this.#selected.delete(one);
+    const [first, second = this.#present] = this.#selected.values();
+    this.#difference.hidden = first === undefined || first.revision === second?.revision;
+    if (first === undefined || second === null) return;
+    this.#difference.replaceChildren(...drawDifference(first, second));
+    this.#difference.scrollIntoView({ block: 'nearest' });
+  }
+}
+
+function drawDifference(/** @type {Value} */ one, /** @type {Value} */ other) {
+  const [older, newer] = one.revision < other.revision ? [one, other] : [other, one];
+  const [before, after] = [exactText(older.bytes), exactText(newer.bytes)];
+  // Single-line JSON is compared property by property, unless that would hide a difference in layout.
+  const laidOut = (/** @type {Value} */ { bytes }) => exactText(layOut(decode(bytes) ?? '')?.text ?? bytes);
+  const [laidOutBefore, laidOutAfter] = [laidOut(older), laidOut(newer)];
+  const lines = laidOutBefore === laidOutAfter ? diffLines(before, after) : diffLines(laidOutBefore, laidOutAfter);
+  const title = `revision ${older.revision} → ${newer.revision}${before === after ? ': no difference' : ''}`;
+  const drawn = element('pre');
+  for (const line of lines) drawn.append(element({ '-': 'del', '+': 'ins' }[line[0] ?? ''] ?? 'div', {}, line));
+  return [element('div', { class: 'note' }, title), drawn];
 }
 
 /** @returns {Value} */

@@ -1,18 +1,21 @@
 /** The key list, with directories, search, pagination and live updates. */
-import { byId, messageOf, setText } from './dom.js';
+import { byId, messageOf, redraw, setText } from './dom.js';
 import { Editor } from './editor.js';
+import { drawGrants } from './grants.js';
 import { drawFolder, drawKey } from './key-row.js';
 import { keyText } from './key-text.js';
-import { Refusal, waitForChange } from './keys-api.js';
+import { deletePrefix, Refusal, readRange } from './keys-api.js';
 import { listFolder, searchKeys } from './listing.js';
 import { clusterHash, folderAbove, hashOf, loadHash, placeOf } from './location.js';
 import { lineOf } from './locks.js';
 import { LogIn } from './login.js';
-import { count } from './text.js';
+import { count, keysText } from './text.js';
 
 /** Limits live updates: reloading the list may take at most this fraction of the time, however often keys change. */
 const largestShareOfTime = 1 / 20;
 const shortestPauseMs = 300;
+/** A listing can be slow because of an election, which must not delay the next one for minutes. */
+const longestListingPauseMs = 10_000;
 const retryMs = 2000;
 
 export class KeyList {
@@ -23,6 +26,8 @@ export class KeyList {
   #up = byId('folder-above');
   #first = byId('first-page');
   #next = byId('next-page');
+  #grants = byId('grants');
+  #deleteFolder = byId('delete-folder');
   #editor = new Editor(() => this.#open());
   #logIn = new LogIn(() => this.#open());
   #place = placeOf('');
@@ -32,7 +37,11 @@ export class KeyList {
   /** @type {Map<string, number>} */
   #revisions = new Map();
 
-  constructor() {
+  #storeRevision;
+
+  /** @param {() => number | undefined} storeRevision the member's current revision, if it is known */
+  constructor(storeRevision) {
+    this.#storeRevision = storeRevision;
     byId('filter').addEventListener('submit', (event) => {
       event.preventDefault();
       const hash = hashOf({ prefix: this.#prefix.value, contains: this.#part.value });
@@ -40,7 +49,12 @@ export class KeyList {
       else location.hash = hash;
     });
     byId('new-key').addEventListener('click', () => this.#editor.create(this.#place.prefix));
-    addEventListener('hashchange', () => this.#open());
+    this.#deleteFolder.addEventListener('click', () => this.#removeFolder().catch((error) => alert(messageOf(error))));
+    addEventListener('hashchange', () => {
+      this.#clear('loading …');
+      scrollTo(0, 0);
+      this.#open();
+    });
     this.#open();
   }
 
@@ -65,14 +79,13 @@ export class KeyList {
         if (signal.aborted) return;
         this.#show(page);
         pauseMs = Math.max(shortestPauseMs, (performance.now() - startMs) / largestShareOfTime);
-        const to = page.next === null ? '' : page.next;
-        await waitForChange({ prefix: place.prefix, from_base64: place.from, to_base64: to }, page.revision, signal);
+        if (place.contains === '') pauseMs = Math.min(pauseMs, longestListingPauseMs);
+        // A watch would hold one of the browser's few connections for each tab.
+        while (!signal.aborted && this.#storeRevision() === page.revision) await pause(shortestPauseMs);
       } catch (error) {
         if (signal.aborted) return;
-        // `compacted` means that the list fell behind while the browser tab was hidden. Reload it without an error.
-        const isBehind = error instanceof Refusal && error.code === 'compacted';
-        if (!isBehind) this.#fail(error);
-        if (error instanceof Refusal && !isBehind && !isPassing(error)) return;
+        if (error instanceof Refusal && !isPassing(error)) return this.#refuse(error, signal);
+        this.#showMessage(messageOf(error), 'bad');
       }
       await pause(pauseMs);
     }
@@ -92,28 +105,25 @@ export class KeyList {
 
   #show(/** @type {import('./listing.js').Page} */ { rows, count: keyCount, revision, next }) {
     const { prefix, contains, from } = this.#place;
-    const keys = `${count(keyCount)} ${keyCount === 1 ? 'key' : 'keys'}${from === '' ? '' : ' from this page on'}`;
+    const keys = `${keysText(keyCount)}${from === '' ? '' : ' from this page on'}`;
     const what = contains === '' ? keys : `${count(rows.length)} found in ${keys}`;
     this.#showMessage(`${what}, revision ${count(revision)}`);
     setLink(this.#up, prefix === '' ? null : hashOf({ prefix: folderAbove(prefix) }));
     setLink(this.#first, from === '' ? null : hashOf({ prefix, contains }));
     setLink(this.#next, next === null ? null : hashOf({ prefix, contains, from: next }));
+    this.#grants.hidden = true;
+    this.#deleteFolder.hidden = !prefix.endsWith('/') || contains !== '' || keyCount === 0;
     const shown = JSON.stringify(rows);
     if (shown === this.#shown) return;
     this.#shown = shown;
-    const focused = document.activeElement?.closest('tr')?.dataset['row'];
-    this.#rows.replaceChildren(...this.#draw(rows, from === '' && next === null));
-    if (focused === undefined) return;
-    // Preserve the keyboard focus.
-    const row = [...this.#rows.children].find((one) => one instanceof HTMLElement && one.dataset['row'] === focused);
-    /** @type {HTMLElement | null | undefined} */ (row?.querySelector('.name'))?.focus({ preventScroll: true });
+    redraw(this.#rows, this.#draw(rows, from === '' && next === null));
   }
 
   /** @param {import('./listing.js').Page['rows']} rows @param {boolean} isWhole whether this is the only page */
   #draw(rows, isWhole) {
     const { prefix, contains } = this.#place;
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
-    const nameFrom = contains === '' ? folder.length : 0;
+    const parent = contains === '' ? folder : '';
     const line = isWhole
       ? lineOf(
           folder,
@@ -122,8 +132,8 @@ export class KeyList {
       : [];
     const isFirst = this.#revisions.size === 0;
     return rows.map((row) => {
-      if ('folder' in row) return drawFolder(row, nameFrom);
-      const drawn = drawKey(row, nameFrom, line, () => void this.#editor.open(row));
+      if ('folder' in row) return drawFolder(row, parent);
+      const drawn = drawKey(row, parent, line, () => void this.#editor.open(row));
       const key = keyText(row);
       drawn.classList.toggle('is-changed', !isFirst && this.#revisions.get(key) !== row.mod_revision);
       this.#revisions.set(key, row.mod_revision);
@@ -131,15 +141,33 @@ export class KeyList {
     });
   }
 
-  #fail(/** @type {unknown} */ error) {
-    if (error instanceof Refusal && error.code === 'unauthenticated') {
-      this.#rows.replaceChildren();
-      this.#shown = '';
-      this.#logIn.ask();
-      return this.#showMessage('authentication is enabled: log in', 'bad');
-    }
-    const isForbidden = error instanceof Refusal && error.code === 'permission_denied';
-    this.#showMessage(`${messageOf(error)}${isForbidden ? ': enter a prefix that this user can read' : ''}`, 'bad');
+  async #removeFolder() {
+    const { prefix } = this.#place;
+    const { count: keyCount } = await readRange({ prefix, count_only: 'true' }, this.#left.signal);
+    const question = `Delete ${keysText(keyCount)} under ${keyText({ key: prefix })}, including all subfolders?`;
+    if (!confirm(`${question}\n\nIf a lock is among them, its holder may not notice that it has lost the lock.`))
+      return;
+    await deletePrefix(prefix);
+    this.#open();
+  }
+
+  /** Removes everything that describes the previous page. */
+  #clear(/** @type {string} */ message, kind = '') {
+    this.#rows.replaceChildren();
+    this.#shown = '';
+    for (const one of [this.#up, this.#first, this.#next, this.#grants, this.#deleteFolder]) one.hidden = true;
+    this.#showMessage(message, kind);
+  }
+
+  async #refuse(/** @type {Refusal} */ { code, message }, /** @type {AbortSignal} */ signal) {
+    this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
+    if (code === 'unauthenticated') this.#logIn.ask();
+    if (code !== 'permission_denied') return;
+    const grants = await drawGrants((key) => void this.#editor.open(key)).catch(() => null);
+    if (signal.aborted) return;
+    const lead = grants === null ? 'Enter a prefix that this user can read.' : 'This user can read:';
+    this.#grants.replaceChildren(lead, ...(grants?.length === 0 ? ['nothing'] : (grants ?? [])));
+    this.#grants.hidden = false;
   }
 }
 

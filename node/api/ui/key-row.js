@@ -5,25 +5,19 @@ import { keyText } from './key-text.js';
 import { hashOf } from './location.js';
 import { lineOf } from './locks.js';
 import { momentOf } from './revision-times.js';
-import { count } from './text.js';
+import { count, keysText } from './text.js';
 
 /** @typedef {import('./keys-api.js').KeyValue} KeyValue */
 
 const longestName = 1000;
 
-/**
- * @param {import('./listing.js').Folder} row
- * @param {number} nameFrom offset of the displayed name in the key; the text before it is the current directory
- */
-export function drawFolder({ folder, keyCount, items }, nameFrom) {
-  const link = element(
-    'a',
-    { class: 'name', href: hashOf({ prefix: folder }) },
-    folder.slice(nameFrom, nameFrom + longestName),
-  );
+/** @param {import('./listing.js').Folder} row @param {string} parent the current directory, which the name omits */
+export function drawFolder({ folder, keyCount, items }, parent) {
+  const attributes = { class: 'name', href: hashOf({ prefix: folder }), 'data-focus': folder };
+  const link = element('a', attributes, keyText({ key: folder }, parent).slice(0, longestName));
   const isWhole = items.length === keyCount;
   const [holder, ...waiting] = isWhole ? lineOf(folder, items) : [];
-  const keys = keyCount === null ? 'many keys' : keyCount === 1 ? '1 key' : `${count(keyCount)} keys`;
+  const keys = keyCount === null ? 'many keys' : keysText(keyCount);
   const content =
     holder === undefined
       ? [element('span', { class: 'note' }, keys)]
@@ -35,7 +29,7 @@ export function drawFolder({ folder, keyCount, items }, nameFrom) {
         ];
   return element(
     'tr',
-    { 'data-row': folder },
+    {},
     element('td', { class: 'key' }, link),
     element('td', { class: 'value', colspan: '2' }, element('div', {}, ...content)),
   );
@@ -44,12 +38,12 @@ export function drawFolder({ folder, keyCount, items }, nameFrom) {
 /** @param {KeyValue[]} line the holder and waiters, if the current directory is a lock */
 export function drawKey(
   /** @type {KeyValue} */ item,
-  /** @type {number} */ nameFrom,
+  /** @type {string} */ parent,
   line,
   /** @type {() => void} */ open,
 ) {
-  const text = keyText(item);
-  const name = element('button', { class: 'name', type: 'button' }, text.slice(nameFrom, nameFrom + longestName));
+  const attributes = { class: 'name', type: 'button', 'data-focus': keyText(item) };
+  const name = element('button', attributes, keyText(item, parent).slice(0, longestName));
   const hasValue = item.value !== undefined || item.value_base64 !== undefined;
   const value = hasValue ? preview(item.value, item.value_base64) : 'too large to display';
   const position = line.indexOf(item);
@@ -63,7 +57,7 @@ export function drawKey(
   }
   const row = element(
     'tr',
-    { 'data-row': text },
+    {},
     element('td', { class: 'key' }, name),
     element('td', { class: 'value' }, element('div', hasValue ? {} : { class: 'note' }, value), ...state),
     element('td', { class: 'number revision' }, count(item.mod_revision)),

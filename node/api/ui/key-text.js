@@ -1,12 +1,15 @@
 /** Formats keys for display and computes successor keys for pagination. */
-import { fromBase64, readBytes, toBase64 } from './bytes-text.js';
+import { fromBase64, toBase64 } from './bytes-text.js';
+import { exactName } from './visible-text.js';
 
 /** @typedef {{ key?: string, key_base64?: string }} KeyName */
 
 const encoder = new TextEncoder();
 
-export function keyText(/** @type {KeyName} */ { key, key_base64 }) {
-  return key ?? readBytes(fromBase64(key_base64 ?? '')).text;
+/** @param {string} folder a prefix of the key to omit, unless it is the whole key */
+export function keyText(/** @type {KeyName} */ { key, key_base64 }, folder = '') {
+  if (key !== undefined) return exactName(key.slice(folder.length) || key);
+  return exactName(fromBase64(key_base64 ?? '').subarray(encoder.encode(folder).length));
 }
 
 /** The smallest key greater than the given key, as base64. */

@@ -28,37 +28,10 @@ export async function readValues(/** @type {KeyValue[]} */ items, /** @type {Abo
   }
 }
 
-/**
- * Resolves when the range changes after a revision, or when the watch is lost. The watch ends at its first event, so a
- * busy range costs no more than an idle one.
- */
-export async function waitForChange(
-  /** @type {Record<string, string>} */ range,
-  /** @type {number} */ revision,
-  /** @type {AbortSignal} */ signal,
-) {
-  const query = given({ prefix: '', ...range, start_revision: String(revision + 1) }, ['prefix']);
-  const ended = new AbortController();
-  const response = await call(`v1/watch?${query}`, { signal: AbortSignal.any([signal, ended.signal]) });
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+/** @returns {Promise<Value | null>} null if the key does not exist */
+export async function readKey(/** @type {KeyName} */ item) {
   try {
-    let text = '';
-    for (let part = await reader?.read(); part !== undefined && !part.done; part = await reader?.read()) {
-      text = text.slice(-20) + part.value;
-      if (/^event: events/m.test(text)) return;
-    }
-  } finally {
-    ended.abort();
-  }
-}
-
-/**
- * @param {number | null} revision the revision to read at, or null for the latest
- * @returns {Promise<Value | null>} null if the key does not exist
- */
-export async function readKey(/** @type {KeyName} */ item, revision = null) {
-  try {
-    const response = await call(urlOf(item, revision === null ? {} : { revision: String(revision) }), {});
+    const response = await call(urlOf(item), {});
     return {
       bytes: new Uint8Array(await response.arrayBuffer()),
       revision: Number(response.headers.get('etag')?.replaceAll('"', '')),
@@ -99,6 +72,15 @@ export async function deleteKey(/** @type {KeyName} */ item, /** @type {number} 
   await call(urlOf(item), { method: 'DELETE', headers: { 'if-match': `"${revision}"` } });
 }
 
+/** @returns {Promise<number>} the number of deleted keys */
+export async function deletePrefix(/** @type {string} */ prefix) {
+  return (await (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE' })).json()).deleted;
+}
+
+export async function revokeLease(/** @type {string} */ id) {
+  await call(`v1/leases/${id}`, { method: 'DELETE' });
+}
+
 function urlOf(/** @type {KeyName} */ { key, key_base64 }, /** @type {Record<string, string>} */ more = {}) {
   // Keep the key out of the path, where URL parsing collapses dot segments and some proxies collapse slashes.
   const name = key === undefined ? { key_base64: key_base64 ?? '' } : { key };
@@ -106,8 +88,8 @@ function urlOf(/** @type {KeyName} */ { key, key_base64 }, /** @type {Record<str
 }
 
 /** Builds a query without the empty parameters. */
-function given(/** @type {Record<string, string>} */ query, /** @type {string[]} */ always = []) {
-  return new URLSearchParams(Object.entries(query).filter(([name, value]) => value !== '' || always.includes(name)));
+function given(/** @type {Record<string, string>} */ query) {
+  return new URLSearchParams(Object.entries(query).filter(([, value]) => value !== ''));
 }
 
 /** An error response from the member, with its error code. */

@@ -98,7 +98,7 @@ export async function searchKeys(
     const query = { prefix, from_base64: start, keys_only: 'true', limit: String(searchedAtOnce) };
     const { items, more, ...response } = await readRange(query, signal);
     if (start === from) ({ count, revision } = response);
-    const matching = items.filter((item) => keyText(item).toLowerCase().includes(wanted));
+    const matching = items.filter((item) => (item.key ?? keyText(item)).toLowerCase().includes(wanted));
     found.push(...matching.slice(0, pageRows - found.length));
     const last = found.length === pageRows ? found.at(-1) : items.at(-1);
     if (found.length === pageRows || !more || last === undefined) {

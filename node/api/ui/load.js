@@ -1,5 +1,5 @@
 /** The load tab: this member's busiest clients and prefixes, its running requests and its lagging watches. */
-import { byId, element, messageOf, setText } from './dom.js';
+import { button, byId, messageOf, redraw, setText } from './dom.js';
 import { call, Refusal } from './keys-api.js';
 import { loadTables } from './load-tables.js';
 import { loadHash } from './location.js';
@@ -65,13 +65,15 @@ export class Load {
     this.#form.hidden = true;
     const memory = `${bytes(top.memory_bytes)} of ${bytes(top.memory_budget_bytes)}`;
     setText(this.#note, `connections to this member: ${count(top.connections)} · memory budget: ${memory}`);
-    this.#tables.replaceChildren(...loadTables(top, (address) => this.#disconnectButton(address)));
+    redraw(
+      this.#tables,
+      loadTables(top, (address) => this.#disconnectButton(address)),
+    );
   }
 
   #disconnectButton(/** @type {string} */ address) {
-    const button = element('button', { type: 'button', 'aria-label': `disconnect ${address}` }, 'disconnect');
-    button.addEventListener('click', () => void this.#disconnect(address));
-    return button;
+    const label = `disconnect ${address}`;
+    return button('disconnect', () => void this.#disconnect(address), { 'aria-label': label, 'data-focus': label });
   }
 
   async #disconnect(/** @type {string} */ address) {

@@ -8,9 +8,12 @@
  * @returns {KeyValue[]}
  */
 export function lineOf(/** @type {string} */ folder, /** @type {KeyValue[]} */ items) {
-  const places = items.filter(({ key, lease }) => {
-    const name = key?.slice(folder.length);
-    return folder !== '' && lease !== undefined && (name === lease || name === BigInt(lease).toString(16));
-  });
+  const places = items.filter(
+    (item) => isLockKey(item.key, item.lease) && item.key?.lastIndexOf('/') === folder.length - 1,
+  );
   return places.sort((a, b) => a.create_revision - b.create_revision);
+}
+
+export function isLockKey(/** @type {string | undefined} */ key, /** @type {string | null | undefined} */ lease) {
+  return !!lease && [lease, BigInt(lease).toString(16)].some((name) => key?.endsWith(`/${name}`));
 }

@@ -1,9 +1,14 @@
-/** The header line with the cluster's identity and leader. */
-import { byId, element, setText } from './dom.js';
+/** The header line with the cluster's health, identity and leader. */
+import { byId, element, setClass, setText } from './dom.js';
+import { healthOf } from './health.js';
 import { leaderOf } from './members.js';
 import { count } from './text.js';
 
 export function summarize(/** @type {import('./members.js').ClusterView} */ view) {
+  const { level, text, isStale } = healthOf(view);
+  setText(byId('health'), text);
+  setClass(byId('health'), level);
+  document.body.classList.toggle('is-stale', isStale);
   const { members } = view;
   const self = members.find((member) => member.is_self);
   const leader = leaderOf(view);
@@ -11,7 +16,6 @@ export function summarize(/** @type {import('./members.js').ClusterView} */ view
   const placeholder = self?.status === undefined ? '–' : 'none';
   const facts = [
     ['cluster', self?.status?.cluster_id ?? placeholder],
-    ['members', String(members.length)],
     ['leader', leader?.name ?? placeholder],
     ['term', count(leader?.status?.term ?? self?.status?.term)],
     ['revision', count(newest === 0 ? undefined : newest)],

@@ -6,6 +6,10 @@ export function count(/** @type {number | undefined} */ number) {
   return number === undefined ? '–' : grouped.format(number);
 }
 
+export function keysText(/** @type {number} */ number) {
+  return `${count(number)} ${number === 1 ? 'key' : 'keys'}`;
+}
+
 export function bytes(/** @type {number | undefined} */ size) {
   if (size === undefined) return '–';
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];

@@ -2,15 +2,19 @@
 import { byId, element } from './dom.js';
 import { bytes, count } from './text.js';
 
+/** Streams, which last as long as their clients want, and the requests of monitoring, including this console's. */
+const notRequests =
+  /^\w+\{.*(route="\/(metrics|livez|readyz|v1\/(status|events|top|watch|log))|\/(Watch|LeaseKeepAlive|Observe))".*$/gm;
+
 export class Tiles {
   #list = byId('metric-tiles');
   /** @type {{ atMs: number, samples: Map<string, number> } | null} */
   #before = null;
 
   async refresh() {
-    const response = await fetch('metrics');
+    const response = await fetch('metrics', { signal: AbortSignal.timeout(5000) });
     if (!response.ok) return;
-    const now = { atMs: performance.now(), samples: sumByName(await response.text()) };
+    const now = { atMs: performance.now(), samples: sumByName((await response.text()).replace(notRequests, '')) };
     const tiles = tilesOf(now, this.#before);
     this.#before = now;
     this.#list.replaceChildren(
@@ -39,21 +43,23 @@ export function sumByName(/** @type {string} */ exposition) {
 /** @returns {[string, string][]} */
 function tilesOf(/** @type {Scrape} */ now, /** @type {Scrape | null} */ before) {
   const sample = (/** @type {string} */ name) => now.samples.get(name);
-  const change = (/** @type {string} */ name) => (sample(name) ?? 0) - (before?.samples.get(name) ?? 0);
-  const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1000;
-  const rate = (/** @type {string} */ name) =>
-    seconds > 0 && sample(name) !== undefined ? count(Math.round(change(name) / seconds)) : '–';
-  const mean = (/** @type {string} */ name) => {
-    const events = change(`${name}_count`);
-    return before === null || events <= 0 ? '–' : `${((change(`${name}_sum`) / events) * 1000).toFixed(2)} ms`;
+  /** The increase of the sum of these metrics since the previous scrape. */
+  const change = (/** @type {string[]} */ names, /** @type {string} */ suffix) =>
+    names.reduce((sum, name) => sum + (sample(name + suffix) ?? 0) - (before?.samples.get(name + suffix) ?? 0), 0);
+  const mean = (/** @type {string[]} */ ...names) => {
+    const events = change(names, '_count');
+    return before === null || events <= 0 ? '–' : `${((change(names, '_sum') / events) * 1000).toFixed(2)} ms`;
   };
-  const lag = sample('nodejs_eventloop_lag_p99_seconds');
+  const requests = ['quorate_http_request_seconds', 'quorate_grpc_request_seconds'];
+  const perSecond = before === null ? -1 : (change(requests, '_count') * 1000) / (now.atMs - before.atMs);
+  const lag = sample('quorate_event_loop_delay_max_seconds');
   return [
-    ['requests/s', rate('quorate_http_requests_total')],
-    ['mean request latency', mean('quorate_http_request_seconds')],
+    // The counters fall when the member restarts.
+    ['requests/s', perSecond < 0 ? '–' : count(Math.round(perSecond))],
+    ['mean request latency', mean(...requests)],
     ['mean log write latency', mean('quorate_log_append_seconds')],
     ['mean commit latency', mean('quorate_quorum_seconds')],
-    ['event loop delay p99', lag === undefined ? '–' : `${(lag * 1000).toFixed(1)} ms`],
+    ['longest event loop stall', lag === undefined ? '–' : `${(lag * 1000).toFixed(1)} ms`],
     ['memory', bytes(sample('process_resident_memory_bytes'))],
   ];
 }

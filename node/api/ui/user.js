@@ -5,13 +5,22 @@ let user = null;
 
 /** @throws Error if the name or password is wrong */
 export async function logIn(/** @type {string} */ name, /** @type {string} */ password) {
-  const response = await fetch('v3/auth/authenticate', { method: 'POST', body: JSON.stringify({ name, password }) });
+  user = { name, password, token: (await callAuth('authenticate', { name, password })).token };
+}
+
+/** @returns {Promise<{ key: string, range_end?: string }[]>} the ranges that the user may read, in base64 */
+export async function readableRanges() {
+  /** @type {{ roles?: string[] }} */
+  const { roles = [] } = await callAuth('user/get', { name: user?.name }, userHeaders());
+  const replies = await Promise.all(roles.map((role) => callAuth('role/get', { role }, userHeaders())));
+  return replies.flatMap(({ perm = [] }) => perm).filter(({ permType }) => permType !== 'WRITE');
+}
+
+async function callAuth(/** @type {string} */ path, /** @type {object} */ request, headers = {}) {
+  const response = await fetch(`v3/auth/${path}`, { method: 'POST', headers, body: JSON.stringify(request) });
   const reply = await response.json().catch(() => null);
-  if (!response.ok) {
-    const message = reply?.message ?? `the member returned HTTP ${response.status}`;
-    throw new Error(message.replace(/^etcdserver: /, ''));
-  }
-  user = { name, password, token: reply.token };
+  if (response.ok) return reply;
+  throw new Error((reply?.message ?? `the member returned HTTP ${response.status}`).replace(/^etcdserver: /, ''));
 }
 
 /** Gets a new token for the same user. Returns false on failure, for example if the password has changed. */

@@ -1,0 +1,44 @@
+/**
+ * Makes users' text safe to display. Escapes have the forms `\xff` for a byte and `\u{200b}` for a character, so two
+ * different keys never look alike because of something that does not print.
+ */
+
+/** Control and format characters, unusual spaces, and other characters without a glyph. Newlines and tabs print. */
+const invisible = /(?![ \n\t])[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
+
+/** Escapes invisible characters. `dom.js` passes all text of the page through this function. */
+export function visible(/** @type {string} */ text) {
+  return text.replace(invisible, escapeCharacter);
+}
+
+/** A key or value as unambiguous text. If it is not UTF-8, all bytes outside ASCII are escaped. */
+export function exactText(/** @type {string | Uint8Array} */ data) {
+  const text = typeof data === 'string' ? data : decode(data);
+  if (text !== null) return visible(text.replace(/\\(?=x|u\{)/g, escapeCharacter));
+  const isPrintable = (/** @type {number} */ byte) => byte >= 0x20 && byte < 0x7f && byte !== 0x5c;
+  const bytes = /** @type {Uint8Array} */ (data);
+  return Array.from(bytes, (byte) => (isPrintable(byte) ? String.fromCharCode(byte) : escapeByte(byte))).join('');
+}
+
+/** Like `exactText`, on one line. Also escapes the spaces that a reader would miss. */
+export function exactName(/** @type {string | Uint8Array} */ data) {
+  return exactText(data).replace(/[\n\t]|^ | $|(?<= ) /g, escapeCharacter);
+}
+
+/** @returns {string | null} null if the bytes are not UTF-8 */
+export function decode(/** @type {Uint8Array} */ bytes) {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return null;
+  }
+}
+
+function escapeCharacter(/** @type {string} */ character) {
+  const code = character.codePointAt(0) ?? 0;
+  return code < 0x80 ? escapeByte(code) : `\\u{${code.toString(16)}}`;
+}
+
+function escapeByte(/** @type {number} */ byte) {
+  return `\\x${byte.toString(16).padStart(2, '0')}`;
+}

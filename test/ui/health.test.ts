@@ -1,0 +1,65 @@
+/** Tests that the web UI at /ui reports the health and the load of a real cluster. */
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { LocalCluster } from '../harness/local-cluster.ts';
+import { inBrowser, openPage } from './open-page.ts';
+
+test('every tab shows the reachable members, whether writes work, and stale data', inBrowser, async (t) => {
+  const cluster = await LocalCluster.form(3);
+  t.after(() => cluster.remove());
+  const [first, second, third] = cluster.members;
+  await cluster.client().put('a', '1');
+  const page = await openPage(t, first!.url, '', { viewport: { width: 375, height: 700 } });
+  const expectHealth = async (level: string, text: string): Promise<void> => {
+    for (const tab of ['keys', 'cluster', 'load']) {
+      if ((await page.getAttribute(`#${tab}-tab`, 'aria-current')) !== 'true') await page.click(`#${tab}-tab`);
+      await page.locator(`#health.${level}`).getByText(text, { exact: true }).waitFor();
+    }
+    await page.click('#keys-tab');
+  };
+  const opacity = () => page.evaluate("getComputedStyle(document.getElementById('key-table')).opacity");
+  await expectHealth('good', '3 of 3 reachable · accepts writes');
+  await cluster.kill(third!);
+  await expectHealth('warning', '2 of 3 reachable · accepts writes');
+  await page.locator('#key-rows tr').waitFor();
+  assert.equal(await opacity(), '1');
+
+  await cluster.kill(second!);
+  await page.locator('#health', { hasText: '1 of 3 reachable · writes fail' }).waitFor();
+  assert.deepEqual([await page.locator('#key-rows tr').count(), await opacity()], [1, '0.45']);
+  await expectHealth('bad', '1 of 3 reachable · writes fail: m1 has no leader · the data below may be stale');
+  await cluster.kill(first!);
+  await expectHealth('bad', 'health unknown · the data below is stale');
+
+  for (const member of cluster.members) cluster.restart(member);
+  await page.locator('#health.good').waitFor();
+  await cluster.client().put('a', 'after the outage');
+  await page.locator('#key-rows tr', { hasText: 'after the outage' }).waitFor();
+  assert.equal(await opacity(), '1');
+});
+
+test('the request tiles count both APIs, and neither streams nor monitoring', inBrowser, async (t) => {
+  const cluster = await LocalCluster.form(1);
+  t.after(() => cluster.remove());
+  const { url } = cluster.members[0]!;
+  const scrape = async () => (await fetch(`${url}/metrics`)).text();
+  const before = await scrape();
+  for (let i = 0; i < 30; i++) await fetch(`${url}/v3/kv/range`, { method: 'POST', body: '{"key":"YQ=="}' });
+  for (let i = 0; i < 10; i++) await fetch(`${url}/v1/kv/a`);
+  for (const path of ['v1/status', 'readyz', 'v1/watch?prefix=']) await (await fetch(`${url}/${path}`)).body?.cancel();
+  const scrapes = [before, await scrape()];
+
+  // The page gets these two scrapes, exactly two seconds apart.
+  const page = await openPage(t, url);
+  await page.route('**/metrics', (route) => route.fulfill({ body: scrapes.shift()! }));
+  await page.evaluate(`(async () => {
+    const tiles = new (await import('./ui/tiles.js')).Tiles();
+    for (const nowMs of [0, 2000]) {
+      performance.now = () => nowMs;
+      await tiles.refresh();
+    }
+  })()`);
+  const [rate, latency, , , stall] = await page.locator('#metric-tiles dd').allTextContents();
+  assert.equal(rate, '20');
+  for (const time of [latency, stall]) assert.match(time!, /^[\d.]+ ms$/);
+});
