@@ -206,12 +206,15 @@ test('a lock shows its holder, its waiters and their start times', inBrowser, as
     // One key is named as by Quorate's client, the other as by etcd's clients.
     await api.put(`/v1/kv/locks/job/${id === '255' ? 'ff' : id}?lease=${id}`, value!);
   }
-  // The revisions were written ten minutes ago, and history goes back for a day.
+  // The keys were created ten minutes ago. The holder has changed its value since.
+  await api.put('/v1/kv/locks/job/9?lease=9', 'worker 1');
   const writtenMs = Date.now() - 600_000;
-  api.member.revisionAt = async (wallMs) =>
-    wallMs < writtenMs
-      ? { isKnown: true, revision: 1, wallMs: writtenMs - 86_400_000, firstRevision: 1 }
-      : { isKnown: true, revision: 9, wallMs: writtenMs, firstRevision: 9 };
+  const { history } = api.member;
+  api.member.history = async (...call) => {
+    const page = await history(...call);
+    const timeOf = (version: number) => ({ wallMs: version === 1 ? writtenMs : Date.now(), isLatest: false });
+    return { ...page, changes: page.changes.map((change) => ({ ...change, time: timeOf(change.item.version) })) };
+  };
   const since = `since ${new Date(writtenMs).toTimeString().slice(0, 5)}`;
   const page = await openPage(t, api.url, '#prefix=locks/');
   await rowOf(page, `job/locked by worker 1 ${since}`).waitFor();

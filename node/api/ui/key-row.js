@@ -4,7 +4,7 @@ import { element } from './dom.js';
 import { keyText } from './key-text.js';
 import { hashOf } from './location.js';
 import { lineOf } from './locks.js';
-import { momentOf } from './revision-times.js';
+import { sinceCreation } from './revision-times.js';
 import { count, keysText } from './text.js';
 
 /** @typedef {import('./keys-api.js').KeyValue} KeyValue */
@@ -24,7 +24,7 @@ export function drawFolder({ folder, keyCount, items }, parent) {
       : [
           element('span', { class: 'holds' }, 'locked'),
           ` by ${preview(holder.value, holder.value_base64) || keyText(holder)}`,
-          momentOf(holder.create_revision, ' since '),
+          sinceCreation(holder),
           waiting.length === 0 ? '' : `, ${count(waiting.length)} waiting`,
         ];
   return element(
@@ -50,7 +50,7 @@ export function drawKey(
   const state = [];
   if (position >= 0) {
     const words = position === 0 ? 'holds the lock' : `waiting, position ${position} in the queue`;
-    const since = momentOf(item.create_revision, ' since ');
+    const since = sinceCreation(item);
     state.push(
       element('div', { class: 'lock' }, element('span', { class: position === 0 ? 'holds' : 'waits' }, words), since),
     );

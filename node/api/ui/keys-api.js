@@ -95,13 +95,10 @@ function given(/** @type {Record<string, string>} */ query) {
 /** An error response from the member, with its error code. */
 export class Refusal extends Error {
   code;
-  /** The compacted revision, for `compacted` errors. */
-  compactedRevision;
 
   constructor(/** @type {Partial<import('../../../client/types.ts').ApiErrorBody['error']>} */ error, status = 0) {
     super(error.message ?? `the member returned HTTP ${status}`);
     this.code = error.code;
-    this.compactedRevision = error.compacted_revision ?? 0;
   }
 }
 
