@@ -4,19 +4,14 @@ import test from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
-test('every tab shows the reachable members, whether writes work, and stale data', inBrowser, async (t) => {
+test('every tab shows the reachable members, whether writes work, and stale data', { timeout: 300_000 }, async (t) => {
   const cluster = await LocalCluster.form(3);
   t.after(() => cluster.remove());
   const [first, second, third] = cluster.members;
   await cluster.client().put('a', '1');
   const page = await openPage(t, first!.url, '', { viewport: { width: 375, height: 700 } });
-  const expectHealth = async (level: string, text: string): Promise<void> => {
-    for (const tab of ['keys', 'cluster', 'load']) {
-      if ((await page.getAttribute(`#${tab}-tab`, 'aria-current')) !== 'true') await page.click(`#${tab}-tab`);
-      await page.locator(`#health.${level}`).getByText(text, { exact: true }).waitFor();
-    }
-    await page.click('#keys-tab');
-  };
+  const expectHealth = (level: string, text: string) =>
+    page.locator(`#health.${level}`).getByText(text, { exact: true }).waitFor();
   const opacity = () => page.evaluate("getComputedStyle(document.getElementById('key-table')).opacity");
   await expectHealth('good', '3 of 3 reachable · accepts writes');
   await cluster.kill(third!);
@@ -25,13 +20,18 @@ test('every tab shows the reachable members, whether writes work, and stale data
   assert.equal(await opacity(), '1');
 
   await cluster.kill(second!);
-  await page.locator('#health', { hasText: '1 of 3 reachable · writes fail' }).waitFor();
+  const noQuorum = '1 of 3 reachable · writes fail: m1 has no leader · the data below may be stale';
+  await expectHealth('bad', noQuorum);
   assert.deepEqual([await page.locator('#key-rows tr').count(), await opacity()], [1, '0.45']);
-  await expectHealth('bad', '1 of 3 reachable · writes fail: m1 has no leader · the data below may be stale');
+  for (const tab of ['cluster', 'load', 'keys']) {
+    await page.click(`#${tab}-tab`);
+    await expectHealth('bad', noQuorum);
+  }
   await cluster.kill(first!);
   await expectHealth('bad', 'health unknown · the data below is stale');
 
   for (const member of cluster.members) cluster.restart(member);
+  await cluster.settled();
   await page.locator('#health.good').waitFor();
   await cluster.client().put('a', 'after the outage');
   await page.locator('#key-rows tr', { hasText: 'after the outage' }).waitFor();

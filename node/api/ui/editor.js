@@ -117,6 +117,7 @@ export class Editor {
     this.#wasJson = isText && /^\s*[{[]/.test(text) && isJson(text);
     this.#value.value = isEditable ? (laidOut?.text ?? text) : previewOf(bytes, previewBytes);
     this.#shownText = this.#value.value;
+    if (!isEditable) this.#value.setSelectionRange(0, 0);
     this.#value.readOnly = !isEditable;
     this.#save.disabled = !isEditable;
     this.#edit.hidden = isEditable || !isText;
