@@ -52,7 +52,7 @@ export async function* entriesOf(
         continue;
       if ('quorate_export' in fields) {
         if (fields['quorate_export'] !== EXPORT_BEGIN.quorate_export)
-          fail('this export needs a newer version of quorate');
+          fail(`the export's format is not ${EXPORT_BEGIN.quorate_export}: import it with a newer version of quorate`);
         if (exported !== null) fail('a new export begins, but the previous one is truncated: export the keys again');
         exported = fieldOf(fields, 'prefix', false, fail);
       } else if ('quorate_export_end' in fields) {

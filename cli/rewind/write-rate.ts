@@ -9,7 +9,7 @@ import { QuorateError } from '../../client/errors.ts';
  */
 export async function writeRateOf(client: Client, key: Bytes, isPrefix: boolean): Promise<number | null> {
   const quotas = await client.limits().catch((error: unknown) => {
-    if (error instanceof QuorateError) return [];
+    if (error instanceof QuorateError && error.code !== 'unreachable') return [];
     throw error;
   });
   const wanted = Buffer.from(key).toString('latin1');
