@@ -120,7 +120,8 @@ test('the health says why writes fail', () => {
 });
 
 test('a difference has the changed lines and two lines of context', () => {
-  const diff = (before: string, after: string) => diffLines([...before].join('\n'), [...after].join('\n')).join('|');
+  const diff = (before: string, after: string) =>
+    diffLines(before.split('').join('\n'), after.split('').join('\n')).join('|');
   assert.equal(diff('abcdefghijklm', 'abcXefghijkm'), '…|  b|  c|- d|+ X|  e|  f|…|  j|  k|- l|  m');
   assert.equal(diff('aa', 'aaa'), '  a|  a|+ a');
   assert.equal(diff('abc', 'cab'), '+ c|  a|  b|- c');

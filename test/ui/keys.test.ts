@@ -299,7 +299,12 @@ test('a folder is deleted after a confirmation that counts all of its keys', inB
   await page.click('text=app/');
   await page.click('#next-page');
   await noteOf(page, '11 keys from this page on');
-  const ask = async () => (await Promise.all([page.waitForEvent('dialog'), void page.click('#delete-folder')]))[0];
+  const ask = () => {
+    const dialog = page.waitForEvent('dialog');
+    // The click may finish only after the dialog is answered.
+    void page.click('#delete-folder');
+    return dialog;
+  };
   await (await ask()).dismiss();
   const question = await ask();
   assert.match(question.message(), /^Delete 61 keys under app\/, including all subfolders\?/);

@@ -49,7 +49,9 @@ export class KeyList {
       else location.hash = hash;
     });
     byId('new-key').addEventListener('click', () => this.#editor.create(this.#place.prefix));
-    this.#deleteFolder.addEventListener('click', () => this.#removeFolder().catch((error) => alert(messageOf(error))));
+    this.#deleteFolder.addEventListener('click', () => {
+      this.#removeFolder().catch((error) => alert(messageOf(error)));
+    });
     addEventListener('hashchange', () => {
       this.#clear('loading …');
       scrollTo(0, 0);

@@ -8,7 +8,7 @@ export async function logIn(/** @type {string} */ name, /** @type {string} */ pa
   user = { name, password, token: (await callAuth('authenticate', { name, password })).token };
 }
 
-/** @returns {Promise<{ key: string, range_end?: string }[]>} the ranges that the user may read, in base64 */
+/** @returns {Promise<{ key?: string, range_end?: string }[]>} the ranges that the user may read, in base64 */
 export async function readableRanges() {
   /** @type {{ roles?: string[] }} */
   const { roles = [] } = await callAuth('user/get', { name: user?.name }, userHeaders());
