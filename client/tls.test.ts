@@ -30,7 +30,7 @@ test('a certificate renewed on disk is used for the next connection', async (t) 
   rmSync(own.keyPath);
   await assert.rejects(client.cluster({ timeoutMs: 100 }), { code: 'unreachable', message: /no such file/ });
   await issue(issuingCa, own, ['admin.example']);
-  assert.equal((await client.cluster()).members.length, 2);
+  assert.equal((await client.cluster()).members.length, 1);
   await watch.close();
 });
 

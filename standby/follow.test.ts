@@ -1,4 +1,4 @@
-/** One store follows another over the real HTTP and gRPC APIs, without Raft. */
+/** One member follows another over the real HTTP and gRPC APIs. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
@@ -9,6 +9,7 @@ import { QuorateError } from '../client/errors.ts';
 import { createClient } from '../client/index.ts';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
+import { PATIENT } from '../node/server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../node/store/auth/proposer.ts';
 import { until } from '../test/harness/until.ts';
 import { allowRecopy } from './allow-recopy.ts';
@@ -90,7 +91,7 @@ test('a switchover copies the history since the last compaction, the leases and 
   await theirs.put('a', 'later');
   await there.propose(
     { kind: 'ChangeAuth', change: { kind: 'AddRole', name: 'r' } },
-    { timeoutMs: 1000, proposer: BY_MEMBER },
+    { ...PATIENT, proposer: BY_MEMBER },
   );
 
   const switched = await run();

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { issueClientCertificate } from '../../operator/certificates/issue.ts';
+import { PATIENT } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER, clientIn } from '../store/auth/proposer.ts';
 import type { AuthChange } from '../store/auth/state.ts';
 import { tokenKeyFrom } from '../store/auth/token-key.ts';
@@ -187,10 +188,7 @@ test('a user certificate grants access to keys but never administration, whether
   const statusOf = async (by: Credentials, call: string): Promise<number> =>
     (await getOverTls(server.address.port, issuingCa.pem, by, call, {})).status;
   const change = async (one: AuthChange): Promise<void> => {
-    const { kind } = await member.propose(
-      { kind: 'ChangeAuth', change: one },
-      { timeoutMs: 1000, proposer: BY_MEMBER },
-    );
+    const { kind } = await member.propose({ kind: 'ChangeAuth', change: one }, { ...PATIENT, proposer: BY_MEMBER });
     assert.equal(kind, 'Auth', JSON.stringify(one));
   };
   assert.deepEqual([await statusOf(app, '/v1/cluster'), await statusOf(admin, '/v1/cluster')], [403, 200]);
@@ -230,7 +228,7 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
       return getOverTls(server.address.port, issuingCa.pem, credentials, '/v1/cluster', headers);
     };
     const change = async (one: AuthChange): Promise<void> => {
-      const options = { timeoutMs: 1000, proposer: clientIn(member.auth()) };
+      const options = { ...PATIENT, proposer: clientIn(member.auth()) };
       assert.equal((await member.propose({ kind: 'ChangeAuth', change: one }, options)).kind, 'Auth');
     };
     await change({ kind: 'AddUser', name: 'reader', passwordHash: null });

@@ -82,9 +82,13 @@ test('the client supports leases, compaction, status and readiness', async (t) =
 });
 
 test('the client sends membership changes and records', async (t) => {
-  const { client } = await start(t);
+  const { client, api } = await start(t);
   const incarnation = 'ab'.repeat(16);
-  assert.equal((await client.cluster()).members.length, 2);
+  t.mock.method(api.member, 'changeMembership', async () => ({ id: 3, configIndex: 9 }));
+  for (const name of ['transferLeader', 'bootstrap', 'join', 'recover'] as const) {
+    t.mock.method(api.member, name, async (first: unknown) => first);
+  }
+  assert.equal((await client.cluster()).members.length, 1);
   assert.deepEqual(await client.addMember({ name: 'm3', peer_address: 'h:3', incarnation }), {
     id: 3,
     config_index: 9,

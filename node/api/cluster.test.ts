@@ -4,6 +4,7 @@ import type { ApiCluster } from '../../client/types.ts';
 import { RequestError } from '../server/request-error.ts';
 import { Drain } from './drain.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
+import { WITH_LEARNER } from './testing/test-member.ts';
 
 const incarnation = 'ab'.repeat(16);
 const cluster_id = '00000000000000c2';
@@ -28,7 +29,8 @@ test('stop-together works in every member state and rejects unknown fields', asy
 });
 
 test('the membership lists roles and known addresses', async (t) => {
-  const { request } = await startTestApi(t);
+  const { request, member } = await startTestApi(t);
+  member.shownMembership = WITH_LEARNER;
   assert.deepEqual(await (await request('/v1/cluster')).json(), {
     cluster_id: '00000000000000c1',
     config_index: 1,
@@ -48,7 +50,7 @@ test('the membership lists roles and known addresses', async (t) => {
 
 test('during joint consensus, both membership views show the voters of both sets', async (t) => {
   const { request, member } = await startTestApi(t);
-  member.membership = { ...member.membership, voters: [1], leaving: [2] };
+  member.shownMembership = { ...WITH_LEARNER, voters: [1], leaving: [2] };
   for (const path of ['/v1/cluster', '/v1/status']) {
     const { members, leaving, entering } = (await (await request(path)).json()) as ApiCluster;
     const roles = members.map(({ role }) => role);
@@ -58,6 +60,13 @@ test('during joint consensus, both membership views show the voters of both sets
 
 test('records are passed to the member unchanged', async (t) => {
   const { post, member } = await startTestApi(t);
+  const received: [string, unknown][] = [];
+  for (const name of ['bootstrap', 'join', 'recover'] as const) {
+    t.mock.method(member, name, async (record: unknown) => {
+      received.push([name, record]);
+      return record;
+    });
+  }
   const bootstrapRecord = {
     cluster_id,
     founders: [{ id: 1, name: 'm1', peer_address: 'h:1', incarnation }],
@@ -67,7 +76,7 @@ test('records are passed to the member unchanged', async (t) => {
   const joining = { cluster_id, member_id: 4, incarnation, peers: [{ id: 1, peer_address: 'h:1', incarnation }] };
   assert.deepEqual(await (await post('/v1/join', joining)).json(), { ok: true });
   assert.deepEqual(await (await post('/v1/recover', { cluster_id, nonce: 'n' })).json(), { ok: true });
-  assert.deepEqual(member.calls, [
+  assert.deepEqual(received, [
     [
       'bootstrap',
       {
@@ -83,6 +92,7 @@ test('records are passed to the member unchanged', async (t) => {
 
 test('membership changes carry the expected configuration index', async (t) => {
   const { post, request, member } = await startTestApi(t);
+  const { mock } = t.mock.method(member, 'changeMembership', async () => ({ id: 3, configIndex: 9 }));
   const learner = { name: 'm3', peer_address: 'h:3', incarnation, expected_config_index: 5 };
   assert.deepEqual(await (await post('/v1/cluster/members?timeout=2', learner)).json(), { id: 3, config_index: 9 });
   assert.deepEqual(await (await post('/v1/cluster/members/3/promote', {})).json(), { config_index: 9 });
@@ -92,10 +102,13 @@ test('membership changes carry the expected configuration index', async (t) => {
   await send('DELETE', '/v1/cluster/members/3', { expected_config_index: 6 });
   await send('PUT', '/v1/cluster/members', { voters: [1, 3] });
   const options = { timeoutMs: 5000, mayForward: true };
-  const changes = member.calls.filter(([name]) => name === 'changeMembership');
-  assert.equal(changes.length, 5);
+  assert.equal(mock.callCount(), 5);
   assert.partialDeepStrictEqual(
-    changes.map(([, call]) => call),
+    mock.calls.map(({ arguments: [change, expectedConfigIndex, options] }) => ({
+      change,
+      expectedConfigIndex,
+      options,
+    })),
     [
       {
         change: { kind: 'AddLearner', name: 'm3', peerAddress: 'h:3', incarnation },
@@ -111,7 +124,8 @@ test('membership changes carry the expected configuration index', async (t) => {
 });
 
 test('leadership is transferred to the requested member, or to one that the leader chooses', async (t) => {
-  const { post, request } = await startTestApi(t);
+  const { post, request, member } = await startTestApi(t);
+  t.mock.method(member, 'transferLeader', async (to: number | null) => to ?? 2);
   assert.deepEqual(await (await post('/v1/cluster/transfer-leader', { to: 3 })).json(), { leader: 3 });
   assert.deepEqual(await (await request('/v1/cluster/transfer-leader', { method: 'POST' })).json(), { leader: 2 });
 });

@@ -1,23 +1,25 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { ApiClusterView, ApiStatus } from '../../client/types.ts';
+import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
 import { statusOverHttp } from './status-over-http.ts';
 import { type Frame, readEvents } from './testing/read-events.ts';
 import { startTestApi } from './testing/start-test-api.ts';
-import type { StoreMember } from './testing/store-member.ts';
+import type { TestMember } from './testing/test-member.ts';
+import { WITH_LEARNER } from './testing/test-member.ts';
 
 /** The API has its own listener, which records recent events. */
 const listenersAtRest = 1;
 
 /** Adds other members to the membership, with their client URLs. */
-function introduce(member: StoreMember, clientUrls: Readonly<Record<number, string | undefined>>): void {
+function introduce(member: TestMember, clientUrls: Readonly<Record<number, string | undefined>>): void {
   const members = Object.keys(clientUrls).map((id) => ({
     id: Number(id),
     name: `m${id}`,
     peerAddress: `10.0.0.${id}:2380`,
     incarnation: id.repeat(32),
   }));
-  member.membership = { ...member.membership, members, voters: members.map(({ id }) => id) };
+  member.shownMembership = { ...WITH_LEARNER, members, voters: members.map(({ id }) => id) };
   member.clientUrls = clientUrls;
 }
 
@@ -110,4 +112,16 @@ test('other members are polled only while there is a viewer', async (t) => {
   const before = asked;
   t.mock.timers.tick(20 * viewIntervalMs);
   assert.equal(asked, before);
+});
+
+test('a stream that requires a user ends when its reader has none', async (t) => {
+  const { request, member } = await startTestApi(t, {
+    authorize: (exchange) => exchange.member.require('describeCluster'),
+  });
+  const response = await request('/v1/events');
+  await changeAuth(member, ...rootUser('root'), ENABLE);
+  member.emit({ kind: 'ElectionStarted', term: 4, reason: 'a later event' });
+  const text = await response.text();
+  assert.match(text, /event: failure\n.*unauthenticated/);
+  assert.doesNotMatch(text, /a later event/);
 });

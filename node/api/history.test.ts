@@ -1,19 +1,22 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { ApiHistory } from '../../client/types.ts';
+import { PATIENT } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
+import { AUTHORS_FORMAT } from '../store/formats.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-const OPTIONS = { timeoutMs: 1000, proposer: BY_MEMBER };
+const OPTIONS = { ...PATIENT, proposer: BY_MEMBER };
 
 test('key history is paginated and includes the user and time of each change', async (t) => {
   const { request, member } = await startTestApi(t);
   const wallMs = Date.UTC(2026, 11, 24, 14, 5);
-  await member.propose({ kind: 'NoteTime', timeMs: Date.now(), wallMs }, OPTIONS);
-  await member.propose(put('a', 'first'), { ...OPTIONS, user: 'ann', proposer: BY_MEMBER });
+  await member.raiseFormat(AUTHORS_FORMAT, OPTIONS);
+  await member.propose({ kind: 'NoteTime', timeMs: member.store.timeMs, wallMs }, OPTIONS);
+  await member.propose(put('a', 'first'), { ...OPTIONS, user: 'ann' });
   await member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 }, OPTIONS);
-  await member.propose(put('a', 'second', { lease: 7n }), { ...OPTIONS, user: 'deploy', proposer: BY_MEMBER });
+  await member.propose(put('a', 'second', { lease: 7n }), { ...OPTIONS, user: 'deploy' });
   await request('/v1/kv/a', { method: 'DELETE' });
 
   const page = async (query: string) => (await (await request(`/v1/history?key=a${query}`)).json()) as ApiHistory;

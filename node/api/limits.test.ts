@@ -164,7 +164,7 @@ test('a stalled response is aborted when its memory is needed', async (t) => {
   const other = memory.reserve(testClient(member.admission), 'request');
   const neededBytes = memory.limitBytes - memory.bytesByUse.request;
   assert.equal(other.tryAdd(neededBytes), false);
-  member.nowMs = 60_000;
+  member.machine.aheadMs = 60_000;
   assert.equal(other.tryAdd(neededBytes), true);
   socket.on('error', () => {});
   socket.resume();

@@ -23,7 +23,7 @@ test('a snapshot is sent in full, with a descriptive file name', async (t) => {
   const response = await request('/v1/snapshot');
   assert.equal(
     response.headers.get('content-disposition'),
-    'attachment; filename="quorate-00000000000000c1-5.snapshot"',
+    'attachment; filename="quorate-00000000000000c1-1.snapshot"',
   );
   assert.deepEqual(Buffer.from(await response.arrayBuffer()), Buffer.concat(member.snapshotChunks));
   assert.equal(member.snapshotsOpen, 0);

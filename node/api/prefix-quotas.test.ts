@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { until } from '../../test/harness/until.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 test('prefix quotas can be set, listed with their usage, and removed', async (t) => {
@@ -11,15 +12,14 @@ test('prefix quotas can be set, listed with their usage, and removed', async (t)
   assert.deepEqual(await (await call('PUT', '?prefix=team/', { bytes: 1000 })).json(), { had_limit: true });
   await call('PUT', '?prefix_base64=/w==', { keys: 1 });
   await request('/v1/kv/team/a', { method: 'PUT', body: '123' });
-  const usage = null;
+  await until(() => member.limits().every(({ usage }) => usage !== null));
   const list = async () => (await (await call('GET', '')).json()) as unknown;
   assert.deepEqual(await list(), {
     limits: [
-      { prefix: 'team/', bytes: 1000, usage },
-      { prefix_base64: '/w==', keys: 1, usage },
+      { prefix: 'team/', bytes: 1000, usage: { keys: 1, bytes: 9 } },
+      { prefix_base64: '/w==', keys: 1, usage: { keys: 0, bytes: 0 } },
     ],
   });
-  while (await member.store.learnKeysStep(1000));
   assert.deepEqual(await (await call('DELETE', '?prefix_base64=/w==')).json(), { had_limit: true });
   assert.deepEqual(await (await call('DELETE', '?prefix=nobody/')).json(), { had_limit: false });
   assert.deepEqual(await list(), { limits: [{ prefix: 'team/', bytes: 1000, usage: { keys: 1, bytes: 9 } }] });

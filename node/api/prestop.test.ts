@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import type { MemberStatus } from '../server/member-status.ts';
 import { Drain } from './drain.ts';
 import { mustWait, type PrestopOptions, prestop } from './prestop.ts';
-import { StoreMember } from './testing/store-member.ts';
+import { startTestMember, WITH_LEARNER } from './testing/test-member.ts';
 
-const member = await StoreMember.open();
+const member = await startTestMember({ after });
 
 /** The status of a member with this many voters and, during joint consensus, this many in the old voter set. */
 function statusOf(voters: number, isQuorumCritical: boolean, leaving: number | null = null): Promise<MemberStatus> {
   const ids = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
-  member.membership = { ...member.membership, voters: ids(voters), leaving: leaving === null ? null : ids(leaving) };
+  member.shownMembership = { ...WITH_LEARNER, voters: ids(voters), leaving: leaving === null ? null : ids(leaving) };
   member.statusChange = { isQuorumCritical };
   return member.status();
 }

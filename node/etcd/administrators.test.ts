@@ -1,10 +1,12 @@
 /** The admin token protects the same operations over gRPC as on `/v1`. See methods.ts. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
+import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { Code } from './grpc/status.ts';
@@ -87,4 +89,22 @@ test('kube-apiserver can compact with only its certificate, even if an admin tok
   const compact = async (by: GrpcClient): Promise<number> =>
     (await by.outcome('/etcdserverpb.KV/Compact', types, { revision: 2 })).code;
   assert.deepEqual([await compact(client), await compact(apiServer)], [Code.Unauthenticated, Code.Ok]);
+});
+
+test('an open snapshot sends no chunk after its reader has lost access', async (t) => {
+  const { client, member } = await startTestEtcd(t);
+  const { openSnapshot } = member;
+  member.openSnapshot = async () => {
+    const source = await openSnapshot();
+    const get = source.rows.get.bind(source.rows);
+    const getAfterEnabling = async (key: Uint8Array): Promise<Buffer | null> => {
+      await changeAuth(member, ...rootUser('root'), ENABLE);
+      return get(key);
+    };
+    t.mock.method(source.rows, 'get', getAfterEnabling, { times: 1 });
+    return source;
+  };
+  const types = ['etcdserverpb.SnapshotRequest', 'etcdserverpb.SnapshotResponse'] as const;
+  const { message, replies } = await client.outcome('/etcdserverpb.Maintenance/Snapshot', types, {});
+  assert.deepEqual([message, replies.length, member.snapshotsOpen], ['etcdserver: user name is empty', 0, 0]);
 });

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { PATIENT } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import type { Command } from '../store/types.ts';
@@ -24,8 +25,8 @@ const REWRITE = {
 async function filled(t: TestContext): Promise<TestEtcd> {
   const etcd = await startTestEtcd(t);
   const propose = (command: Command): Promise<unknown> =>
-    etcd.member.propose(command, { timeoutMs: 5000, proposer: BY_MEMBER });
-  await propose({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 });
+    etcd.member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
+  await propose({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 3600 });
   await propose(put('z', 'old'));
   for (let from = 0; from < PAIRS.length; from += 100) {
     const success = PAIRS.slice(from, from + 100).map(([key, value]) => put(key, value, { lease: LEASE }));
@@ -50,6 +51,10 @@ async function bodyOf(response: Promise<Response>): Promise<Message> {
 
 test('gRPC and the gateway return the same complete results', async (t) => {
   const [grpc, gateway] = [await filled(t), await filled(t)];
+  for (const { member } of [grpc, gateway]) {
+    // The two leases were granted at different times.
+    member.timeToLive = async (id) => ({ lease: member.store.lease(id)!, remainingSeconds: 30 });
+  }
   const ask = async (service: string, name: string, request: Message): Promise<Message> => {
     const response = await grpc.call(`${service}/${name}`, `${name}Request`, request);
     const route = `/v3/${service}/${name.replace(service, '')}`.toLowerCase();
@@ -101,13 +106,13 @@ test('a long list of leases is complete', async (t) => {
   const { member, call, request } = await startTestEtcd(t);
   const ids = Array.from({ length: 1001 }, (_, n) => BigInt(n + 1));
   for (const id of ids)
-    await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 60 }, { timeoutMs: 5000, proposer: BY_MEMBER });
+    await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 }, { ...PATIENT, proposer: BY_MEMBER });
   assert.deepEqual(
     (await call('Lease/LeaseLeases', 'LeaseLeasesRequest', {}))['leases'],
     ids.map((ID) => ({ ID })),
   );
   assert.deepEqual(
     (await bodyOf(request('/v1/leases')))['leases'],
-    ids.map((id) => ({ id: String(id), ttl_seconds: 60 })),
+    ids.map((id) => ({ id: String(id), ttl_seconds: 3600 })),
   );
 });

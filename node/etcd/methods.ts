@@ -1,6 +1,7 @@
 /** The table of all methods by path. Each service has a file in `services/` and a line here. */
 import type { EtcdContext } from './context.ts';
-import type { Method, Methods } from './grpc/method.ts';
+import type { Call } from './grpc/call.ts';
+import type { Method, Methods, Send } from './grpc/method.ts';
 import { authMethods } from './services/auth/auth.ts';
 import { clusterMethods } from './services/cluster.ts';
 import { healthMethods } from './services/health.ts';
@@ -47,34 +48,17 @@ const servedByLearners: ReadonlySet<string> = new Set([
   ...['v1', 'v1alpha'].map((version) => `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`),
 ]);
 
-function ofVoters(method: Method, etcd: EtcdContext): Method {
-  switch (method.kind) {
-    case 'Unary':
-      return { kind: 'Unary', run: unlessLearner(etcd, method.run) };
-    case 'Pipelined':
-      return { kind: 'Pipelined', run: unlessLearner(etcd, method.run) };
-    case 'ServerStream':
-      return { kind: 'ServerStream', run: unlessLearner(etcd, method.run) };
-    case 'Bidi':
-      return { kind: 'Bidi', run: unlessLearner(etcd, method.run) };
-  }
-}
-
-/**
- * Wraps a method so that a learner rejects it. The wrapper allocates no extra promise, because it runs for every write.
- */
-function unlessLearner<Args extends unknown[], Reply>(
-  etcd: EtcdContext,
-  run: (...args: Args) => Promise<Reply>,
-): (...args: Args) => Promise<Reply> {
-  return (...args) => {
+/** Wraps a method so that a learner rejects it. The wrapper allocates no extra promise, because it runs for every write. */
+function ofVoters({ kind, run }: Method, etcd: EtcdContext): Method {
+  const unlessLearner = (input: never, call: Call, send: Send<Buffer>): Promise<unknown> => {
     try {
       etcd.assertNotLearner();
     } catch (error) {
       return Promise.reject(error as Error);
     }
-    return run(...args);
+    return run(input, call, send);
   };
+  return { kind, run: unlessLearner } as Method;
 }
 
 /**
@@ -94,31 +78,15 @@ const administrative: readonly string[] = [
   ),
 ];
 
-function guarded(method: Method, etcd: EtcdContext): Method {
-  switch (method.kind) {
-    case 'Unary':
-      return {
-        kind: 'Unary',
-        run: async (message, call) => {
-          await etcd.assertAdministrator(call);
-          return method.run(message, call);
-        },
-      };
-    case 'ServerStream':
-      return {
-        kind: 'ServerStream',
-        run: async (message, call, send) => {
-          await etcd.assertAdministrator(call);
-          return method.run(message, call, (chunk, more) => {
-            etcd.memberOf(call).recheck();
-            return send(chunk, more);
-          });
-        },
-      };
-    case 'Pipelined':
-    case 'Bidi':
-      throw new Error('bidirectional streams cannot be administrative methods');
-  }
+function guarded({ kind, run }: Method, etcd: EtcdContext): Method {
+  const asAdministrator = async (input: never, call: Call, send: Send<Buffer>): Promise<unknown> => {
+    await etcd.assertAdministrator(call);
+    return run(input, call, (chunk, more) => {
+      etcd.memberOf(call).recheck();
+      return send(chunk, more);
+    });
+  };
+  return { kind, run: asAdministrator } as Method;
 }
 
 function servicesOf(methods: Methods): readonly string[] {

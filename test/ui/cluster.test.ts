@@ -1,9 +1,11 @@
 /** Tests the cluster tab of the web UI at /ui. */
+
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { statusOverHttp } from '../../node/api/status-over-http.ts';
 import { startTestApi, type TestApi } from '../../node/api/testing/start-test-api.ts';
+import { WITH_LEARNER } from '../../node/api/testing/test-member.ts';
 import type { RunningStatus } from '../../node/server/member-status.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
@@ -22,7 +24,7 @@ async function startThree(t: TestContext) {
   const clientUrls = Object.fromEntries(apis.map(({ url }, at) => [at + 1, url]));
   const set = (id: number, status: Partial<RunningStatus>) => {
     const { member, url } = apis[id - 1]!;
-    member.membership = { ...member.membership, members, voters: [1, 2, 3] };
+    member.shownMembership = { ...WITH_LEARNER, members, voters: [1, 2, 3] };
     member.clientUrls = clientUrls;
     const own = { name: `m${id}`, incarnation: String(id).repeat(32), memberId: id, clientUrl: url };
     member.statusChange = { ...member.statusChange, ...own, ...status };

@@ -40,6 +40,7 @@ const slow: Suite = {
   'node/etcd/http-over-http2.test.ts': [],
   'node/etcd/large-responses.test.ts': [],
   'node/etcd/services/auth/every-call.test.ts': [],
+  'node/etcd/services/auth/outdated-member.test.ts': [],
   'node/etcd/services/auth/password.test.ts': [],
   'node/etcd/snapshot-file/to-etcd.test.ts': [],
   'node/http2/node-client.test.ts': [],

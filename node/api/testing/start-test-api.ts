@@ -1,19 +1,19 @@
-/** Starts the full API on its own port, backed by a `StoreMember`, and exposes its state to tests. */
+/** Starts the full API on its own port, backed by a `TestMember`, and exposes its state to tests. */
 import type { TestContext } from 'node:test';
 import type { ApiErrorBody } from '../../../client/types.ts';
 import { etcdSnapshotOf } from '../../etcd/snapshot-file/to-etcd.ts';
 import type { Http2Acceptor } from '../../http2/port-sharing.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
-import type { StoreOptions } from '../../store/store.ts';
+import type { Thresholds } from '../../store/thresholds.ts';
 import type { HttpApiOptions } from '../context.ts';
 import { Drain } from '../drain.ts';
-import { createHttpApi, type HttpApi } from '../http-api.ts';
+import { type Authorize, createHttpApi, type HttpApi } from '../http-api.ts';
 import { type HttpServer, type ServerTls, startHttpServer } from '../http-server.ts';
 import { type ApiLimits, defaultApiLimits } from '../limits.ts';
-import { StoreMember } from './store-member.ts';
+import { startTestMember, type TestMember } from './test-member.ts';
 
 export type TestApi = {
-  readonly member: StoreMember;
+  readonly member: TestMember;
   readonly url: string;
   readonly port: number;
   readonly api: HttpApi;
@@ -26,39 +26,55 @@ export type TestApi = {
   post(path: string, body: unknown, headers?: Record<string, string>): Promise<Response>;
 };
 
-export type TestApiOptions = Partial<Omit<HttpApiOptions, 'limits'>> & {
+export type TestApiOptions = Partial<Omit<HttpApiOptions, 'limits' | 'member'>> & {
+  /** Default: a new single-voter member. */
+  readonly member?: TestMember;
   readonly limits?: Partial<ApiLimits>;
-  readonly store?: Partial<StoreOptions>;
+  readonly store?: Partial<Thresholds>;
   readonly budgetBytes?: number;
   readonly tls?: ServerTls;
-  readonly http2?: (member: StoreMember) => Http2Acceptor;
+  readonly authorize?: Authorize;
+  readonly http2?: (member: TestMember) => Http2Acceptor;
   /** Wraps the API to intercept requests. Called after `http2`. */
   readonly before?: (api: HttpApi) => HttpApi;
 };
 
 export async function startTestApi(t: TestContext, options: TestApiOptions = {}): Promise<TestApi> {
-  const { limits, store, budgetBytes, tls = null, http2, before = (one) => one, ...rest } = options;
-  const member = await StoreMember.open(store, budgetBytes);
+  const {
+    member: given,
+    authorize,
+    limits,
+    store,
+    budgetBytes,
+    tls = null,
+    http2,
+    before = (one) => one,
+    ...rest
+  } = options;
+  const member = await (given ?? startTestMember(t, { thresholds: store, budgetBytes }));
   const observed: string[] = [];
   const logged: { fields: Record<string, unknown>; event: string }[] = [];
-  const api = createHttpApi({
-    member,
-    metrics: {
-      observeRequest: (method, route, status) => void observed.push(`${method} ${route} ${status}`),
-      exposition: async () => ({ contentType: 'text/plain; version=0.0.4', text: 'quorate_up 1\n' }),
+  const api = createHttpApi(
+    {
+      member,
+      metrics: {
+        observeRequest: (method, route, status) => void observed.push(`${method} ${route} ${status}`),
+        exposition: async () => ({ contentType: 'text/plain; version=0.0.4', text: 'quorate_up 1\n' }),
+      },
+      adminAuth: { tokenFile: null, certificateNames: null },
+      tokens: new SimpleTokens(),
+      limits: { ...defaultApiLimits, ...limits },
+      logger: { error: (fields, event) => void logged.push({ fields: fields as Record<string, unknown>, event }) },
+      audit: (event, fields) => void logged.push({ fields, event }),
+      drain: new Drain(),
+      disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
+      version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },
+      statusOf: () => Promise.reject(new Error('nobody is there')),
+      etcdSnapshotOf,
+      ...rest,
     },
-    adminAuth: { tokenFile: null, certificateNames: null },
-    tokens: new SimpleTokens(),
-    limits: { ...defaultApiLimits, ...limits },
-    logger: { error: (fields, event) => void logged.push({ fields: fields as Record<string, unknown>, event }) },
-    audit: (event, fields) => void logged.push({ fields, event }),
-    drain: new Drain(),
-    disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
-    version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },
-    statusOf: () => Promise.reject(new Error('nobody is there')),
-    etcdSnapshotOf,
-    ...rest,
-  });
+    authorize,
+  );
   const door = http2 ? { http2: http2(member) } : {};
   const server = await startHttpServer({
     api: before(api),

@@ -5,7 +5,7 @@ import test, { type TestContext } from 'node:test';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { Drain } from '../../api/drain.ts';
-import { StoreMember } from '../../api/testing/store-member.ts';
+import { startTestMember } from '../../api/testing/test-member.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { RequestError } from '../../server/request-error.ts';
 import { createEtcdApi } from '../etcd-api.ts';
@@ -17,7 +17,7 @@ import { gatewayRoutes } from './routes.ts';
 type Json = Record<string, unknown>;
 
 async function start(t: TestContext, limits: Partial<typeof testLimits & typeof testPolicies> = {}) {
-  const member = await StoreMember.open();
+  const member = await startTestMember(t);
   const drain = new Drain();
   const faults: object[] = [];
   const observed: string[] = [];
@@ -54,7 +54,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits & typeof 
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const header = (revision: string): Json => ({ cluster_id: '193', member_id: '1', revision, raft_term: '1' });
+const header = (revision: string): Json => ({ cluster_id: '193', member_id: '1', revision, raft_term: '2' });
 
 test('put and range use base64 and string integers, omit zeros, and accept both field name styles', async (t) => {
   const { json } = await start(t);
@@ -180,8 +180,8 @@ test('invalid UTF-8 is rejected, because replacing it could make a different pas
   assert.equal(marked.status, 200);
 });
 
-test('every gateway path has a method and message types', async () => {
-  const member = await StoreMember.open();
+test('every gateway path has a method and message types', async (t) => {
+  const member = await startTestMember(t);
   const methods = allMethods(contextOf(member));
   for (const [path, { method, request, response }] of gatewayRoutes) {
     assert.ok(method in methods, path);
@@ -264,7 +264,7 @@ test('a stalled body that gives way to other requests is not logged as an intern
   t.after(() => socket.destroy());
   socket.write(`POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000\r\n\r\n${' '.repeat(1_000_000)}`);
   await until(() => memory.usedBytes >= 1_000_000);
-  member.nowMs = 60_000;
+  member.machine.aheadMs = 60_000;
   memory.reserve(testClient(member.admission), 'request').tryAdd(memory.limitBytes);
   await until(() => calls.length > 0);
   assert.deepEqual([calls, faults], [['/etcdserverpb.KV/Put Canceled'], []]);

@@ -177,7 +177,7 @@ test('partial messages cannot exceed the memory budget, and give way once they h
   assert.match(message, /too many requests: .*memory budget of 8000000 bytes/);
   while (memory.usedBytes < 6_000_000) await new Promise(setImmediate);
   assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
-  member.nowMs = 60_000;
+  member.machine.aheadMs = 60_000;
   assert.equal((await client.outcome('/etcdserverpb.KV/Put', put, large)).code, Code.Ok);
   client.session.destroy();
   while (memory.usedBytes > 0) await new Promise(setImmediate);

@@ -15,7 +15,7 @@ test('members are added by address only, and membership changes reach the member
   });
   await call('Cluster/MemberAdd', 'MemberAddRequest', { peerURLs: ['http://10.0.0.3:2380'], isLearner: true });
   await call('Cluster/MemberUpdate', 'MemberUpdateRequest', { ID: 2n, peerURLs: ['https://[::1]:99/'] });
-  await call('Cluster/MemberPromote', 'MemberPromoteRequest', { ID: 2n });
+  await assert.rejects(call('Cluster/MemberPromote', 'MemberPromoteRequest', { ID: 2n }), /in sync with leader$/);
   await call('Cluster/MemberRemove', 'MemberRemoveRequest', { ID: 2n });
   const changes = member.calls.filter(([name]) => name === 'changeMembership');
   assert.deepEqual(
@@ -32,7 +32,7 @@ test('members are added by address only, and membership changes reach the member
 test('without the strict check, a change waits for a new leader to settle, but still needs a quorum', async (t) => {
   const reconfiguration = { strictReconfigCheck: false, maxLearners: null, connectedMs: () => 0 };
   const { call, member } = await startTestEtcd(t, { reconfiguration, electionTimeoutMs: 100 });
-  const { mock } = t.mock.method(member, 'changeMembership');
+  const { mock } = t.mock.method(member, 'changeMembership', async () => ({ id: 2, configIndex: 9 }));
   const remove = () => call('Cluster/MemberRemove', 'MemberRemoveRequest', { ID: 2n });
   mock.mockImplementationOnce(() => Promise.reject(new RequestError('configuration_pending', '')), 0);
   mock.mockImplementationOnce(() => Promise.reject(new RequestError('quorum_at_risk', '')), 1);

@@ -19,7 +19,7 @@ const valuesOf = (response: Message): string[] => response['kvs'].map((item: Mes
 test('a key written over gRPC can be read over gRPC and HTTP on the same port', async (t) => {
   const etcd = await startTestEtcd(t);
   const response = await put(etcd, 'a', '1');
-  assert.deepEqual(response['header'], { cluster_id: 0xc1n, member_id: 1n, revision: 2n, raft_term: 1n });
+  assert.deepEqual(response['header'], { cluster_id: 0xc1n, member_id: 1n, revision: 2n, raft_term: 2n });
   const read = await range(etcd, { key: bytes('a') });
   const item = { key: bytes('a'), value: bytes('1'), create_revision: 2n, mod_revision: 2n, version: 1n, lease: 0n };
   assert.deepEqual(read['kvs'], [item]);

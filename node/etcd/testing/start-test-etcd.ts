@@ -1,9 +1,9 @@
-/** Starts the client port on a member without Raft, and a client for it. */
+/** Starts the client port on a `TestMember`, and a client for it. */
 import type { TestContext } from 'node:test';
 import { adminCredentialsOf } from '../../api/admin-auth.ts';
 import { Drain } from '../../api/drain.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
-import type { StoreMember } from '../../api/testing/store-member.ts';
+import type { TestMember } from '../../api/testing/test-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { EtcdContext, type EtcdLimits, type EtcdOptions, type EtcdPolicies, fixedLimits } from '../context.ts';
@@ -100,7 +100,7 @@ export async function startTestEtcd(
 }
 
 /** A context for tests of the method table. */
-export function contextOf(member: StoreMember): EtcdContext {
+export function contextOf(member: TestMember): EtcdContext {
   return new EtcdContext({
     member,
     readiness: () => member.readiness(),

@@ -1,10 +1,14 @@
 /** Tests that a permission is checked in the state in which an operation takes effect, and not in an earlier one. */
+
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
+import { ANONYMOUS, clientIn } from '../../store/auth/proposer.ts';
+import { NEWEST_FORMAT } from '../../store/formats.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { put } from '../../store/testing/store-under-test.ts';
-import { PATIENT, startTestCluster, type TestMachine } from '../testing/test-cluster.ts';
+import { RequestError } from '../request-error.ts';
+import { PATIENT, startWithFollower } from '../testing/test-cluster.ts';
 import { changeAuth, ENABLE, proposeAsRoot, rootUser } from '../testing/test-users.ts';
 import type { Member } from '../types.ts';
 import { AuthorizedMember } from './authorized-member.ts';
@@ -25,21 +29,18 @@ function callerOf(member: Member, user: string | null): AuthorizedMember {
 }
 
 /** Starts three members. The follower receives no more entries after `lag`, until `heal`. */
-async function startWithFollower(t: TestContext) {
-  const { machines, network } = await startTestCluster(t, 3);
-  const isLeader = ({ member, id }: TestMachine): boolean => member.position().leader === id;
-  const leader = machines.find(isLeader)!.member;
-  const follower = machines.find((machine) => !isLeader(machine))!;
+async function startWithUsers(t: TestContext) {
+  const { leader, follower, network } = await startWithFollower(t);
   await changeAuth(leader, ...rootUser('root'), ...rootUser('ann'));
   const lag = async (): Promise<void> => {
     await follower.member.readBarrier(PATIENT);
     network.links.set(follower.id, 'Lagging');
   };
-  return { leader, follower, lag, heal: () => network.links.clear() };
+  return { leader, follower, lag, heal: () => network.heal() };
 }
 
 test('a restarting member gives no snapshot to an anonymous client once it learns that authentication is enabled', async (t) => {
-  const { leader, follower, lag, heal } = await startWithFollower(t);
+  const { leader, follower, lag, heal } = await startWithUsers(t);
   await lag();
   await follower.member.stop();
   await changeAuth(leader, ENABLE);
@@ -50,7 +51,7 @@ test('a restarting member gives no snapshot to an anonymous client once it learn
 });
 
 test('a lagging member neither compacts nor changes the membership for an anonymous client', async (t) => {
-  const { leader, follower, lag, heal } = await startWithFollower(t);
+  const { leader, follower, lag, heal } = await startWithUsers(t);
   await proposeAsRoot(leader, put('k', 'v'));
   await lag();
   await changeAuth(leader, ENABLE);
@@ -66,7 +67,7 @@ test('a lagging member neither compacts nor changes the membership for an anonym
 });
 
 test('a lagging member does not read, write or change the membership for a user whose role was revoked', async (t) => {
-  const { leader, follower, lag, heal } = await startWithFollower(t);
+  const { leader, follower, lag, heal } = await startWithUsers(t);
   await changeAuth(leader, ENABLE);
   await lag();
   await changeAuth(leader, REVOKE_ROOT);
@@ -83,7 +84,7 @@ test('a lagging member does not read, write or change the membership for a user 
 });
 
 test('a write is rejected if its permission is revoked while the member checks its lease', async (t) => {
-  const { leader, follower, lag, heal } = await startWithFollower(t);
+  const { leader, follower, lag, heal } = await startWithUsers(t);
   const keys = { key: btoa('k'), rangeEnd: null };
   await changeAuth(
     leader,
@@ -100,4 +101,72 @@ test('a write is rejected if its permission is revoked while the member checks i
   heal();
   const written = await writing;
   assert.equal(written.kind === 'Failed' && written.code, 'auth_outdated');
+});
+
+test('the leader rejects every call whose authorization is outdated when it arrives', async (t) => {
+  const { leader, follower } = await startWithUsers(t);
+  await proposeAsRoot(leader, { kind: 'LeaseGrant', id: 7n, ttlSeconds: 600 });
+  await changeAuth(leader, ENABLE);
+  const user = clientIn(leader.auth());
+  await changeAuth(leader, REVOKE_ROOT);
+  for (const member of [follower.member, leader]) {
+    for (const options of [ANONYMOUS, user].map((proposer) => ({ ...PATIENT, proposer }))) {
+      await assert.rejects(member.changeMembership(LEARNER, null, options), { code: 'auth_outdated' });
+      await assert.rejects(member.transferLeader(follower.id, options), { code: 'auth_outdated' });
+      await assert.rejects(member.raiseFormat(NEWEST_FORMAT, options), { code: 'auth_outdated' });
+      await assert.rejects(member.keepAlive(7n, options), { code: 'auth_outdated' });
+    }
+  }
+  assert.equal(leader.position().membership!.members.length, 3);
+  await callerOf(follower.member, 'root').changeMembership(LEARNER, null, PATIENT);
+});
+
+test('changes to other users fail neither a membership change nor, however frequent, a keep-alive', async (t) => {
+  const { leader, follower } = await startWithUsers(t);
+  await proposeAsRoot(leader, { kind: 'LeaseGrant', id: 7n, ttlSeconds: 600 });
+  await changeAuth(leader, ENABLE);
+  const { member } = follower;
+  await member.readBarrier(PATIENT);
+  for (const [name, times] of [
+    ['changeMembership', 1],
+    ['keepAlive', Number.POSITIVE_INFINITY],
+  ] as const) {
+    const real = member[name].bind(member) as (...args: unknown[]) => unknown;
+    const afterChange = async (...args: unknown[]): Promise<unknown> => {
+      await changeAuth(leader, { kind: 'AddRole', name: `r${leader.auth().revision}` });
+      return real(...args);
+    };
+    t.mock.method(member, name, afterChange, { times });
+  }
+  const ann = callerOf(member, 'ann');
+  assert.equal((await ann.changeMembership(LEARNER, null, PATIENT)).id, 4);
+  assert.deepEqual(await ann.keepAlive(7n, PATIENT), { ttlSeconds: 600 });
+});
+
+test('an administrator whose credentials count only without authentication loses access midway', async (t) => {
+  const { leader } = await startWithUsers(t);
+  const caller = callerOf(leader, null);
+  caller.recognizeAdministrator(({ isEnabled }) => {
+    if (isEnabled) throw new RequestError('permission_denied', 'the certificate needs the root role');
+    return true;
+  });
+  const source = await caller.openSnapshot();
+  caller.recheck();
+  await changeAuth(leader, ENABLE);
+  assert.throws(() => caller.recheck(), { code: 'permission_denied' });
+  await source.close();
+});
+
+test('a member that stops during a read does not take the loss of its users for disabled authentication', async (t) => {
+  const { leader } = await startWithUsers(t);
+  const range = leader.range.bind(leader);
+  t.mock.method(leader, 'range', async (...args: Parameters<Member['range']>) => {
+    await changeAuth(leader, ENABLE);
+    const result = await range(...args);
+    await leader.stop();
+    return result;
+  });
+  await assert.rejects(callerOf(leader, null).range(KEY, { ...PATIENT, consistency: 'linearizable' }), {
+    code: 'parked',
+  });
 });

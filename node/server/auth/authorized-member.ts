@@ -181,7 +181,7 @@ class Caller {
     const state = this.#member.auth();
     if (state.isEnabled) return this.#runAuthorized(state, invocation);
     try {
-      if (this.#awaitsAuth && !this.isAdministrator) throw authRequired();
+      if (this.#credentials.areRequired && !this.isAdministrator) throw authRequired();
       this.#check(state, invocation);
     } catch (error) {
       return Promise.reject(error as Error);
@@ -234,7 +234,7 @@ class Caller {
     if (this.#adminCheck?.(state)) return;
     if (!state.isEnabled) {
       // A standby cannot enable authentication. It serves the reads that its source would serve.
-      if (this.#awaitsAuth && sourceOf(this.#member.replication()) === null) throw authRequired();
+      if (this.#credentials.areRequired && sourceOf(this.#member.replication()) === null) throw authRequired();
       return;
     }
     const { rank, keys, exempts } = 'rule' in asked ? needsOf(asked) : asked;
@@ -270,10 +270,6 @@ class Caller {
       return !state.isEnabled || permits(state, this.#userIn(state, true).name, { ...span, right: 'Write' });
     };
     await this.#member.leaseKeys(lease, check, { ...options, maySkip, consistency: 'linearizable' });
-  }
-
-  get #awaitsAuth(): boolean {
-    return this.#credentials.areRequired === true;
   }
 
   get #mayDoAll(): boolean {

@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
-import { StoreMember } from '../../api/testing/store-member.ts';
+import { startTestMember } from '../../api/testing/test-member.ts';
 import { clientIn } from '../../store/auth/proposer.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
+import { PATIENT } from '../testing/test-cluster.ts';
 import { AuthorizedMember } from './authorized-member.ts';
 import { SimpleTokens } from './user-tokens.ts';
 
-test('a keep-alive does not scan the keys of a large lease, but still needs permission for all of them', async () => {
-  const member = await StoreMember.open();
-  const propose = (command: Command) => member.propose(command, { timeoutMs: 1000, proposer: clientIn(member.auth()) });
+test('a keep-alive does not scan the keys of a large lease, but still needs permission for all of them', async (t) => {
+  const member = await startTestMember(t);
+  const propose = (command: Command) => member.propose(command, { ...PATIENT, proposer: clientIn(member.auth()) });
   const changes: AuthChange[] = [
     ...['root', 'app'].flatMap((name): AuthChange[] => [
       { kind: 'AddUser', name, passwordHash: null },

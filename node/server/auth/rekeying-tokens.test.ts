@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import test from 'node:test';
-import { StoreMember } from '../../api/testing/store-member.ts';
+import { startTestMember } from '../../api/testing/test-member.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { certificatesNeedRoot, randomTokenKey, tokenKeyFrom } from '../../store/auth/token-key.ts';
+import { PATIENT } from '../testing/test-cluster.ts';
 import { RekeyingTokens } from './rekeying-tokens.ts';
 import { SimpleTokens } from './user-tokens.ts';
 
@@ -15,14 +16,14 @@ for (const [cluster, tokenKey, passwordHash, isRestored, isReplaced] of [
   ['was never imported', tokenKeyFrom(secret), 'scrypt$x', false, false],
   ['has a random key', randomTokenKey(randomBytes), '$2a$10$x', true, false],
 ] as const) {
-  test(`a cluster that ${cluster} ${isReplaced ? 'replaces its key once' : 'keeps its tokens'}`, async () => {
-    const member = await StoreMember.open();
+  test(`a cluster that ${cluster} ${isReplaced ? 'replaces its key once' : 'keeps its tokens'}`, async (t) => {
+    const member = await startTestMember(t);
     for (const change of [
       { kind: 'AddUser', name: 'root', passwordHash },
       { kind: 'GrantRole', name: 'root', role: 'root' },
       { kind: 'Enable', tokenKey },
     ] as const) {
-      await member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 1000, proposer: BY_MEMBER });
+      await member.propose({ kind: 'ChangeAuth', change }, { ...PATIENT, proposer: BY_MEMBER });
     }
     const before = member.auth();
     const root = before.users[0]!;

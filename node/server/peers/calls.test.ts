@@ -4,6 +4,7 @@ import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
 import { RequestError } from '../request-error.ts';
 import { type CallHandlers, Calls, UnknownCall } from './calls.ts';
+import { callSchemas } from './member-calls.ts';
 
 const PEER = 2;
 
@@ -93,4 +94,9 @@ test('a request or response that cannot be parsed fails the call without crashin
   assert.match(response.error.message, /'keepAlive' of member 2 is invalid at lease/);
   for (const reply of [{ ok: 5 }, {}, null, { error: 'no' }])
     await assert.rejects(outcomeOf(reply), { code: 'internal' });
+});
+
+test('the calls of an earlier release, which name no proposer, are accepted', () => {
+  const body = callSchemas.transferLeader.body.parse({ to: 2, timeoutMs: 1000 });
+  assert.deepEqual(body, { to: 2, timeoutMs: 1000, proposer: BY_MEMBER });
 });

@@ -1,4 +1,4 @@
-/** Connects members in one process. Frames arrive in order, in a later event loop iteration, unless a test drops them. */
+/** Connects members in one process. Frames arrive in order, in a later event loop iteration. */
 
 import type { Message } from '../../raft/types.ts';
 import type { Hello, Network, NetworkEvents, PeerFrame, PeerState } from '../../transport/types.ts';
@@ -6,13 +6,19 @@ import { systemClock } from '../clock.ts';
 
 type Endpoint = { readonly hello: Hello; readonly events: NetworkEvents };
 
-/** `Lagging` members exchange everything except log entries. */
-export type Link = 'Healthy' | 'Lagging' | 'Partitioned';
+/** A lagging member receives everything except log entries. A partition delays all frames until it heals. */
+export type Link = 'Lagging' | 'Partitioned';
 
 export class MemoryNetwork {
   /** The link of each member that is not healthy. */
   readonly links = new Map<number, Link>();
   readonly #endpoints = new Map<number, Endpoint>();
+  readonly #delayed: (() => void)[] = [];
+
+  heal(): void {
+    this.links.clear();
+    for (const deliver of this.#delayed.splice(0)) deliver();
+  }
 
   join(): Network {
     let id = 0;
@@ -41,7 +47,10 @@ export class MemoryNetwork {
   }
 
   #deliver(from: number, to: number, frame: PeerFrame): void {
-    if (this.links.get(from) === 'Partitioned' || this.links.get(to) === 'Partitioned') return;
+    if (this.links.get(from) === 'Partitioned' || this.links.get(to) === 'Partitioned') {
+      this.#delayed.push(() => this.#deliver(from, to, frame));
+      return;
+    }
     const isLagging = this.links.get(to) === 'Lagging' && frame.kind === 'Raft';
     const delivered = isLagging ? { ...frame, messages: frame.messages.filter(isWithoutEntries) } : frame;
     this.#endpoints.get(to)?.events.frame(from, delivered);

@@ -1,7 +1,5 @@
 /** Real members in this process, with their disks, engines and network in memory. */
-import type { TestContext } from 'node:test';
 import { clearInterval, setInterval } from 'node:timers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseConfig } from '../../config/parse-config.ts';
 import { openDataDirectory } from '../../storage/data-directory.ts';
 import { MemoryDisk } from '../../storage/testing/memory-disk.ts';
@@ -15,9 +13,12 @@ import { describeState, initializeState } from '../stored-state.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
 export type TestMemberOptions = {
-  readonly limits?: Partial<MemberOptions['limits']>;
-  readonly budgetBytes?: number;
+  readonly thresholds?: MemberOptions['thresholds'] | undefined;
+  readonly budgetBytes?: number | undefined;
 };
+
+/** A test or a test file, at whose end the members stop. */
+export type Scope = { after(cleanUp: () => Promise<void>): void };
 
 export const TEST_CLUSTER_ID = '00000000000000c1';
 /** Long enough for a busy machine. */
@@ -35,7 +36,7 @@ export class TestMachine {
   readonly #engines = new Map<string, MemoryEngine>();
   #member: LocalMember | null = null;
 
-  constructor(id: number, network: MemoryNetwork, { limits, budgetBytes = 8_000_000 }: TestMemberOptions) {
+  constructor(id: number, network: MemoryNetwork, { thresholds = {}, budgetBytes = 8_000_000 }: TestMemberOptions) {
     this.id = id;
     this.#network = network;
     this.#options = {
@@ -44,7 +45,8 @@ export class TestMachine {
       clientUrl: `http://127.0.0.${id}:2379`,
       version: '0.1.0',
       timing: { tickMs: 25, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
-      limits: { ...defaults, maxAwaitedLogBytes: 1 << 28, watcherQueueBytes: 1 << 20, ...limits },
+      limits: { ...defaults, maxAwaitedLogBytes: 1 << 28, watcherQueueBytes: 1 << 20 },
+      thresholds,
       admission: { budgetBytes, maxOversizedBytes: 128 << 20, maxConnections: 100_000 },
       autoCompaction: defaults.autoCompaction,
       forks: { listenMs: 0, tokenHash: '' },
@@ -100,11 +102,7 @@ export class TestMachine {
 export type TestCluster = { readonly network: MemoryNetwork; readonly machines: readonly TestMachine[] };
 
 /** Resolves when all members serve. They stop when the test ends. */
-export async function startTestCluster(
-  t: TestContext,
-  size: number,
-  options: TestMemberOptions = {},
-): Promise<TestCluster> {
+export async function startTestCluster(t: Scope, size: number, options: TestMemberOptions = {}): Promise<TestCluster> {
   const network = new MemoryNetwork();
   const machines = Array.from({ length: size }, (_, at) => new TestMachine(at + 1, network, options));
   const record = { clusterId: TEST_CLUSTER_ID, founders: machines.map(({ founder }) => founder), snapshotPath: null };
@@ -122,8 +120,13 @@ export async function startTestCluster(
   return { network, machines };
 }
 
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await sleep(2);
+/** Starts three members. */
+export async function startWithFollower(
+  t: Scope,
+): Promise<{ readonly leader: LocalMember; readonly follower: TestMachine; readonly network: MemoryNetwork }> {
+  const { machines, network } = await startTestCluster(t, 3);
+  const isLeader = ({ member }: TestMachine): boolean => member.replica!.leader.isSelf;
+  return { leader: machines.find(isLeader)!.member, follower: machines.find((one) => !isLeader(one))!, network };
 }
 
 /** A repeatable sequence in [0, 1), from the Park-Miller generator. */

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import test from 'node:test';
+import { WITH_LEARNER } from '../../../api/testing/test-member.ts';
 import { RequestError } from '../../../server/request-error.ts';
+import { PATIENT } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
+import { NEWEST_FORMAT } from '../../../store/formats.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
@@ -65,12 +68,13 @@ test('the NOSPACE alarm of the quota fails growing writes in both APIs and /heal
   const { call, client, member, url } = await startTestEtcd(t);
   const key = Buffer.from('a');
   await call('KV/Put', 'PutRequest', { key });
-  await member.propose({ kind: 'MarkOverQuota', members: [2], isOver: true }, { timeoutMs: 1, proposer: BY_MEMBER });
+  await member.raiseFormat(NEWEST_FORMAT, { ...PATIENT, proposer: BY_MEMBER });
+  await member.propose({ kind: 'MarkOverQuota', members: [1], isOver: true }, { ...PATIENT, proposer: BY_MEMBER });
   member.statusChange = { databaseBytes: 1 << 20, quota: { limitBytes: 9000, usedBytes: 8000, isCounting: false } };
-  const raised = [{ memberID: 2n, alarm: 1 }];
+  const raised = [{ memberID: 1n, alarm: 1 }];
   assert.deepEqual((await call('Maintenance/Alarm', 'AlarmRequest', {}))['alarms'], raised);
   const { dbSize, dbSizeInUse, dbSizeQuota, errors } = await call('Maintenance/Status', 'StatusRequest', {});
-  assert.deepEqual([dbSize, dbSizeInUse, dbSizeQuota, errors], [8000n, 8000n, 9000n, ['memberID:2 alarm:NOSPACE ']]);
+  assert.deepEqual([dbSize, dbSizeInUse, dbSizeQuota, errors], [8000n, 8000n, 9000n, ['memberID:1 alarm:NOSPACE ']]);
 
   const exceeded = /etcdserver: mvcc: database space exceeded$/;
   await assert.rejects(call('KV/Put', 'PutRequest', { key }), exceeded);
@@ -104,19 +108,16 @@ test('diverged members raise CORRUPT, which fails writes and health checks until
   const health = ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'] as const;
   const key = Buffer.from('a');
   await call('KV/Put', 'PutRequest', { key });
-  await member.propose(
-    { kind: 'MarkCorrupt', members: [0, 2], isCorrupt: true },
-    { timeoutMs: 1, proposer: BY_MEMBER },
-  );
+  await member.propose({ kind: 'MarkCorrupt', members: [0, 1], isCorrupt: true }, { ...PATIENT, proposer: BY_MEMBER });
   const [unknown, second] = [
     { memberID: 0n, alarm: 2 },
-    { memberID: 2n, alarm: 2 },
+    { memberID: 1n, alarm: 2 },
   ];
   assert.deepEqual(await get(), [unknown, second]);
-  assert.deepEqual(await get({ memberID: 2n }), [second]);
+  assert.deepEqual(await get({ memberID: 1n }), [second]);
   assert.deepEqual(await get({ alarm: 1 }), []);
   const { errors } = (await call('Maintenance/Status', 'StatusRequest', {})) as { errors: string[] };
-  assert.deepEqual(errors, ['memberID:0 alarm:CORRUPT ', 'memberID:2 alarm:CORRUPT ']);
+  assert.deepEqual(errors, ['memberID:0 alarm:CORRUPT ', 'memberID:1 alarm:CORRUPT ']);
   for (const [path, type, request] of [
     ['KV/Put', 'PutRequest', { key }],
     ['KV/DeleteRange', 'DeleteRangeRequest', { key }],
@@ -132,9 +133,9 @@ test('diverged members raise CORRUPT, which fails writes and health checks until
   assert.equal((await fetch(`${url}/v1/kv/a`, { method: 'PUT', body: 'x' })).status, 500);
 
   const disarm = async (request: object): Promise<unknown> => get({ action: 2, ...request });
-  assert.deepEqual(await disarm({ memberID: 2n, alarm: 1 }), []);
+  assert.deepEqual(await disarm({ memberID: 1n, alarm: 1 }), []);
   assert.deepEqual(await disarm({ memberID: 2n ** 64n - 1n, alarm: 2 }), []);
-  assert.deepEqual(await disarm({ memberID: 2n, alarm: 2 }), [second]);
+  assert.deepEqual(await disarm({ memberID: 1n, alarm: 2 }), [second]);
   await assert.rejects(call('KV/Put', 'PutRequest', { key }), /corrupt cluster/);
   assert.deepEqual(await disarm({ memberID: 0n, alarm: 2 }), [unknown]);
   await call('KV/Put', 'PutRequest', { key });
@@ -191,10 +192,11 @@ test('a snapshot is closed when its client stalls', async (t) => {
 test('only the leader can transfer leadership, and only to a voter', async (t) => {
   const { call, member } = await startTestEtcd(t);
   const members = [1, 2, 3].map((id) => ({ id, name: `m${id}`, peerAddress: `h${id}:1`, incarnation: `${id}` }));
-  member.membership = { ...member.membership, members, voters: [1, 2] };
+  member.shownMembership = { ...WITH_LEARNER, members, voters: [1, 2] };
+  const { mock } = t.mock.method(member, 'transferLeader', async (to: number | null) => to!);
   await call('Maintenance/MoveLeader', 'MoveLeaderRequest', { targetID: 2n });
   assert.deepEqual(
-    member.calls.filter(([name]) => name === 'transferLeader').map(([, what]) => (what as { to: number }).to),
+    mock.calls.map(({ arguments: [to] }) => to),
     [2],
   );
   for (const targetID of [3n, 4n]) {
