@@ -6,7 +6,14 @@ import { isMember } from './configuration.ts';
 import type { Core, FollowerState } from './core.ts';
 import { HistoryDiverged } from './invariant.ts';
 import { loseLeader } from './transitions.ts';
-import { type AppendRequest, type Heartbeat, type InstallSnapshot, type MemberId, NO_MEMBER } from './types.ts';
+import {
+  type AppendRequest,
+  type Heartbeat,
+  type InstallSnapshot,
+  type MemberId,
+  NO_MEMBER,
+  type Position,
+} from './types.ts';
 
 export function handleAppendRequest(core: Core, request: AppendRequest): void {
   const { log } = core;
@@ -15,9 +22,10 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   recordLeaderCommit(core, request.commit);
   const lastNew = previousIndex + entries.length;
   // Committed entries never change, so a stale message adds nothing. Its entries were compared above, unless this log
-  // has truncated them.
+  // has truncated them. The leader must then compare this log's base instead, or it could repeat its probe forever.
   if (previousIndex < log.committed) {
-    acknowledgeCommitted(core, from, Math.max(request.commit, lastNew >= log.base.index ? lastNew : 0));
+    if (lastNew < log.base.index) acknowledgeCommitted(core, from, request.commit, log.base);
+    else acknowledgeCommitted(core, from, Math.max(request.commit, lastNew));
     return;
   }
   if (!log.matches(previousIndex, previousTerm)) {
@@ -139,15 +147,15 @@ function deferAcknowledgement(state: FollowerState, index: number): void {
  * Acknowledges the committed entries that the leader has proved to have too. It may lack the others: a vote message can
  * report a commit of a later term without raising this member's term (election.ts).
  */
-function acknowledgeCommitted(core: Core, to: MemberId, provedIndex: number): void {
-  acknowledge(core, to, Math.min(core.log.committed, provedIndex));
+function acknowledgeCommitted(core: Core, to: MemberId, provedIndex: number, hint?: Position): void {
+  acknowledge(core, to, Math.min(core.log.committed, provedIndex), hint);
 }
 
 /**
  * Acknowledges the log through `index`. The response is sent once all accepted entries are durable, and is deferred
  * while the apply backlog is too large.
  */
-function acknowledge(core: Core, to: MemberId, index: number): void {
+function acknowledge(core: Core, to: MemberId, index: number, hint?: Position): void {
   const { state } = core;
   if (state.role === 'Follower') {
     if (isBacklogged(core)) {
@@ -163,8 +171,8 @@ function acknowledge(core: Core, to: MemberId, index: number): void {
     term: core.term,
     index,
     rejected: false,
-    hintIndex: 0,
-    hintTerm: 0,
+    hintIndex: hint?.index ?? 0,
+    hintTerm: hint?.term ?? 0,
   });
 }
 

@@ -42,7 +42,7 @@ export function handleAppendResponse(core: Core, leader: LeaderState, response: 
   if (peer === undefined) return;
   peer.isRecentlyActive = true;
   if (response.rejected) handleRefusal(core, peer, response);
-  else handleAcknowledgement(core, leader, peer, response.index);
+  else handleAcknowledgement(core, leader, peer, acknowledgedIndex(core, response));
 }
 
 export function handleHeartbeatResponse(core: Core, leader: LeaderState, response: HeartbeatResponse): void {
@@ -81,6 +81,11 @@ export function commitIfQuorum(core: Core, leader: LeaderState): void {
   // `uncommittedBytes` counts only this term's proposals, not earlier leaders' entries or our initial empty entry.
   leader.uncommittedBytes -= log.sizeBytes(Math.max(log.committed, leader.firstIndex), index);
   log.commitTo(index);
+}
+
+/** Two logs that share an entry also share all earlier ones (section 5.3), so a hint that matches counts as acknowledged. */
+function acknowledgedIndex({ log }: Core, { index, hintIndex, hintTerm }: AppendResponse): number {
+  return hintIndex > index && log.matches(hintIndex, hintTerm) ? hintIndex : index;
 }
 
 function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, index: number): void {

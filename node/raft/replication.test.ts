@@ -522,3 +522,31 @@ test('a follower that knows of a later commit acknowledges no more than a depose
   const snapshot = { index: 2, term: 2, configuration: cluster.configurationOf(2) };
   assert.deepEqual(acknowledgedBy(cluster, { kind: 'InstallSnapshot', ...DEPOSED, snapshot }), [2]);
 });
+
+test('a bare quorum commits although the follower truncated its log beyond the leader’s probe and commit index', () => {
+  const cluster = new Cluster({ ...THREE, raft: { maxEntriesBytesPerMessage: 1 } });
+  cluster.giveLog(1, [2, 2, 2, 2]);
+  cluster.crash(3);
+  cluster.isLost = (message) => message.kind === 'AppendResponse' && !message.rejected && message.index > 2;
+  const leader = cluster.elect(1).raft;
+  leader.reportUnreachable(2);
+  // Only member 3, the previous leader, knows that it committed these entries. It is up just long enough to say so.
+  const last = { lastIndex: 5, lastTerm: 2, committed: { index: 5, term: 2 } };
+  cluster.responsesTo({ kind: 'VoteRequest', from: 3, to: 2, term: 3, isPreVote: true, isTransfer: false, ...last });
+  cluster.member(2).checkpoint();
+  cluster.member(2).truncatePrefix(5);
+  assert.deepEqual([leader.status().commit, cluster.member(2).raft.status().firstIndex], [1, 6]);
+  cluster.heal();
+  cluster.tick(2);
+  assert.equal(leader.status().commit, 6);
+});
+
+test('a leader ignores where a follower’s log starts unless it has that entry too', () => {
+  const cluster = new Cluster(THREE);
+  cluster.giveLog(1, [2, 2]);
+  cluster.isLost = (message) => message.kind === 'AppendResponse';
+  const leader = cluster.elect(1).raft;
+  const acknowledgement = { kind: 'AppendResponse', from: 2, to: 1, term: 3, index: 1, rejected: false } as const;
+  cluster.responsesTo({ ...acknowledgement, hintIndex: 4, hintTerm: 2 });
+  assert.equal(leader.status().peers.find(({ id }) => id === 2)?.match, 1);
+});

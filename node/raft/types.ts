@@ -64,7 +64,10 @@ export type AppendResponse = Addressed & {
   readonly kind: 'AppendResponse';
   readonly index: number;
   readonly rejected: boolean;
-  /** The highest position where the follower's log may match the leader's. 0 if not rejected or unknown. */
+  /**
+   * In a rejection, the highest position where the follower's log may match the leader's, or 0 if unknown. Otherwise 0,
+   * or the follower's last truncated entry if the request ended before it.
+   */
   readonly hintIndex: number;
   readonly hintTerm: number;
 };
