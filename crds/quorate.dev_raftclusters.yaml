@@ -1804,7 +1804,7 @@ spec:
                         description: Why the member is not ready.
                         type: string
                       lostSince:
-                        description: Time when the member stopped participating (RFC 3339). spec.healing.notReadyAfterSeconds counts from this time.
+                        description: Time when the member stopped participating (RFC 3339). spec.healing.notReadyAfterSeconds counts from this time, or from when the member could first run again.
                         type: string
                       diskLostSince:
                         description: Time when the node with the member's local disk went missing or out of service (RFC 3339).
@@ -1898,6 +1898,23 @@ spec:
                 lastGoodImage:
                   description: The last image with which all members were healthy. A rollback to it starts immediately.
                   type: string
+                failedTemplate:
+                  description: Present while no pod has become ready with a new pod template, and one has failed to. No serving member restarts with this template. Change spec.restartedAt to try it again.
+                  required:
+                    - hash
+                    - reason
+                    - message
+                  type: object
+                  properties:
+                    hash:
+                      description: Hash of the voters' pod template.
+                      type: string
+                    reason:
+                      description: Machine-readable cause of the failure, such as ImagePullBackOff.
+                      type: string
+                    message:
+                      description: The pod that failed, and why.
+                      type: string
                 target:
                   description: The size that the operator is scaling to. A spec change takes effect at the next safe point.
                   required:

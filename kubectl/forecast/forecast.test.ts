@@ -10,6 +10,7 @@ import {
   ledSlots,
   memberOf,
   observedOf,
+  podOf,
   settledOf,
   slotOf,
 } from '../../operator/status/testing/healthy.ts';
@@ -48,6 +49,20 @@ test('members keep reporting that authentication is enabled, including restarted
     reported(of({ ...change, authentication: 'Enabled' }, {}, { slots })),
     reported(of(change, {}, { slots })),
   );
+});
+
+test('scaling in during a halted rollout ends with the refusal to restart a healthy member', () => {
+  const pod = podOf(2, { templateHash: 'next', isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' });
+  const slots = ledSlots([2, { pod, report: null }]);
+  const predicted = of({ replicas: 2, image: 'quorate:typo' }, { image: 'quorate:typo' }, { slots, configuration: configurationOf(3) });
+  assert.deepEqual(reported(predicted), [
+    'Record db',
+    'RemoveMember db-2',
+    'ScaleSet db',
+    'DeleteVolume data-db-2',
+    'Waits',
+  ]);
+  assert.match(forecastLines('db', predicted).join('\n'), /then waits: db-1 is not restarted yet: .*ImagePullBackOff/);
 });
 
 test('scaling from three to five adds one member at a time, each as a learner first', () => {

@@ -7,6 +7,7 @@ import type { RaftCluster } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import type { Action, Plan } from '../../operator/decide/types.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
+import { failedTemplateOf } from '../../operator/decide/view/failed-template.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { afterAction } from './after-action.ts';
 import { settle } from './settle.ts';
@@ -32,7 +33,12 @@ const MOST_STEPS = 300;
 
 export function forecast(observed: Observed, templateHashes: TemplateHashes): Forecast {
   const steps: Step[] = [];
-  let now = observed;
+  // The operator saves a template's failure in the status before it acts.
+  const failedTemplate = failedTemplateOf(viewOf(observed));
+  let now: Observed = {
+    ...observed,
+    cluster: { ...observed.cluster, status: { ...observed.cluster.status, failedTemplate } },
+  };
   for (;;) {
     const decision = decide(viewOf(now));
     const { action, plan } = decision;

@@ -127,6 +127,8 @@ function snapshotIn(cluster: Observed['cluster']): string | null {
 }
 
 function newPod({ sets, cluster, nowMs }: Observed, set: SetName, name: string): PodView {
+  const { failedTemplate } = cluster.status;
+  const starts = failedTemplate === undefined || failedTemplate.hash !== sets.Voters?.templateHash;
   return {
     name,
     uid: `new ${name}`,
@@ -135,12 +137,12 @@ function newPod({ sets, cluster, nowMs }: Observed, set: SetName, name: string):
     templateHash: sets[set]?.templateHash ?? null,
     restartedAt: sets[set]?.restartedAt ?? null,
     image: cluster.status.image ?? null,
-    phase: 'Running',
-    isReady: true,
+    phase: starts ? 'Running' : 'Pending',
+    isReady: starts,
     readyChangedMs: nowMs - LONG_AGO_MS,
     createdMs: nowMs - LONG_AGO_MS,
     deletionDueMs: null,
-    waitingReason: null,
+    waitingReason: starts ? null : failedTemplate.reason,
     unschedulable: null,
     node: null,
     roleLabel: null,
@@ -180,7 +182,7 @@ function reportOf(now: Observed, slot: Slot): MemberReport | null {
   if (pod === null || volume === null) return null;
   // A member that is currently unreachable stays unreachable, because the cause is unknown.
   if (report?.kind === 'Unreachable') return report;
-  if (report === null && !pod.uid.startsWith('new ')) return null;
+  if (report === null && (!pod.uid.startsWith('new ') || pod.phase === 'Pending')) return null;
   const reported = report?.status;
   const incarnation = reported?.incarnation ?? volume.incarnation ?? `new ${slot.name}`;
   const { configuration } = now;

@@ -58,7 +58,7 @@ const member = z.object({
   lostSince: time
     .optional()
     .describe(
-      'Time when the member stopped participating (RFC 3339). spec.healing.notReadyAfterSeconds counts from this time.',
+      'Time when the member stopped participating (RFC 3339). spec.healing.notReadyAfterSeconds counts from this time, or from when the member could first run again.',
     ),
   diskLostSince: time
     .optional()
@@ -227,6 +227,16 @@ export const raftClusterStatus = z.object({
     .string()
     .optional()
     .describe('The last image with which all members were healthy. A rollback to it starts immediately.'),
+  failedTemplate: z
+    .object({
+      hash: z.string().describe("Hash of the voters' pod template."),
+      reason: z.string().describe('Machine-readable cause of the failure, such as ImagePullBackOff.'),
+      message: z.string().describe('The pod that failed, and why.'),
+    })
+    .optional()
+    .describe(
+      'Present while no pod has become ready with a new pod template, and one has failed to. No serving member restarts with this template. Change spec.restartedAt to try it again.',
+    ),
   target: z
     .object({
       replicas: count.describe('Number of voting members.'),

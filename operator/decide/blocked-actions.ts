@@ -1,10 +1,12 @@
 /**
- * Keeps an action that cannot be carried out from starving the later rules. The reconciler reports such actions in
- * `observed.blocked` and retries them with a backoff. Meanwhile, the rules list them as blockers in the plan instead of
- * returning them again.
+ * Holds back the proposed actions that are unsafe or cannot be carried out, and keeps them from starving later rules.
+ * The gate refuses the unsafe ones. The reconciler reports the failed ones in `observed.blocked`, and retries them with
+ * a backoff. The plan lists both as blockers.
  */
+
 import type { BlockedAction } from '../observe/types.ts';
-import { firstOf, type Outcome, type Rule } from './rule.ts';
+import { refusalOf } from './gate/gate.ts';
+import { firstOf, note, type Outcome, wait } from './rule.ts';
 import type { Action } from './types.ts';
 import type { ClusterView } from './view/cluster-view.ts';
 
@@ -18,33 +20,24 @@ export function actionKey(action: Action): string {
   );
 }
 
-/**
- * Lets later rules run while the action of `rule` is blocked. Use it only if those rules do not assume that the action
- * has completed.
- */
-export function skippable<View extends ClusterView>(rule: Rule<View>): Rule<View> {
-  return (view) => unlessBlocked(view, rule(view));
+/** Replaces a blocked action with the rule's next alternative, or else with an outcome that reports the blocker. */
+export function unlessBlocked(view: ClusterView, outcome: Outcome, isSkippable = false): Outcome {
+  if (outcome.kind !== 'Action') return outcome;
+  const maySkip = isSkippable || outcome.isSkippable === true;
+  const own = nextStep(view, outcome, maySkip);
+  if (own.kind !== 'Note') return own;
+  return firstOf([own, ...(outcome.alternatives ?? []).map((other) => unlessBlocked(view, other, maySkip))]);
 }
 
-/**
- * Replaces a blocked action with the rule's next alternative. If there is no alternative, returns a `Note` outcome,
- * which reports the blocker and lets later rules run.
- */
-export function unlessBlocked(view: ClusterView, outcome: Outcome): Outcome {
-  const { blocked } = view.observed;
-  if (outcome.kind !== 'Action' || blocked.length === 0) return outcome;
-  const { action, subject, reason, alternatives = [] } = outcome;
-  const key = actionKey(action);
-  const known = blocked.find((one) => one.key === key);
-  if (known === undefined) return outcome;
-  const skipped: Outcome = {
-    kind: 'Note',
-    blockers: [blockerText(known)],
-    requeueAfterMs: null,
-    mayTakeAnyTime: false,
-    skipped: [{ action, subject, reason }],
-  };
-  return firstOf([skipped, ...alternatives.map((alternative) => unlessBlocked(view, alternative))]);
+function nextStep(view: ClusterView, proposal: Extract<Outcome, { kind: 'Action' }>, maySkip: boolean): Outcome {
+  const { action, subject, reason, first } = proposal;
+  const refusal = refusalOf(view, action);
+  if (refusal !== null) return maySkip ? note(refusal) : wait(refusal, []);
+  if (first !== undefined) return unlessBlocked(view, first, maySkip);
+  const known = maySkip ? view.observed.blocked.find(({ key }) => key === actionKey(action)) : undefined;
+  if (known === undefined) return proposal;
+  const skipped = [{ action, subject, reason }];
+  return { kind: 'Note', blockers: [blockerText(known)], requeueAfterMs: null, mayTakeAnyTime: false, skipped };
 }
 
 export function blockerText({ task, problem }: BlockedAction): string {

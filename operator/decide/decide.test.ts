@@ -3,47 +3,51 @@ import { test } from 'node:test';
 import { raftClusterSpec } from '../api/spec.ts';
 import type { RaftClusterSpec, RaftClusterSpecInput } from '../api/types.ts';
 import { decide } from './decide.ts';
-import { bugs } from './testing/injected-bugs.ts';
+import { type Bug, bugs } from './testing/injected-bugs.ts';
 import { isRecovering } from './testing/invariants.ts';
 import { type Decide, explore, reconcileOnce, seeded, untilQuiet, Violation, walk } from './testing/model-checker.ts';
 import { observeWorld } from './testing/observe-world.ts';
-import { faultMoves, isWhole, loseStatus, type Move, progressMoves } from './testing/transitions.ts';
+import { faultMoves, isConverged, loseStatus, type Move, progressMoves } from './testing/transitions.ts';
 import { newWorld, type World } from './testing/world.ts';
 import { viewOf } from './view/cluster-view.ts';
 
 const specOf = (spec: RaftClusterSpecInput): RaftClusterSpec => raftClusterSpec.parse({ image: 'a', ...spec });
 
-function formed(spec: RaftClusterSpecInput): World {
+function bootstrapped(spec: RaftClusterSpecInput): World {
   const world = newWorld(specOf(spec), 0);
   untilQuiet(world, decide, []);
-  assert.ok(isWhole(world));
+  assert.ok(isConverged(world));
   return world;
 }
 
 const allFaults = (world: World): Move[] => [...faultMoves(world), loseStatus];
 const none = (): Move[] => [];
 
-const three = formed({ replicas: 3 });
+const three = bootstrapped({ replicas: 3 });
 
 /** Initial states for exhaustive exploration, with every fault injected at every allowed point. */
 const spaces: readonly { readonly name: string; readonly start: World; readonly faults: (world: World) => Move[] }[] = [
-  { name: 'one forms, with a fault anywhere', start: newWorld(specOf({ replicas: 1 }), 1), faults: allFaults },
-  { name: 'three form', start: newWorld(specOf({ replicas: 3 }), 0), faults: none },
-  { name: 'three lose one in any way', start: { ...structuredClone(three), faultsLeft: 1 }, faults: allFaults },
-  { name: 'three become one', start: withSpec(three, { replicas: 1 }), faults: none },
-  { name: 'one becomes three', start: withSpec(formed({ replicas: 1 }), { replicas: 3 }), faults: none },
-  { name: 'three roll', start: withSpec(three, { image: 'b' }), faults: none },
   {
-    name: 'one forms, follows another cluster and takes over, with a fault anywhere',
+    name: 'one member bootstraps, with a fault anywhere',
+    start: newWorld(specOf({ replicas: 1 }), 1),
+    faults: allFaults,
+  },
+  { name: 'three members bootstrap', start: newWorld(specOf({ replicas: 3 }), 0), faults: none },
+  { name: 'three members, with any fault', start: { ...structuredClone(three), faultsLeft: 1 }, faults: allFaults },
+  { name: 'scaling from three to one', start: withSpec(three, { replicas: 1 }), faults: none },
+  { name: 'scaling from one to three', start: withSpec(bootstrapped({ replicas: 1 }), { replicas: 3 }), faults: none },
+  { name: 'a rollout to three members', start: withSpec(three, { image: 'b' }), faults: none },
+  {
+    name: 'a standby bootstraps, follows its source and switches over, with a fault anywhere',
     start: newWorld(
       specOf({ replicas: 1, bootstrap: { follow: { endpoints: ['http://a:2379'], mode: 'Switch' } } }),
       1,
     ),
     faults: allFaults,
   },
-  { name: 'three sleep', start: withSpec(three, { replicas: 0 }), faults: none },
+  { name: 'three members hibernate', start: withSpec(three, { replicas: 0 }), faults: none },
   {
-    name: 'three let in only users, with a fault anywhere',
+    name: 'three members enable authentication, with a fault anywhere',
     start: { ...withSpec(three, { authentication: 'Enabled' }), faultsLeft: 1 },
     faults: allFaults,
   },
@@ -53,11 +57,11 @@ function withSpec(world: World, change: Partial<RaftClusterSpec>): World {
   return { ...structuredClone(world), spec: { ...world.spec, ...change } };
 }
 
-const MOST_STATES = 2_000;
+const MAX_STATES = 2_000;
 
 for (const { name, start, faults } of spaces) {
   test(`no action violates an invariant in any state: ${name}`, () => {
-    const { states } = explore(start, decide, faults, MOST_STATES);
+    const { states } = explore(start, decide, faults, MAX_STATES);
     assert.ok(states > 10, `${states} states`);
   });
 }
@@ -74,21 +78,21 @@ const legitimate = [
   /^too few initial members respond/,
 ];
 
-function mustBeWhole(world: World): void {
+function mustHaveConverged(world: World): void {
   const members = world.rafts[world.status.clusterID ?? '']?.members ?? [];
   if (observeWorld(world).configuration !== null) {
     for (const [name, pod] of Object.entries(world.pods)) {
       const member = members.find((one) => one.name === name);
       if (pod.phase !== 'Running' || member?.role.toLowerCase() === pod.role) continue;
-      assert.ok(member === undefined && pod.role === null, `${name} is labelled ${pod.role}`);
+      assert.ok(member === undefined && pod.role === null, `${name} is labeled ${pod.role}`);
     }
   }
-  if (isWhole(world)) return;
+  if (isConverged(world)) return;
   const { plan, action } = decide(viewOf(observeWorld(world)));
   assert.equal(action, null);
   assert.ok(
     legitimate.some((reason) => reason.test(plan.reason)),
-    `at rest, but not whole: ${JSON.stringify(plan)}`,
+    `settled, but not converged: ${JSON.stringify(plan)}`,
   );
   if (world.spec.replicas === 0 || isRecovering(world)) return;
   for (const [name, { clusterId, isReleased }] of Object.entries(world.volumes))
@@ -103,7 +107,7 @@ for (let seed = 1; seed <= 40; seed++) {
     const spec = specOf({ replicas: [1, 2, 3, 3, 5][Math.floor(random() * 5)]! });
     const world = walk(spec, random, decide, trace);
     try {
-      mustBeWhole(world);
+      mustHaveConverged(world);
     } catch (error) {
       throw new Violation([(error as Error).message], trace);
     }
@@ -125,7 +129,7 @@ test('withdrawing the acknowledgment before data is discarded lets the quorum re
   world.spec = { ...world.spec, quorumRecovery };
   world.deadNodes = {};
   untilQuiet(world, decide, []);
-  assert.ok(isWhole(world));
+  assert.ok(isConverged(world));
   assert.equal(world.status.quorumRecovery, undefined);
 });
 
@@ -148,7 +152,7 @@ test('mode Never offers no quorum recovery and withdraws an existing offer', () 
     assert.deepEqual(Object.keys(world.volumes), before);
     world.deadNodes = {};
     untilQuiet(world, decide, []);
-    assert.ok(isWhole(world));
+    assert.ok(isConverged(world));
   }
 });
 
@@ -173,11 +177,11 @@ test('a survivor with any ordinal resumes if it hibernates before the others are
   assert.deepEqual(Object.keys(world.pods), []);
   world.spec = { ...world.spec, replicas: 3 };
   untilQuiet(world, decide, []);
-  assert.ok(isWhole(world));
+  assert.ok(isConverged(world));
 });
 
 test('the survivor with the latest term is preferred over one with a longer log', () => {
-  const world = formed({ replicas: 5 });
+  const world = bootstrapped({ replicas: 5 });
   for (const name of ['c-0', 'c-1', 'c-2']) world.deadNodes[name] = 'Silent';
   untilQuiet(world, decide, []);
   delete world.status.quorumRecovery;
@@ -197,7 +201,7 @@ test('the survivor with the latest term is preferred over one with a longer log'
 });
 
 test('scaling from five to three waits for a remaining member that is down, and removes a surplus one that is down first', () => {
-  const world = withSpec(formed({ replicas: 5 }), { replicas: 3 });
+  const world = withSpec(bootstrapped({ replicas: 5 }), { replicas: 3 });
   world.deadNodes['c-1'] = 'Silent';
   const { plan } = untilQuiet(world, decide, []);
   const voters = (): number | undefined => world.rafts[world.status.clusterID ?? '']?.members.length;
@@ -205,9 +209,9 @@ test('scaling from five to three waits for a remaining member that is down, and 
   assert.match(plan.blockers.join('; '), /c-4 is not removed yet: the remaining voter c-1 must be healthy first/);
   world.deadNodes = {};
   untilQuiet(world, decide, []);
-  assert.ok(isWhole(world));
+  assert.ok(isConverged(world));
 
-  const other = withSpec(formed({ replicas: 5 }), { replicas: 3 });
+  const other = withSpec(bootstrapped({ replicas: 5 }), { replicas: 3 });
   other.deadNodes['c-3'] = 'Silent';
   untilQuiet(other, decide, []);
   const left = other.rafts[other.status.clusterID ?? '']?.members.map(({ name }) => name);
@@ -242,7 +246,7 @@ test('external scale-down of a StatefulSet is reverted even without quorum', () 
   world.sets.Voters = { start: 0, replicas: 0 };
   world.pods = {};
   untilQuiet(world, decide, []);
-  assert.ok(isWhole(world));
+  assert.ok(isConverged(world));
 });
 
 test('a healthy, idle cluster is not changed', () => {
@@ -256,19 +260,19 @@ test('a healthy, idle cluster is not changed', () => {
 
 for (const bug of bugs) {
   test(`an injected bug is caught: ${bug.name}`, () => {
-    assert.match(firstViolation(bug.make), bug.caught);
+    assert.match(firstViolation(bug), bug.caught);
   });
 }
 
-function firstViolation(make: () => Decide): string {
+function firstViolation({ make, replicas }: Bug): string {
   for (let seed = 1; seed <= 300; seed++) {
     const random = seeded(seed);
     try {
-      walk(specOf({ replicas: seed % 2 === 0 ? 3 : 1 }), random, make(), []);
+      walk(specOf({ replicas: replicas ?? (seed % 2 === 0 ? 3 : 1) }), random, make(), []);
     } catch (error) {
       if (error instanceof Violation) return error.message.split('\n')[0]!;
       throw error;
     }
   }
-  return 'nothing was noticed';
+  return 'no violation';
 }

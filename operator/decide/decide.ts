@@ -1,8 +1,10 @@
 /**
- * Computes the decision of one reconciliation. The rules run in order, and the first one that acts or waits wins. Pure:
- * the decision depends only on the observed state, so a restarted operator resumes its work after a crash.
+ * Computes the decision of one reconciliation. The rules run in order, and the first one that acts or waits wins. Every
+ * action passes the safety gate (gate/gate.ts). Pure: the decision depends only on the observed state, so a restarted
+ * operator resumes its work after a crash.
  */
 
+import { unlessBlocked } from './blocked-actions.ts';
 import { desiredStateOf } from './desired-state.ts';
 import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
@@ -19,7 +21,8 @@ export function decide(view: ClusterView): Decision {
   const withoutDeadline: string[] = [];
   const skipped: PlannedAction[] = [];
   let requeueAfterMs: number | null = null;
-  for (const outcome of outcomesOf(view)) {
+  for (const proposal of outcomesOf(view)) {
+    const outcome = unlessBlocked(view, proposal);
     switch (outcome.kind) {
       case 'Skip':
         continue;

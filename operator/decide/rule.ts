@@ -7,8 +7,14 @@ import type { Action, ActionEvent, PlannedAction } from './types.ts';
 import type { ClusterView } from './view/cluster-view.ts';
 
 export type Outcome =
-  /** `alternatives` are the rule's other outcomes, which apply if this action is blocked. */
-  | ({ readonly kind: 'Action'; readonly alternatives?: readonly Outcome[] } & PlannedAction)
+  | ({
+      readonly kind: 'Action';
+      /** A preparatory step that takes the place of the action. It is taken only if the gate allows the action. */
+      readonly first?: Outcome;
+      /** The rule's other outcomes, which apply if this action is blocked. */
+      readonly alternatives?: readonly Outcome[];
+      readonly isSkippable?: true;
+    } & PlannedAction)
   /**
    * Ends the reconciliation without running later rules. `mayApply: false` also forbids writes to child objects.
    * `mayTakeAnyTime: true` exempts the wait from the progress deadline.
@@ -47,8 +53,19 @@ export const skip: Outcome = { kind: 'Skip' };
 export const SOON_MS = 1_000;
 const LATER_MS = 5_000;
 
-export function action(what: Action, subject: string, reason: string): Outcome {
-  return { kind: 'Action', action: what, subject, reason };
+export function action(what: Action, subject: string, reason: string, first: Outcome | null = null): Outcome {
+  return { kind: 'Action', action: what, subject, reason, ...(first === null ? {} : { first }) };
+}
+
+/**
+ * Lets later rules run while the action of `rule` is blocked. Use it only if those rules do not assume that the action
+ * has completed.
+ */
+export function skippable<View extends ClusterView>(rule: Rule<View>): Rule<View> {
+  return (view) => {
+    const outcome = rule(view);
+    return outcome.kind === 'Action' ? { ...outcome, isSkippable: true } : outcome;
+  };
 }
 
 /** Writes fields to the status and emits an event. An undefined field is removed. */

@@ -1,11 +1,10 @@
 /**
  * All rules, in the order of evaluation. The first one that returns an action or waits decides the reconciliation. If
- * the action of a `skippable` rule is blocked (its last attempt did not succeed), the later rules still run. The other
- * rules are not skippable, because later rules depend on their results: for example, the cluster's identity, or whether
- * its members should be running.
+ * the action of a `skippable` rule is blocked (the gate refuses it, or its last attempt failed), the later rules still
+ * run. The other rules are not skippable, because later rules depend on their results: for example, the cluster's
+ * identity, or whether its members should be running.
  */
 
-import { skippable } from './blocked-actions.ts';
 import { adopt } from './lifecycle/adopt.ts';
 import { authentication } from './lifecycle/authentication.ts';
 import { bootstrapCluster, finishBootstrap } from './lifecycle/bootstrap.ts';
@@ -38,7 +37,7 @@ import { unreadyPods } from './recovery/unready-pods.ts';
 import { beginUpgrade } from './rollout/begin-upgrade.ts';
 import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
 import { rollingUpdate } from './rollout/rolling-update.ts';
-import type { Rule } from './rule.ts';
+import { type Rule, skippable } from './rule.ts';
 import type { ConfiguredView } from './view/cluster-view.ts';
 import { shieldVolumes } from './volumes/argocd-protection.ts';
 import { chooseLargerSize, growVolumes, takeBackGrowth } from './volumes/expand-volumes.ts';
@@ -99,10 +98,10 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(addMembers),
   skippable(chooseLargerSize),
   skippable(growVolumes),
-  skippable(rollingUpdate),
   skippable(scaleDown),
   skippable(disposeVolumes),
   skippable(sizeSets),
+  skippable(rollingUpdate),
   skippable(spreadVoters),
   skippable(shieldVolumes),
   skippable(takeBackGrowth),

@@ -53,10 +53,10 @@ export function rollingElsewhere(
  * not to the image.
  */
 function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): boolean {
-  const { image, lastGoodImage, members = [], plan }: RaftClusterStatus = cluster.status ?? {};
+  const { image, lastGoodImage, members = [], failedTemplate, plan }: RaftClusterStatus = cluster.status ?? {};
   const isUpToDate = conditionOf(cluster, 'MembersUpToDate')?.status === 'True';
   if (isUpToDate && conditionOf(cluster, 'Ready')?.status === 'True') return false;
-  const reasons = members.flatMap(({ reason }) => reason ?? []);
+  const reasons = [...members, failedTemplate].flatMap((one) => one?.reason ?? []);
   if (lastGoodImage === image) {
     // All members have already been ready with this image. Blame the image only for a crash loop that is explained
     // neither by a later spec change nor by the memory limit.

@@ -7,6 +7,7 @@ import type { Node, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { containerProblemOf } from './container-problem.ts';
 import { fetchedSnapshot } from './fetched-snapshot.ts';
+import { advancedMsOf, blockingContainerOf, isStarting } from './pod-start.ts';
 import type { NodeView, PodView } from './types.ts';
 
 /** A Node object. `NotKnown`: the operator may not read nodes. */
@@ -30,7 +31,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   // If an init container cannot start, the member's own container does not report the cause.
   const waiting = [...(status?.initContainerStatuses ?? []), ...(containerStatus ? [containerStatus] : [])]
     .map(({ state }) => state?.waiting?.reason)
-    .find((reason) => reason !== undefined && reason !== 'PodInitializing' && reason !== 'ContainerCreating');
+    .find((reason) => reason !== undefined && !isStarting(reason));
   const image = metadata.annotations?.[annotations.image] ?? container?.image ?? null;
   const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
   const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
@@ -38,6 +39,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const containerProblem = containerProblemOf(pod);
   const madeForUid = metadata.annotations?.[annotations.ownerUid];
   const foreignInitContainer = foreignInitContainerOf(pod);
+  const blockingContainer = blockingContainerOf(pod);
   return {
     name: metadata.name,
     uid: metadata.uid,
@@ -46,6 +48,8 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     ...(madeForUid === undefined ? {} : { madeForUid }),
     ...(metadata.annotations?.[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
     ...(foreignInitContainer === undefined ? {} : { foreignInitContainer }),
+    ...(blockingContainer === undefined ? {} : { blockingContainer }),
+    advancedMs: advancedMsOf(pod),
     templateHash: metadata.annotations?.[annotations.templateHash] ?? null,
     restartedAt: metadata.annotations?.[annotations.kubectlRestartedAt] ?? null,
     image,
@@ -97,12 +101,15 @@ export function nodeView(name: string, node: NodeObject): NodeView {
     const exists = node === 'NotKnown';
     return { name, exists, isReady: exists, isOutOfService: false, isCordoned: false };
   }
-  const isReady = node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+  const ready = node.status?.conditions?.find(({ type }) => type === 'Ready');
+  const isReady = ready?.status === 'True';
+  const readySinceMs = isReady ? timeOf(ready.lastTransitionTime) : null;
   return {
     name,
     zone: node.metadata.labels?.['topology.kubernetes.io/zone'],
     exists: true,
     isReady,
+    ...(readySinceMs === null ? {} : { readySinceMs }),
     isOutOfService: !isReady && (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint) ?? false),
     isCordoned:
       node.spec?.unschedulable === true || (node.spec?.taints?.some(({ key }) => drainTaints.has(key)) ?? false),

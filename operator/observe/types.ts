@@ -193,6 +193,10 @@ export type PodView = {
   readonly requiresAuth?: true;
   /** The name of an unfinished init container that another program has added to the pod. */
   readonly foreignInitContainer?: string;
+  /** The name of another container that keeps the member from running, because it crashes or does not finish. */
+  readonly blockingContainer?: string;
+  /** When the pod was last scheduled or initialized, or a container started. A crash loop of the member is ignored. */
+  readonly advancedMs?: number;
   /** The hash of the pod's template. The pod is outdated if this differs from the desired hash. */
   readonly templateHash: string | null;
   /** The last `kubectl rollout restart` that the pod reflects; null for none. */
@@ -242,6 +246,8 @@ export type NodeView = {
   /** Whether there is still a Node object. */
   readonly exists: boolean;
   readonly isReady: boolean;
+  /** When the node became ready. Set only while it is. */
+  readonly readySinceMs?: number;
   /**
    * Whether the node has the node.kubernetes.io/out-of-service taint and is not ready. A ready node runs its pods
    * regardless of its taints.

@@ -14,6 +14,7 @@ import {
 } from '../api/types.ts';
 import type { Decision } from '../decide/types.ts';
 import type { ClusterView } from '../decide/view/cluster-view.ts';
+import { failedTemplateOf } from '../decide/view/failed-template.ts';
 import { dataFormatOf } from '../decide/view/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { available } from './conditions/available.ts';
@@ -69,7 +70,8 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const goodImage = lastGoodImage(facts);
   const volumeSize = smallestVolume(facts);
   const requestedSize = revertibleSize(facts);
-  const { leader: _, ...kept } = previous;
+  const failedTemplate = failedTemplateOf(view);
+  const { leader: _, failedTemplate: __, ...kept } = previous;
   return {
     ...kept,
     observedGeneration: generation,
@@ -82,6 +84,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
     ...(version === undefined ? {} : { currentVersion: version }),
     ...(dataFormat === undefined ? {} : { dataFormat }),
     ...(goodImage === undefined ? {} : { lastGoodImage: goodImage }),
+    ...(failedTemplate === undefined ? {} : { failedTemplate }),
     ...(volumeSize === null ? {} : { volumeSize: bytesText(volumeSize) }),
     ...(requestedSize === null ? {} : { requestedSize: bytesText(requestedSize) }),
     members: [...members],

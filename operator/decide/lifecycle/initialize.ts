@@ -1,8 +1,7 @@
 /** Records the prerequisites of all other rules: first the finalizer, then the image and size. */
 
 import { finalizer } from '../../api/types.ts';
-import { unlessBlocked } from '../blocked-actions.ts';
-import { action, type Rule, record, skip } from '../rule.ts';
+import { action, type Rule, record, skip, skippable } from '../rule.ts';
 import { sizeText } from '../view/size-text.ts';
 
 export const initialize: Rule = (view) => {
@@ -16,7 +15,7 @@ export const initialize: Rule = (view) => {
       'the operator must handle the volumes when the RaftCluster is deleted',
     );
     // A cluster that already runs must still be healed if its finalizer cannot be restored.
-    return isInitialized ? unlessBlocked(view, adding) : adding;
+    return isInitialized ? skippable(() => adding)(view) : adding;
   }
   if (isInitialized) return skip;
   // Prefer the image of a running pod to the operator's image, so that a RaftCluster whose status was lost does not

@@ -3,26 +3,20 @@
  * `disposeVolumes`) remove the member's pod and volume, once a linearizable read confirms that the member is gone.
  *
  * An unavailable member is removed first: while it counts toward quorum, removing any other member may be unsafe.
- *
- * A healthy member is removed only when the remaining ones are healthy. For example, five members with one down
- * tolerate one more failure, but three members with one down tolerate none. The exception is a remaining member whose
- * pod is unschedulable for lack of node capacity. That pod could wait forever, so the operator removes a healthy member
- * to free capacity.
+ * Members with terminating volumes are next.
  */
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../../client/types.ts';
-import { action, firstOf, note, type Outcome, type Rule, record, skip } from '../rule.ts';
+import { action, firstOf, type Outcome, type Rule, record, skip } from '../rule.ts';
 import {
   type ClusterView,
   type ConfiguredView,
   type Instance,
   instancesOf,
   isoTime,
-  removalBlocker,
   setNames,
 } from '../view/cluster-view.ts';
-import { lostForMs } from '../view/lost-members.ts';
-import { lacksCapacity } from '../view/pod-diagnosis.ts';
+import { removeMember } from './remove-member.ts';
 import { transferLeadership } from './transfer-leadership.ts';
 
 /**
@@ -35,33 +29,23 @@ export const scaleDown: Rule<ConfiguredView> = (view) =>
   firstOf(
     setNames.map((set) => {
       const surplus = instancesOf(view, set).filter(({ isWanted, member }) => !isWanted && member !== null);
-      const victim = surplus.sort((a, b) => Number(a.isHealthy) - Number(b.isHealthy) || b.ordinal - a.ordinal)[0];
+      const victim = surplus.sort((a, b) => rank(a) - rank(b) || b.ordinal - a.ordinal)[0];
       return victim === undefined ? skip : remove(view, victim);
     }),
   );
 
+function rank({ isHealthy, volume }: Instance): number {
+  if (!isHealthy) return 0;
+  return volume?.isTerminating === true ? 1 : 2;
+}
+
 function remove(view: ConfiguredView, victim: Instance): Outcome {
-  const { configuration, leader } = view;
-  const { member, name } = victim;
-  if (member === null) return skip;
+  const member = victim.member!;
+  const reason = 'the cluster is scaling down';
   assert(view.target.Voters > 0, 'a cluster is never scaled down to no voters');
-  const blocker = removalBlocker(view, member) ?? (victim.isHealthy ? scaleDownBlocker(view, member) : null);
-  if (blocker !== null) return note(`${name} is not removed yet: ${blocker}`);
-  if (leader?.name === name && member.role === 'Voter')
-    return transferLeadership(view, victim, 'the cluster is scaling down');
-  const leaving = leaveServices(view, victim, member);
-  if (leaving !== null) return leaving;
-  return action(
-    {
-      kind: 'RemoveMember',
-      memberId: member.id,
-      name,
-      incarnation: member.incarnation,
-      expectedConfigIndex: configuration.config_index,
-    },
-    name,
-    'the cluster is scaling down',
-  );
+  const isLeader = view.leader?.name === victim.name && member.role === 'Voter';
+  const first = isLeader ? transferLeadership(view, victim, reason) : leaveServices(view, victim, member);
+  return removeMember(view, member, reason, first);
 }
 
 /**
@@ -78,31 +62,4 @@ function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation
   }
   if (view.nowMs - Date.parse(leaving.since) >= LEAVING_MS) return null;
   return action({ kind: 'LeaveServices', slot: name }, name, 'the cluster is scaling down');
-}
-
-/**
- * Why a healthy member must not be removed yet; null if at least the target number of voters would remain, and each of
- * them is healthy or waiting for node capacity.
- */
-function scaleDownBlocker(view: ClusterView, { role }: ApiMember): string | null {
-  if (role !== 'Voter') return null;
-  const remaining = instancesOf(view, 'Voters').filter(({ isWanted }) => isWanted);
-  const unavailable = remaining.find(
-    (instance) => instance.member?.role === 'Voter' && !instance.isHealthy && !isCapacityNeeded(view, instance),
-  );
-  if (unavailable !== undefined) return `the remaining voter ${unavailable.name} must be healthy first`;
-  const left = view.voters.length - 1;
-  return left >= view.target.Voters ? null : `only ${left} of the desired ${view.target.Voters} voters would remain`;
-}
-
-/**
- * Whether the pod has lacked node capacity for longer than `notReadyAfterSeconds`, and no other pod is about to free
- * capacity. The delay gives an autoscaler time to add a node.
- */
-function isCapacityNeeded(view: ClusterView, { name, pod }: Instance): boolean {
-  const isCapacityComing = view.instances.some(
-    (instance) => !instance.isWanted && instance.member === null && instance.pod !== null,
-  );
-  const lostTimeoutMs = view.spec.healing.notReadyAfterSeconds * 1000;
-  return pod !== null && lacksCapacity(pod) && (lostForMs(view, name) ?? 0) >= lostTimeoutMs && !isCapacityComing;
 }

@@ -70,6 +70,31 @@ test('a new pod restarts the replacement timer', () => {
   assert.match(whyNot(losing(young, 60)), /has 300 s to recover/);
 });
 
+test('the timer restarts when the node returns or the pod advances', () => {
+  const recentMs = startMs - 1000;
+  for (const change of [{ node: { ...podOf(2).node!, readySinceMs: recentMs } }, { advancedMs: recentMs }]) {
+    const pod = podOf(2, { isReady: false, createdMs: 0, ...change });
+    assert.match(whyNot(losing({ pod }, 60)), /has 300 s to recover/);
+  }
+});
+
+test('a member that has not started is replaced only if its own disk cannot be mounted', () => {
+  const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
+  assert.equal(replaced(losing({ pod }, 60)), null);
+  assert.equal(replaced(losing({ pod, warning: 'Failed to create pod sandbox' }, 60)), null);
+  const warning = 'MountVolume.MountDevice failed for volume "pvc-1": bad superblock';
+  assert.equal(replaced(losing({ pod, warning }, 60)), 'db-2');
+  assert.equal(replaced(losing({ pod: { ...pod, blockingContainer: 'vault' }, warning }, 60)), null);
+});
+
+test('a recorded replacement is canceled if the member gets a new chance before its removal', () => {
+  const replacing = { name: 'db-2', memberID: '3', incarnation: volumeOf(2).incarnation!, since: minutesAgo(1) };
+  assert.equal(decide(viewOf(losing(crashing, 60, { replacing }))).action?.kind, 'RemoveMember');
+  const { action } = decide(viewOf(losing({ pod: podOf(2, { isReady: false }) }, 60, { replacing })));
+  assert.ok(action?.kind === 'Record');
+  assert.deepEqual(action.status, { replacing: undefined });
+});
+
 test('replacements are limited per hour, and older ones do not count', () => {
   const before = (...minutes: number[]): RaftClusterStatus => ({
     replacements: minutes.map((ago) => ({ name: 'db-1', at: minutesAgo(ago) })),

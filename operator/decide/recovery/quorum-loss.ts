@@ -3,6 +3,7 @@
  * in this state. After a prolonged quorum loss, it offers a recovery. Recovery discards writes that only the lost
  * members had, so it always requires the user's acknowledgment.
  */
+
 import type { ApiMember, ApiStatus } from '../../../client/types.ts';
 import { verb } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
@@ -16,7 +17,8 @@ import {
   quorumOf,
 } from '../view/cluster-view.ts';
 import { digest } from '../view/digest.ts';
-import { lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
+import { holdsVoterData } from '../view/last-copy.ts';
+import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { problemsOf } from '../view/pod-diagnosis.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
 import { fileRestoreBlocker } from './restored-objects.ts';
@@ -59,22 +61,23 @@ export const quorumLoss: Rule = (view) => {
     ...names.flatMap((name) => whyDataReturns(view, name) ?? damageOf(view, name) ?? []),
   ];
 
-  const lostForLong = lost.filter(
-    (voter) => isGone(view, voter) || (isLongUnavailable(view, voter) && whyDataReturns(view, voter.name) === null),
-  );
-  if (hasQuorumWithout(halves, lostForLong)) return wait(reason, blockers);
+  const unrecoverable = lost.filter((voter) => isGone(view, voter) || whyDataReturns(view, voter.name) === null);
+  if (status.quorumRecovery?.step === 'Offered' && hasQuorumWithout(halves, unrecoverable))
+    return withdrawOffer(view, 'the lost members can return with their data');
+  if (
+    hasQuorumWithout(
+      halves,
+      unrecoverable.filter((voter) => isGone(view, voter) || isLongUnavailable(view, voter)),
+    )
+  )
+    return wait(reason, blockers);
 
   const survivors = survivorsOf(view, voters);
   if (survivors.length === 0) {
     return wait('quorum is lost', [...blockers, 'no member with data responds: bring one back, or restore a backup']);
   }
   if (spec.quorumRecovery.mode === 'Never') {
-    if (status.quorumRecovery?.step === 'Offered') {
-      // Clear the offer. Otherwise the conditions would keep asking the user to acknowledge it, although the API server
-      // rejects an acknowledgment in mode Never.
-      const message = 'Quorum recovery is no longer offered: spec.quorumRecovery.mode is Never';
-      return record({ quorumRecovery: undefined }, 'Normal', 'OfferWithdrawn', message, view.cluster.metadata.name);
-    }
+    if (status.quorumRecovery?.step === 'Offered') return withdrawOffer(view, 'spec.quorumRecovery.mode is Never');
     return wait('quorum is lost', [...blockers, 'spec.quorumRecovery.mode is Never']);
   }
   const offered = status.quorumRecovery;
@@ -87,6 +90,12 @@ export const quorumLoss: Rule = (view) => {
       `spec.quorumRecovery.acknowledge to ${offered.nonce}`,
   ]);
 };
+
+/** Clears the offer. Otherwise the conditions would keep asking the user to acknowledge it. */
+function withdrawOffer({ cluster }: ClusterView, why: string): Outcome {
+  const message = `Quorum recovery is no longer offered: ${why}`;
+  return record({ quorumRecovery: undefined }, 'Normal', 'OfferWithdrawn', message, cluster.metadata.name);
+}
 
 /**
  * Whether all members may be started. Starting them is unsafe if the status was lost during a quorum recovery: the
@@ -101,9 +110,24 @@ function mayStartAll({ spec, status }: ClusterView): boolean {
 /** Why an unavailable member will return with its data, so that neither a recovery nor a restore is needed; or null. */
 function whyDataReturns(view: ClusterView, name: string): string | null {
   const instance = instanceNamed(view, name);
-  if (instance?.pod?.node?.isReady !== true) return null;
-  if (instance.status?.reason !== 'NewerFormat') return fileRestoreBlocker(view, instance);
-  return `the data of ${name} is intact, but its image is too old for it: upgrade the operator, or set spec.image to a newer image`;
+  if (instance === null || isOnLostNode(instance)) return null;
+  if (instance.status?.reason === 'NewerFormat')
+    return `the data of ${name} is intact, but its image is too old for it: upgrade the operator, or set spec.image to a newer image`;
+  const advice = `the data of ${name} is intact: fix the cause, or revert the last change of the spec`;
+  return fileRestoreBlocker(view, instance) ?? (isOnlyPodBroken(view, instance) ? advice : null);
+}
+
+/** Whether a member still has its volume, and does not respond for a reason that another spec may remove. */
+function isOnlyPodBroken(view: ClusterView, instance: Instance): boolean {
+  const { pod, volume, status, warning } = instance;
+  if (status !== null || !holdsVoterData(view, instance) || volume?.isTerminating === true) return false;
+  if (pod === null) return warning !== null;
+  const responding = view.instances.filter((other) => other.set === instance.set && hasData(other.status));
+  const isTemplateSuspect =
+    responding.length > 0 && responding.every((other) => other.pod?.templateHash !== pod.templateHash);
+  // The scheduler mentions volumes or taints if the disk's zone or node is down. No spec changes that.
+  const isTooLarge = /Insufficient/.test(pod.unschedulable ?? '') && !/volume|taint/i.test(pod.unschedulable ?? '');
+  return isTemplateSuspect || isTooLarge || isKeptFromRunning(view, instance);
 }
 
 function damageOf(view: ClusterView, name: string): string | null {

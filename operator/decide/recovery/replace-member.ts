@@ -3,15 +3,10 @@
  * deletes its pod. The new pod starts empty and joins like any other member.
  */
 
+import { assess } from '../gate/replacement.ts';
+import { removeMember } from '../membership/remove-member.ts';
 import { action, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
-import {
-  type ClusterView,
-  type ConfiguredView,
-  holds,
-  instanceNamed,
-  ref,
-  removalBlocker,
-} from '../view/cluster-view.ts';
+import { type ClusterView, type ConfiguredView, instanceNamed, ref } from '../view/cluster-view.ts';
 
 export const continueReplacement: Rule<ConfiguredView> = (view) => {
   const { configuration, status } = view;
@@ -25,31 +20,21 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   if (member !== undefined) {
     const instance = instanceNamed(view, name);
     if (instance?.isThere === true) return finish(view, 'Recovered', `${name} recovered before it was replaced`);
-    const blocker = removalBlocker(view, member);
-    if (blocker !== null) return note(`${name} is not replaced yet: ${blocker}`);
-    return action(
-      {
-        kind: 'RemoveMember',
-        memberId: member.id,
-        name,
-        incarnation,
-        expectedConfigIndex: configuration.config_index,
-      },
-      name,
-      `member ${member.id} is being replaced`,
-    );
+    // An interrupted replacement must not block scaling and other replacements.
+    if (instance?.isWanted === true && assess(view, instance, member).kind !== 'Replace')
+      return finish(view, 'ReplacementCanceled', `${name} is not replaced after all: it may recover with its volume`);
+    return removeMember(view, member, `member ${member.id} is being replaced`);
   }
   return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
 };
 
 /** Deletes the volume that holds this incarnation (data directory ID), and its pod. Returns null once both are gone. */
 function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome | null {
-  const { configuration, status, cluster } = view;
+  const { status, cluster } = view;
   const { volume = null, pod = null, status: reported = null } = instanceNamed(view, name) ?? {};
   if (volume === null || volume.incarnation !== incarnation || volume.isReleased) return null;
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
-    if (holds(configuration, incarnation)) return null;
     // Keep the volume if its member reports another incarnation. The volume then holds new data, and the operator has
     // not been able to update the annotation.
     if (reported !== null && reported.incarnation !== '' && reported.incarnation !== incarnation) return null;

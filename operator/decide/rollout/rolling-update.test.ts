@@ -33,6 +33,12 @@ test('the next restart waits until the previous pod has been ready long enough',
   assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
 });
 
+test('a revert restarts the pod whose sidecar crashes, although that pod never becomes ready', () => {
+  const crashing = { ...before, isReady: false, blockingContainer: 'proxy' };
+  const { action } = rolling([done, crashing, done], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
+  assert.ok(action?.kind === 'EvictPod' && action.pod.name === 'db-1');
+});
+
 test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {
   const spent = rolling([before, before, before], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
   assert.equal(spent.action, null);

@@ -6,17 +6,19 @@
  */
 import type { PodView, VolumeView } from '../../observe/types.ts';
 import { transferLeadership } from '../membership/transfer-leadership.ts';
-import { action, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import {
-  type ClusterView,
-  type ConfiguredView,
-  endOfMembers,
-  type Instance,
-  ref,
-  restartBlocker,
-} from '../view/cluster-view.ts';
+  action,
+  consequence,
+  externalBlocker,
+  firstOf,
+  note,
+  type Outcome,
+  type Rule,
+  SOON_MS,
+  skip,
+} from '../rule.ts';
+import { type ClusterView, type ConfiguredView, endOfMembers, type Instance, ref } from '../view/cluster-view.ts';
 import { problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
-import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
@@ -24,7 +26,7 @@ import { canBeUpdated } from './replace-broken-pods.ts';
 const RESIZE_TIMEOUT_MS = 300_000;
 
 export const rollingUpdate: Rule<ConfiguredView> = (view) => {
-  const outdated = view.instances.filter((instance) => needsRestart(view, instance));
+  const outdated = view.instances.filter((instance) => instance.isWanted && needsRestart(view, instance));
   if (outdated.length === 0) {
     const mismatches = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);
     return mismatches[0] === undefined ? skip : externalBlocker(mismatches[0]);
@@ -33,11 +35,16 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') {
     return externalBlocker(`spec.updateStrategy.type is Manual: to update the outdated pods, delete pod ${names}`);
   }
-  const unsettled = firstOf(
-    view.instances.filter(({ isWanted }) => isWanted).map((instance) => settled(view, instance)),
-  );
+  // During a scale-down, only pods without a member restart. The scale-down may be waiting for one of them to join.
+  const isScalingDown = view.instances.some(({ isWanted, member }) => !isWanted && member !== null);
+  const next = outdated
+    .filter(({ member }) => member === null || !isScalingDown)
+    .sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0];
+  if (next === undefined) return consequence('the rollout is waiting for the scale-down to finish');
+  // A pod whose sidecar crashes never settles, so waiting for it would keep a reverted spec from repairing it.
+  const awaited = view.instances.filter((one) => one.isWanted && !(one === next && hasFailingSidecar(one)));
+  const unsettled = firstOf(awaited.map((instance) => settled(view, instance)));
   if (unsettled.kind !== 'Skip') return unsettled;
-  const next = [...outdated].sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0]!;
   const reason = canBeUpdated(view, next)
     ? 'the pod template is outdated'
     : 'the volume was expanded, and resizing its file system requires a restart';
@@ -95,22 +102,24 @@ function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instanc
   return volume === null && ordinal >= endOfMembers(view, set);
 }
 
-function rank({ leader }: ClusterView, { member, name }: Instance): number {
-  if (member?.role !== 'Voter') return 0;
-  return leader?.name === name ? 2 : 1;
+function hasFailingSidecar({ pod, isOutdated }: Instance): boolean {
+  return isOutdated && pod?.blockingContainer !== undefined;
 }
 
-/** Restarts a member only while the others form a healthy quorum. Uses the Eviction API if there is a budget. */
+function rank({ leader }: ClusterView, instance: Instance): number {
+  if (hasFailingSidecar(instance)) return -1;
+  if (instance.member?.role !== 'Voter') return 0;
+  return leader?.name === instance.name ? 2 : 1;
+}
+
+/** Restarts a member. A voter is evicted if there is a budget. */
 export function restart(view: ClusterView, instance: Instance, reason: string): Outcome {
-  const pod = instance.pod!;
-  const { name, member } = instance;
-  if (member?.role !== 'Voter') return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
-  const blocker = unprotectedRestartBlocker(view) ?? restartBlocker(view, instance);
-  if (blocker !== null) return note(`${name} is not restarted yet: ${blocker}`);
-  if (view.leader?.name === name && view.voters.length > 1) return transferLeadership(view, instance, reason);
+  const { name, member, pod } = instance;
   const { pdb } = view.observed;
-  if (pdb === null) return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
-  if (pdb.disruptionsAllowed === 0)
-    return note(`the PodDisruptionBudget does not currently allow evicting ${name}`, SOON_MS);
-  return action({ kind: 'EvictPod', pod: ref(pod) }, name, reason);
+  const isEvicted = member?.role === 'Voter' && pdb !== null;
+  let first: Outcome | null = null;
+  if (view.leader?.name === name && view.voters.length > 1) first = transferLeadership(view, instance, reason);
+  else if (isEvicted && pdb.disruptionsAllowed === 0 && pod!.isReady)
+    first = note(`the PodDisruptionBudget does not currently allow evicting ${name}`, SOON_MS);
+  return action({ kind: isEvicted ? 'EvictPod' : 'DeletePod', pod: ref(pod!) }, name, reason, first);
 }

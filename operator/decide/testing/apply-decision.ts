@@ -2,7 +2,8 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { type Effect, effectOf } from '../action-effect.ts';
 import type { Decision } from '../types.ts';
-import { hasServing, quorumViolations, violationsOf } from './invariants.ts';
+import { consequencesOf, outlookOf } from './consequences.ts';
+import { violationsOf } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
 import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
 
@@ -14,11 +15,10 @@ export function applyDecision(world: World, decision: Decision): string[] {
   if (desired.mayApply && action?.kind !== 'Record' && action?.kind !== 'AddFinalizer')
     applyDesiredState(world, decision);
   if (action === null) return [];
-  const { clusterID = '' } = world.status;
-  const hadQuorum = hasServing(world, clusterID);
+  const before = outlookOf(world);
   const problems = violationsOf(action, world);
   apply(world, effectOf(action, { namespace: 'n', name: CLUSTER, uid: world.uid }));
-  return hadQuorum ? [...problems, ...quorumViolations(world, clusterID, action)] : problems;
+  return [...problems, ...consequencesOf(action, before, world)];
 }
 
 function applyDesiredState(world: World, { desired }: Decision): void {
@@ -54,7 +54,7 @@ function apply(world: World, effect: Effect): void {
       raft.configIndex += 1;
       raft.members = [...effect.after(raft.members, raft.nextId)];
       raft.nextId = Math.max(raft.nextId, ...raft.members.map(({ id }) => id + 1));
-      raft.marks = raft.marks.filter((mark) => mark === 0 || raft.members.some(({ id }) => id === mark));
+      raft.alarms = raft.alarms.filter((mark) => mark === 0 || raft.members.some(({ id }) => id === mark));
       return;
     }
     case 'Joined': {
@@ -77,6 +77,10 @@ function apply(world: World, effect: Effect): void {
         // The model tracks fewer volume fields than an observation has.
         const known = Object.entries(effect.fields).filter(([field]) => field in volume);
         Object.assign(volume, Object.fromEntries(known));
+        // The model's storage resizes a file system only while no pod uses it.
+        const pod = world.pods[name.replace(/^data-/, '')];
+        if ('requestedBytes' in effect.fields && pod?.phase === 'Running')
+          Object.assign(volume, { resizeWaitsFor: pod.id });
       }
       return;
     case 'SetScaled': {
@@ -116,7 +120,7 @@ function bootstrapCluster(world: World, { record, members, slots }: Extract<Effe
       members: [...members],
       nextId: members.length + 1,
       leader: 0,
-      marks: [],
+      alarms: [],
     };
   }
 }
@@ -130,7 +134,7 @@ function recoverAlone(world: World, { slot, clusterId }: Extract<Effect, { kind:
   const self: ApiMember = { id, name: slot, peer_address: `${slot}:2380`, incarnation, role: 'Voter' };
   directory.grant = { kind: 'Survivor', clusterId, id };
   const nextId = (world.rafts[former]?.nextId ?? id) + 1;
-  const marks = (world.rafts[former]?.marks ?? []).filter((mark) => mark === 0 || mark === id);
+  const alarms = (world.rafts[former]?.alarms ?? []).filter((mark) => mark === 0 || mark === id);
   // The recovered cluster keeps `hasKeys` and `following` of the former cluster.
-  world.rafts[clusterId] = { ...world.rafts[former], configIndex: 1, members: [self], nextId, leader: id, marks };
+  world.rafts[clusterId] = { ...world.rafts[former], configIndex: 1, members: [self], nextId, leader: id, alarms };
 }

@@ -1,5 +1,5 @@
 /** Injected bugs: variants of `decide` with one defect each. They show that the checks in invariants.ts can fail. */
-import type { Observed, Slot } from '../../observe/types.ts';
+import type { Observed, PodView, Slot } from '../../observe/types.ts';
 import { decide } from '../decide.ts';
 import type { Action } from '../types.ts';
 import { viewOf } from '../view/cluster-view.ts';
@@ -9,6 +9,8 @@ export type Bug = {
   readonly name: string;
   /** Creates a fresh faulty `decide` for each run, because some are stateful. */
   readonly make: () => Decide;
+  /** The initial size that exposes the bug. By default, runs alternate between one and three voters. */
+  readonly replicas?: number;
   /** The failure that the checks must report. */
   readonly caught: RegExp;
 };
@@ -23,7 +25,7 @@ export const bugs: readonly Bug[] = [
         return decide(viewOf({ ...observed, configuration: kept }));
       };
     },
-    caught: /old view|without a quorum|counts/,
+    caught: /stale configuration|without a quorum|holds a current member/,
   },
   {
     name: 'bootstraps again when the status is empty, ignoring volumes and members',
@@ -37,7 +39,7 @@ export const bugs: readonly Bug[] = [
               : { ...observed, configuration: null, slots: observed.slots.map(withoutClusterId) },
           ),
         ),
-    caught: /formed beside|no rest/,
+    caught: /is bootstrapped although|no steady state/,
   },
   {
     name: 'scales down the StatefulSet before it removes the member',
@@ -49,7 +51,7 @@ export const bugs: readonly Bug[] = [
         const { resourceVersion } = live;
         return { kind: 'ScaleSet', set: 'Voters', replicas: live.replicas - 1, start: 0, resourceVersion };
       }),
-    caught: /ordinal of member|takes the quorum/,
+    caught: /drops member|loses the quorum/,
   },
   {
     name: 'deletes the volume before the member is removed',
@@ -61,7 +63,7 @@ export const bugs: readonly Bug[] = [
         if (action.kind !== 'RemoveMember' || volume?.incarnation !== action.incarnation) return action;
         return { kind: 'DeleteVolume', volume, incarnation: action.incarnation, clusterId: '' };
       }),
-    caught: /destroyed, whose member counts/,
+    caught: /deleted although it holds a current member/,
   },
   {
     name: 'restarts a member before the previous one has recovered',
@@ -76,10 +78,11 @@ export const bugs: readonly Bug[] = [
         decision.action === null && decision.plan.blockers.some((blocker) => /rollout is waiting/.test(blocker));
       return isWaiting && next?.pod != null ? { ...decision, action: { kind: 'DeletePod', pod: next.pod } } : decision;
     },
-    caught: /takes the quorum/,
+    caught: /loses the quorum/,
   },
   {
     name: 'removes a healthy member while a remaining one is down',
+    replicas: 5,
     make: () => (view) => {
       const { observed } = view;
       const decision = decide(view);
@@ -94,7 +97,7 @@ export const bugs: readonly Bug[] = [
         action: { kind: 'RemoveMember', memberId, name: member.name, incarnation, expectedConfigIndex },
       };
     },
-    caught: /is scaled away, though|the leader is removed/,
+    caught: /is removed although|the leader is removed/,
   },
   {
     name: 'does not count the learners that it has added',
@@ -113,7 +116,7 @@ export const bugs: readonly Bug[] = [
                   },
           }),
         ),
-    caught: /learners are being added|name is held/,
+    caught: /learners are being added|has that name/,
   },
   {
     name: 'sends the bootstrap record before it is stored in the status',
@@ -127,7 +130,7 @@ export const bugs: readonly Bug[] = [
             }
           : action,
       ),
-    caught: /not written down/,
+    caught: /before it is saved/,
   },
   {
     name: 'recovers while other members may still run',
@@ -150,7 +153,50 @@ export const bugs: readonly Bug[] = [
       () =>
       ({ observed }) =>
         decide(viewOf({ ...observed, comparison: { kind: 'Equal' } })),
-    caught: /one that differs|keys differ|keys are right|takes the quorum/,
+    caught: /data differs|correct data is unknown|loses the quorum/,
+  },
+  {
+    name: 'forgets a failed template when its pod is gone',
+    make:
+      () =>
+      ({ observed }) => {
+        const { failedTemplate: _, ...status } = observed.cluster.status;
+        return decide(viewOf({ ...observed, cluster: { ...observed.cluster, status } }));
+      },
+    caught: /known to fail/,
+  },
+  {
+    name: 'keeps the replacement timer running while a node is down',
+    make: () => seeingPods((pod) => ({ ...pod, node: pod.node === null ? null : { ...pod.node, readySinceMs: 0 } })),
+    caught: /a new volume cannot help/,
+  },
+  {
+    name: "overlooks that a member's volume is terminating",
+    make: () =>
+      seeing((slot, { configuration }) =>
+        slot.volume !== null && configuration?.members.some(({ name }) => name === slot.name) === true
+          ? { ...slot, volume: { ...slot.volume, isTerminating: slot.volume.isTerminating && slot.pod === null } }
+          : slot,
+      ),
+    caught: /destroys data|only on terminating volumes/,
+  },
+  {
+    name: 'blames the member for an injected container',
+    make: () =>
+      seeingPods(({ blockingContainer, ...pod }) =>
+        blockingContainer === undefined ? pod : { ...pod, phase: 'Running' },
+      ),
+    caught: /a new volume cannot help|a revert would help/,
+  },
+  {
+    name: 'offers a recovery for members that only have a broken pod',
+    make: () =>
+      seeing((slot, { configuration }) =>
+        configuration === null && slot.report === null && slot.volume?.isTerminating === false
+          ? { ...slot, volume: { ...slot.volume, phase: 'Lost' } }
+          : slot,
+      ),
+    caught: /a revert would help/,
   },
   {
     name: 'repeats an action forever',
@@ -159,12 +205,22 @@ export const bugs: readonly Bug[] = [
       action: {
         kind: 'Record',
         status: { learners: Number(view.status.learners ?? 0) + 1 },
-        event: { type: 'Normal', reason: 'Again', message: 'The same once more' },
+        event: { type: 'Normal', reason: 'Again', message: 'Repeated' },
       },
     }),
-    caught: /no rest/,
+    caught: /no steady state/,
   },
 ];
+
+/** Decides on a distorted observation. */
+function seeing(distort: (slot: Slot, observed: Observed) => Slot): Decide {
+  return ({ observed }) =>
+    decide(viewOf({ ...observed, slots: observed.slots.map((slot) => distort(slot, observed)) }));
+}
+
+function seeingPods(distort: (pod: PodView) => PodView): Decide {
+  return seeing((slot) => (slot.pod === null ? slot : { ...slot, pod: distort(slot.pod) }));
+}
 
 function changing(change: (action: Action, observed: Observed) => Action): Decide {
   return (view) => {

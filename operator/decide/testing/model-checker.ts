@@ -1,11 +1,14 @@
 /** Drives the model world: until it converges, by a random walk, or by a bounded exhaustive search. */
+
 import type { RaftClusterSpec } from '../../api/types.ts';
 import type { Decision } from '../types.ts';
 import { type ClusterView, viewOf } from '../view/cluster-view.ts';
+import { failedTemplateOf } from '../view/failed-template.ts';
 import { applyDecision } from './apply-decision.ts';
+import { failedRevert, needlessRecovery, watchTemplate } from './consequences.ts';
 import { observeWorld } from './observe-world.ts';
-import { faultMoves, liftMarks, loseStatus, type Move, progressMoves } from './transitions.ts';
-import { BROKEN, newWorld, type World } from './world.ts';
+import { disarmAlarms, faultMoves, loseStatus, type Move, progressMoves, repairMoves } from './transitions.ts';
+import { BROKEN, newWorld, TOO_MANY_CPUS, type World } from './world.ts';
 
 export type Decide = (view: ClusterView) => Decision;
 
@@ -18,7 +21,13 @@ export class Violation extends Error {
 
 /** Runs one reconciliation. @throws Violation */
 export function reconcileOnce(world: World, decide: Decide, trace: string[]): Decision {
-  const decision = decide(viewOf(observeWorld(world)));
+  watchTemplate(world);
+  const view = viewOf(observeWorld(world));
+  const decision = decide(view);
+  // A reconciliation writes the status before it acts. Of the computed fields, the model keeps only this one.
+  const { failedTemplate: _, ...status } = world.status;
+  const failedTemplate = failedTemplateOf(view);
+  world.status = failedTemplate === undefined ? status : { ...status, failedTemplate };
   if (decision.action !== null)
     trace.push(`  operator: ${decision.action.kind} ${decision.plan.subject}: ${decision.plan.reason}`);
   const problems = applyDecision(world, decision);
@@ -26,7 +35,7 @@ export function reconcileOnce(world: World, decide: Decide, trace: string[]): De
   return decision;
 }
 
-const MOST_ROUNDS = 400;
+const MAX_ROUNDS = 400;
 
 /**
  * Alternates between the operator and the world, without new faults, until both are idle.
@@ -34,7 +43,7 @@ const MOST_ROUNDS = 400;
  * @throws Violation
  */
 export function untilQuiet(world: World, decide: Decide, trace: string[]): Decision {
-  for (let round = 0; round < MOST_ROUNDS; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     const before = JSON.stringify(world);
     const decision = world.isGone ? null : reconcileOnce(world, decide, trace);
     for (
@@ -48,7 +57,7 @@ export function untilQuiet(world: World, decide: Decide, trace: string[]): Decis
     const isQuiet = (decision?.action ?? null) === null && JSON.stringify(world) === before;
     if (isQuiet) return decision ?? decide(viewOf(observeWorld(world)));
   }
-  throw new Violation([`no rest after ${MOST_ROUNDS} rounds`], trace.slice(-60));
+  throw new Violation([`no steady state after ${MAX_ROUNDS} rounds`], trace.slice(-60));
 }
 
 /** Spec edits by a user who keeps changing the spec and acknowledges any offered recovery. */
@@ -64,13 +73,16 @@ export function editMoves(world: World): Move[] {
     ...[0, 1, 2, 3, 4, 5].map((replicas) => edit(`replicas ${replicas}`, () => ({ replicas }))),
     ...[0, 1, 2].map((readReplicas) => edit(`readReplicas ${readReplicas}`, () => ({ readReplicas }))),
     ...['a', 'b', BROKEN].map((image) => edit(`image ${image}`, () => ({ image }))),
+    ...['1', TOO_MANY_CPUS].map((cpu) => edit(`cpu ${cpu}`, (spec) => withCpus(spec, cpu))),
+    edit(`paused ${!world.spec.paused}`, ({ paused }) => ({ paused: !paused })),
+    edit('size 2Gi', ({ storage }) => ({ storage: { ...storage, size: '2Gi' } })),
     ...(['Retain', 'Delete'] as const).map((scaleDownPolicy) =>
       edit(`scaleDownPolicy ${scaleDownPolicy}`, ({ storage }) => ({ storage: { ...storage, scaleDownPolicy } })),
     ),
     ...(nonce === undefined
       ? []
       : [
-          edit('consents', ({ quorumRecovery }) => ({ quorumRecovery: { ...quorumRecovery, acknowledge: nonce } })),
+          edit('acknowledges', ({ quorumRecovery }) => ({ quorumRecovery: { ...quorumRecovery, acknowledge: nonce } })),
           edit('names the survivor', ({ quorumRecovery }) => {
             const [survivor] = world.status.quorumRecovery?.survivors ?? [];
             return { quorumRecovery: survivor === undefined ? quorumRecovery : { ...quorumRecovery, survivor } };
@@ -80,39 +92,74 @@ export function editMoves(world: World): Move[] {
   ];
 }
 
-const WALK_STEPS = 150;
+function withCpus({ resources }: RaftClusterSpec, cpu: string): Partial<RaftClusterSpec> {
+  return { resources: { ...resources, requests: { ...resources.requests, cpu } } };
+}
 
-/** Takes random steps, then lets the world converge and returns it. */
+const DISRUPTIONS = 8;
+const MAX_STEPS_BETWEEN = 40;
+
+/**
+ * Disrupts the cluster at random points, with edits, faults and repairs. Then lets it settle twice: as it is, and after
+ * the user has reverted the bad edits. Returns the settled world.
+ *
+ * @throws Violation
+ */
 export function walk(spec: RaftClusterSpec, random: () => number, decide: Decide, trace: string[]): World {
   const world = newWorld(spec, 3);
   const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
-  for (let step = 0; step < WALK_STEPS && !world.isGone; step++) {
-    const chance = random();
-    const progress = progressMoves(world);
-    if (chance < 0.4) reconcileOnce(world, decide, trace);
-    else if (chance < 0.93) {
-      if (progress.length > 0) make(world, pick(progress), trace);
-    } else if (chance < 0.97) {
-      if (world.faultsLeft > 0) make(world, pick([...faultMoves(world), loseStatus]), trace);
-    } else make(world, pick(editMoves(world)), trace);
-  }
-  if (world.spec.image === BROKEN) world.spec = { ...world.spec, image: 'a' };
-  // Unresponsive nodes return; out-of-service nodes do not.
-  for (const [name, how] of Object.entries(world.deadNodes)) if (how === 'Silent') delete world.deadNodes[name];
-  trace.push('from here on nothing happens by itself');
-  untilQuiet(world, decide, trace);
-  for (let again = 0; again < 4; again++) {
-    const lift = liftMarks(world);
-    if (lift === null && world.status.quorumRecovery?.step !== 'Offered') break;
-    const edits = editMoves(world);
-    for (const wanted of ['user: consents', 'user: names the survivor']) {
-      const edit = edits.find(({ name }) => name === wanted);
-      if (edit !== undefined) make(world, edit, trace);
+  const makeAny = (moves: readonly Move[]): void => (moves.length === 0 ? undefined : make(world, pick(moves), trace));
+  const settleAndCheck = (problemsOf: (settled: World) => string[]): void => {
+    untilQuiet(world, decide, trace);
+    const problems = problemsOf(world);
+    if (problems.length > 0) throw new Violation(problems, trace);
+  };
+  for (let disruption = 0; disruption <= DISRUPTIONS; disruption++) {
+    for (let steps = MAX_STEPS_BETWEEN * random(); steps > 0; steps--) {
+      if (random() < 0.45) reconcileOnce(world, decide, trace);
+      else makeAny(progressMoves(world));
     }
-    if (lift !== null) make(world, lift, trace);
+    if (disruption === DISRUPTIONS) break;
+    if (random() < 0.5) settleAndCheck(needlessRecovery);
+    const faults = world.faultsLeft > 0 ? [...faultMoves(world), loseStatus] : [];
+    const edits = editMoves(world);
+    const kinds = [edits, edits, faults, faults, repairMoves(world), advisedMoves(world)];
+    makeAny(pick(kinds.filter((moves) => moves.length > 0)));
+  }
+  trace.push('the disruptions end, and nothing is reverted');
+  settleAndCheck(needlessRecovery);
+  trace.push('the user reverts the bad edits');
+  const image = world.spec.image === BROKEN ? { image: 'a' } : {};
+  const cpus = world.spec.resources.requests?.['cpu'] === TOO_MANY_CPUS ? withCpus(world.spec, '1') : {};
+  world.spec = { ...world.spec, ...image, ...cpus, paused: false };
+  for (const move of repairMoves(world)) make(world, move, trace);
+  settleAndCheck(failedRevert);
+  for (let again = 0; again < 8; again++) {
+    const advised = advisedMoves(world);
+    if (advised.length === 0) break;
+    for (const move of advised) make(world, move, trace);
     untilQuiet(world, decide, trace);
   }
   return world;
+}
+
+/** The steps that a settled cluster needs from its user. */
+function advisedMoves(world: World): Move[] {
+  const recovery = ['user: acknowledges', 'user: names the survivor'];
+  const isOffered = world.status.quorumRecovery?.step === 'Offered';
+  const disarm = disarmAlarms(world);
+  const holder = Object.keys(world.pods).find((name) => world.volumes[`data-${name}`]?.isTerminating === true);
+  const retry = (w: World): void => {
+    w.spec = { ...w.spec, restartedAt: `retry-${w.counter++}` };
+  };
+  return [
+    ...(isOffered ? editMoves(world).filter(({ name }) => recovery.includes(name)) : []),
+    ...(disarm === null ? [] : [disarm]),
+    ...(holder === undefined
+      ? []
+      : [{ name: `user: deletes pod ${holder}`, apply: (w: World) => void delete w.pods[holder] }]),
+    ...(world.status.failedTemplate === undefined ? [] : [{ name: 'user: retries the template', apply: retry }]),
+  ];
 }
 
 function make(world: World, { name, apply }: Move, trace: string[]): void {
@@ -126,7 +173,7 @@ export type Explored = { readonly states: number; readonly isComplete: boolean }
  * Visits all reachable states breadth first. Each step is a reconciliation, a move by the world, or a fault while the
  * fault budget lasts. Operator restarts need no step of their own, because the operator is stateless.
  */
-export function explore(start: World, decide: Decide, faults: (world: World) => Move[], mostStates: number): Explored {
+export function explore(start: World, decide: Decide, faults: (world: World) => Move[], maxStates: number): Explored {
   type Node = { readonly world: World; readonly from: Node | null; readonly how: string };
   const seen = new Set([canonical(start)]);
   let level: Node[] = [{ world: start, from: null, how: 'start' }];
@@ -145,7 +192,7 @@ export function explore(start: World, decide: Decide, faults: (world: World) => 
         if (seen.has(text)) continue;
         seen.add(text);
         next.push({ world, from: node, how: name });
-        if (seen.size >= mostStates) return { states: seen.size, isComplete: false };
+        if (seen.size >= maxStates) return { states: seen.size, isComplete: false };
       }
     }
     level = next;

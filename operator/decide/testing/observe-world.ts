@@ -3,7 +3,18 @@ import type { ApiStatus } from '../../../client/types.ts';
 import { podName, type SetName } from '../../api/names.ts';
 import { finalizer } from '../../api/types.ts';
 import type { NodeView, Observed, PodView, Slot, VolumeView } from '../../observe/types.ts';
-import { BROKEN, clusterIdOf, directoryOf, isAlive, leaderIn, runs, templateOf, type World } from './world.ts';
+import {
+  BROKEN,
+  clusterIdOf,
+  directoryOf,
+  isAlive,
+  leaderIn,
+  type PodModel,
+  runs,
+  TOO_MANY_CPUS,
+  templateOf,
+  type World,
+} from './world.ts';
 
 const NOW_MS = 1_800_000_000_000;
 const HOUR_MS = 3_600_000;
@@ -55,7 +66,7 @@ export function observeWorld(world: World): Observed {
     sets: { Voters: setView(world, 'Voters'), Readers: setView(world, 'Readers') },
     slots,
     configuration,
-    configurationError: configuration === null ? 'nobody leads' : null,
+    configurationError: configuration === null ? 'there is no leader' : null,
     criticalNode: null,
     comparison: comparisonIn(world, slots, id),
     restorer: null,
@@ -78,9 +89,9 @@ function comparisonIn({ rafts }: World, slots: readonly Slot[], id: string | und
     ({ report }) => report?.kind === 'Answered' && report.status.state === 'Member' && report.status.cluster_id === id,
   );
   if (raft === undefined || !isNotified) return { kind: 'NotTold' };
-  if (raft.marks.length === 0) return { kind: 'Equal' };
-  const members = raft.members.filter((member) => raft.marks.includes(member.id)).map(({ name }) => name);
-  return { kind: 'Differs', members, isDecided: !raft.marks.includes(0) };
+  if (raft.alarms.length === 0) return { kind: 'Equal' };
+  const members = raft.members.filter((member) => raft.alarms.includes(member.id)).map(({ name }) => name);
+  return { kind: 'Differs', members, isDecided: !raft.alarms.includes(0) };
 }
 
 function lostSince(how: 'Short' | 'Long'): string {
@@ -186,10 +197,12 @@ function podView(world: World, name: string): PodView | null {
     name: `node-${name}`,
     exists: true,
     isReady: dead === undefined,
+    ...(pod.isRecent === 'NodeReturned' && dead === undefined ? { readySinceMs: NOW_MS } : {}),
     isOutOfService: dead === 'OutOfService',
     isCordoned: false,
   };
-  const isBroken = pod.template.includes(BROKEN);
+  const isUnschedulable = pod.template.includes(TOO_MANY_CPUS);
+  const isBlocked = pod.injected !== undefined && !isUnschedulable;
   const directory = directoryOf(world, name);
   const clusterId = directory === null ? null : clusterIdOf(directory);
   const isServing =
@@ -202,35 +215,42 @@ function podView(world: World, name: string): PodView | null {
     templateHash: pod.template,
     restartedAt: null,
     image: pod.template.split(' ')[0]!,
-    phase: pod.phase === 'Starting' ? 'Pending' : 'Running',
+    phase: pod.phase === 'Starting' && pod.isRestarting !== true ? 'Pending' : 'Running',
     isReady: pod.phase === 'Running' && dead === undefined && isServing && pod.hasLeft !== true,
     readyChangedMs: NOW_MS - HOUR_MS,
-    createdMs: NOW_MS - 2 * HOUR_MS,
+    createdMs: pod.isRecent === 'Created' ? NOW_MS : NOW_MS - 2 * HOUR_MS,
     deletionDueMs: pod.phase === 'Terminating' ? NOW_MS : null,
-    waitingReason: pod.phase === 'Starting' && isBroken ? 'ImagePullBackOff' : null,
-    unschedulable: null,
-    node,
+    ...(isBlocked ? { foreignInitContainer: 'injected', blockingContainer: 'injected' } : {}),
+    waitingReason: isUnschedulable ? null : waitingReasonOf(pod),
+    unschedulable: isUnschedulable ? '0/5 nodes are available: 5 Insufficient cpu' : null,
+    node: isUnschedulable ? null : node,
     roleLabel: pod.role,
     snapshot: null,
     fetched: null,
   };
 }
 
+function waitingReasonOf({ injected, template }: PodModel): string | null {
+  if (injected !== undefined) return injected === 'Crashes' ? 'CrashLoopBackOff' : null;
+  return template.includes(BROKEN) ? 'ImagePullBackOff' : null;
+}
+
 function volumeView(world: World, name: string): VolumeView | null {
   const volume = world.volumes[`data-${name}`];
   if (volume === undefined) return null;
-  const { isTerminating, incarnation, clusterId, memberId, ownerUid, isReleased, id } = volume;
+  const { isTerminating, incarnation, clusterId, memberId, ownerUid, isReleased, id, requestedBytes } = volume;
+  const isResizePending = volume.resizeWaitsFor !== undefined && volume.resizeWaitsFor === world.pods[name]?.id;
   return {
     name: `data-${name}`,
     uid: id,
     resourceVersion: '1',
     phase: 'Bound',
     isLabelled: true,
-    requestedBytes: 2 ** 30,
-    capacityBytes: 2 ** 30,
-    resizePendingSinceMs: null,
+    requestedBytes,
+    capacityBytes: isResizePending ? 2 ** 30 : requestedBytes,
+    resizePendingSinceMs: isResizePending ? NOW_MS - HOUR_MS : null,
     hasGrowthFailed: false,
-    canExpand: false,
+    canExpand: true,
     isTerminating,
     isReleased,
     hasArgoCdProtection: true,

@@ -3,9 +3,9 @@ import { sourceToFollow } from '../../api/follow.ts';
 import { podName } from '../../api/names.ts';
 import { CLUSTER } from './observe-world.ts';
 import {
-  BROKEN,
   clusterIdOf,
   directoryOf,
+  isAboutToStart,
   isAlive,
   leaderIn,
   runs,
@@ -30,7 +30,7 @@ export function progressMoves(world: World): Move[] {
       const pod = world.pods[name];
       const volume = world.volumes[`data-${name}`];
       if (isAsked && pod === undefined && volume?.isTerminating !== true)
-        moves.push({ name: `make ${name}`, apply: makePod(name) });
+        moves.push({ name: `create ${name}`, apply: createPod(name) });
       if (!isAsked && pod !== undefined && pod.phase !== 'Terminating') {
         moves.push({
           name: `stop ${name}`,
@@ -49,9 +49,8 @@ export function progressMoves(world: World): Move[] {
       const isNodeUp = world.deadNodes[name] === undefined;
       // Without a responding kubelet, the pod garbage collector removes the pod once the node is out of service.
       if (pod.phase === 'Terminating' && (isNodeUp || world.deadNodes[name] === 'OutOfService'))
-        moves.push({ name: `end ${name}`, apply: (w) => void delete w.pods[name] });
-      if (pod.phase === 'Starting' && isNodeUp && !pod.template.includes(BROKEN))
-        moves.push({ name: `start ${name}`, apply: startPod(name) });
+        moves.push({ name: `remove ${name}`, apply: (w) => void delete w.pods[name] });
+      if (isAboutToStart(world, name)) moves.push({ name: `start ${name}`, apply: startPod(name) });
       const directory = directoryOf(world, name);
       const clusterId = directory === null ? null : clusterIdOf(directory);
       const isJoining = directory?.grant?.kind === 'Joiner' && !directory.hasState && clusterId !== null;
@@ -81,17 +80,42 @@ export function progressMoves(world: World): Move[] {
       });
   }
   moves.push(...followMoves(world));
-  for (const name of changedLosses(world)) moves.push({ name: `note ${name}`, apply: noteLoss(name) });
-  for (const [name, how] of Object.entries(world.lost)) {
-    if (how === 'Short')
-      moves.push({
-        name: `wait for ${name}`,
-        apply: (w) => {
-          w.lost[name] = 'Long';
-        },
-      });
+  for (const name of changedLosses(world))
+    moves.push({ name: `update the timer of ${name}`, apply: updateTimer(name) });
+  for (const name of new Set([...Object.keys(world.lost), ...Object.keys(world.pods)])) {
+    const isTimed = world.lost[name] === 'Short' || world.pods[name]?.isRecent !== undefined;
+    if (isTimed && !isAboutToStart(world, name))
+      moves.push({ name: `wait for ${name}`, apply: letTimeoutExpire(name) });
   }
   return moves;
+}
+
+function letTimeoutExpire(name: string): (world: World) => void {
+  return (world) => {
+    if (world.lost[name] !== undefined) world.lost[name] = 'Long';
+    delete world.pods[name]?.isRecent;
+  };
+}
+
+/** The ends of faults: a node returns, or the webhook is fixed, and its containers finish. */
+export function repairMoves(world: World): Move[] {
+  const returns = Object.keys(world.deadNodes)
+    .filter((name) => world.deadNodes[name] === 'Silent')
+    .map((name) => ({ name: `node of ${name} returns`, apply: returnNode(name) }));
+  const fix = (w: World): void => {
+    delete w.injection;
+    for (const pod of Object.values(w.pods)) delete pod.injected;
+  };
+  return [...returns, ...(world.injection === undefined ? [] : [{ name: 'fix the webhook', apply: fix }])];
+}
+
+function returnNode(name: string): (world: World) => void {
+  return (world) => {
+    delete world.deadNodes[name];
+    const pod = world.pods[name];
+    if (pod?.phase === 'Running') Object.assign(pod, { phase: 'Starting', isRestarting: true });
+    if (pod?.phase === 'Starting') pod.isRecent = 'NodeReturned';
+  };
 }
 
 /** The moves of the `quorate follow` pod. */
@@ -105,14 +129,14 @@ function followMoves(world: World): Move[] {
     return raft.hasKeys === true ? [] : [{ name: 'begin to follow', apply: begin }];
   }
   if (source.mode === 'Follow') return [];
-  return [{ name: 'take over', apply: (w) => void delete w.rafts[id]!.following }];
+  return [{ name: 'switch over', apply: (w) => void delete w.rafts[id]!.following }];
 }
 
 function isListed(world: World, clusterId: string, incarnation: string): boolean {
   return world.rafts[clusterId]?.members.some((member) => member.incarnation === incarnation) === true;
 }
 
-function makePod(name: string): (world: World) => void {
+function createPod(name: string): (world: World) => void {
   return (world) => {
     world.volumes[`data-${name}`] ??= {
       id: `v${world.counter++}`,
@@ -122,6 +146,7 @@ function makePod(name: string): (world: World) => void {
       memberId: null,
       ownerUid: world.uid,
       isReleased: false,
+      requestedBytes: 2 ** 30,
       directory: null,
     };
     const volume = world.volumes[`data-${name}`]!.id;
@@ -130,6 +155,8 @@ function makePod(name: string): (world: World) => void {
       volume,
       template: templateOf(world),
       phase: 'Starting',
+      isRecent: 'Created',
+      ...(world.injection === undefined ? {} : { injected: world.injection }),
       role: null,
     };
     delete world.deadNodes[name];
@@ -138,7 +165,8 @@ function makePod(name: string): (world: World) => void {
 
 function startPod(name: string): (world: World) => void {
   return (world) => {
-    world.pods[name]!.phase = 'Running';
+    const { isRecent: _, isRestarting: __, ...pod } = world.pods[name]!;
+    world.pods[name] = { ...pod, phase: 'Running' };
     const volume = world.volumes[`data-${name}`];
     if (volume === undefined) return;
     volume.directory ??= { incarnation: `i${world.counter++}`, grant: null, hasState: false, isDamaged: false };
@@ -168,7 +196,7 @@ function changedLosses(world: World): string[] {
   return [...names].filter((name) => isLostNow(world, name) !== (world.lost[name] !== undefined));
 }
 
-function noteLoss(name: string): (world: World) => void {
+function updateTimer(name: string): (world: World) => void {
   return (world) => {
     if (isLostNow(world, name)) world.lost[name] = 'Short';
     else delete world.lost[name];
@@ -196,6 +224,23 @@ export function faultMoves(world: World): Move[] {
         },
       });
     }
+    if (world.volumes[`data-${name}`]?.isTerminating === false) {
+      moves.push({
+        name: `delete claim of ${name}`,
+        apply: (w) => {
+          w.volumes[`data-${name}`]!.isTerminating = true;
+        },
+      });
+    }
+    for (const injection of ['Hangs', 'Crashes'] as const) {
+      moves.push({
+        name: `inject a container that ${injection.toLowerCase()}, and delete pod ${name}`,
+        apply: (w) => {
+          w.injection = injection;
+          w.pods[name]!.phase = 'Terminating';
+        },
+      });
+    }
     moves.push({
       name: `lose volume of ${name}`,
       apply: (w) => {
@@ -218,7 +263,7 @@ export function faultMoves(world: World): Move[] {
       });
     }
   }
-  moves.push(...markMoves(world));
+  moves.push(...alarmMoves(world));
   return moves.map(({ name, apply }) => ({
     name,
     apply: (w) => {
@@ -229,20 +274,23 @@ export function faultMoves(world: World): Move[] {
 }
 
 /** A failed consistency check: either one member differs from the majority, or no majority agrees. */
-function markMoves(world: World): Move[] {
+function alarmMoves(world: World): Move[] {
   const id = world.status.clusterID ?? '';
   const raft = world.rafts[id];
   if (raft === undefined || leaderIn(world, id) === 0 || raft.members.length < 2) return [];
   const voters = votersOf(raft);
-  const agreeing = voters.filter((voter) => !raft.marks.includes(voter.id));
-  const marking = (name: string, mark: number): Move => ({ name, apply: (w) => void w.rafts[id]!.marks.push(mark) });
+  const agreeing = voters.filter((voter) => !raft.alarms.includes(voter.id));
+  const raising = (name: string, member: number): Move => ({
+    name,
+    apply: (w) => void w.rafts[id]!.alarms.push(member),
+  });
   const found = raft.members.filter((member) => {
     const left = agreeing.filter((voter) => voter.id !== member.id).length;
-    return !raft.marks.includes(member.id) && left * 2 > voters.length;
+    return !raft.alarms.includes(member.id) && left * 2 > voters.length;
   });
   return [
-    ...found.map((member) => marking(`find other keys in ${member.name}`, member.id)),
-    ...(raft.marks.length === 0 ? [marking('find other keys, nobody knows whose', 0)] : []),
+    ...found.map((member) => raising(`find different data in ${member.name}`, member.id)),
+    ...(raft.alarms.length === 0 ? [raising('find different data, with no majority', 0)] : []),
   ];
 }
 
@@ -250,14 +298,14 @@ function markMoves(world: World): Move[] {
  * Disarms the alarms of divergent members, as a user does after fixing the cause. This requires a quorum. Null if there
  * is no alarm.
  */
-export function liftMarks(world: World): Move | null {
+export function disarmAlarms(world: World): Move | null {
   const id = world.status.clusterID ?? '';
   const raft = world.rafts[id];
-  if (raft === undefined || raft.marks.length === 0 || leaderIn(world, id) === 0) return null;
+  if (raft === undefined || raft.alarms.length === 0 || leaderIn(world, id) === 0) return null;
   return {
-    name: 'user: lifts the alarm',
+    name: 'user: disarms the alarm',
     apply: (w) => {
-      w.rafts[id]!.marks = [];
+      w.rafts[id]!.alarms = [];
     },
   };
 }
@@ -268,12 +316,13 @@ export const loseStatus: Move = {
   apply: (world) => {
     world.status = {};
     world.lost = {};
+    delete world.seenFailing;
     world.faultsLeft -= 1;
   },
 };
 
 /** Whether the cluster in the status has exactly its desired voters, and all are available. */
-export function isWhole(world: World): boolean {
+export function isConverged(world: World): boolean {
   const id = world.status.clusterID ?? '';
   const raft = world.rafts[id];
   if (raft === undefined) return false;

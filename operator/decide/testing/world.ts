@@ -27,9 +27,14 @@ export type Volume = {
   memberId: number | null;
   ownerUid: string;
   isReleased: boolean;
+  requestedBytes: number;
+  /** The ID of the pod that must stop before the file system can grow. */
+  resizeWaitsFor?: string;
   /** The data in the volume; null until a member has started on it. */
   directory: Directory | null;
 };
+
+export type Injection = 'Hangs' | 'Crashes';
 
 export type PodModel = {
   id: string;
@@ -37,6 +42,12 @@ export type PodModel = {
   volume: string;
   template: string;
   phase: 'Starting' | 'Running' | 'Terminating';
+  /** Why a starting pod has had no time to start yet. */
+  isRecent?: 'Created' | 'NodeReturned';
+  /** Set while the member starts again after the return of its node. */
+  isRestarting?: true;
+  /** What an injected init container does until the webhook is fixed. */
+  injected?: Injection;
   /** Whether the pod's member was told to leave the Services. */
   hasLeft?: true;
   role: 'voter' | 'learner' | null;
@@ -52,7 +63,7 @@ export type Raft = {
    * The IDs of members with a CORRUPT alarm, whose data differs from the majority's. The ID 0 means that no majority
    * agrees. Removing a member also removes its entry.
    */
-  marks: number[];
+  alarms: number[];
   /** Whether authentication is enabled; defaults to false. */
   isAuthEnabled?: boolean;
   /** The ID of the source cluster, if this cluster is a standby. */
@@ -76,6 +87,10 @@ export type World = {
   lost: Record<string, 'Short' | 'Long'>;
   /** Failed nodes, by pod name. */
   deadNodes: Record<string, 'Silent' | 'OutOfService'>;
+  /** The init container that a webhook adds to new pods. */
+  injection?: Injection;
+  /** The current template, if the operator has had the chance to see it fail. Only the invariants read this. */
+  seenFailing?: string;
   /** Generates IDs for pods, volumes and incarnations. */
   counter: number;
   faultsLeft: number;
@@ -83,11 +98,24 @@ export type World = {
 
 /** The model's pod template. No other spec field affects it. */
 export function templateOf({ spec, status }: World): string {
-  return `${status.image ?? ''} ${spec.restartedAt ?? ''}`;
+  return `${status.image ?? ''} ${spec.restartedAt ?? ''} ${spec.resources.requests?.['cpu'] ?? ''}`;
 }
 
 /** Pods fail to start if their template contains this word. */
 export const BROKEN = 'broken';
+/** No node has this many CPUs. */
+export const TOO_MANY_CPUS = '32000';
+
+export function neverStarts(template: string): boolean {
+  return template.includes(BROKEN) || template.includes(TOO_MANY_CPUS);
+}
+
+/** Whether nothing keeps a pod from starting. Such a pod starts before any timeout expires. */
+export function isAboutToStart(world: World, name: string): boolean {
+  const pod = world.pods[name];
+  if (pod?.phase !== 'Starting' || world.deadNodes[name] !== undefined) return false;
+  return pod.injected === undefined && !neverStarts(pod.template);
+}
 
 export function directoryOf(world: World, name: string): Directory | null {
   const volume = world.volumes[`data-${name}`];

@@ -155,28 +155,6 @@ export function healthyVotersExcept(view: ClusterView, name: string | null): num
   ).length;
 }
 
-/** Why the voter must not be removed; null if a quorum of healthy voters remains without it. */
-export function removalBlocker(view: ClusterView, member: ApiMember): string | null {
-  if (member.role !== 'Voter') return null;
-  const left = view.voters.filter(({ id }) => id !== member.id).length;
-  if (left === 0) return `${member.name} is the last voter`;
-  const healthy = healthyVotersExcept(view, member.name);
-  if (healthy >= quorumOf(left)) return null;
-  return `without ${member.name}, only ${healthy} of the remaining ${left} voters would be healthy`;
-}
-
-/** Why the voter must not restart; null if the other voters maintain quorum. */
-export function restartBlocker(view: ClusterView, instance: Instance): string | null {
-  if (instance.member?.role !== 'Voter') return null;
-  const healthy = healthyVotersExcept(view, instance.name);
-  const needed = quorumOf(view.voters.length);
-  // With one or two voters, a restart always interrupts service. Allow it anyway, because the user requested it.
-  if (view.voters.length <= 2) {
-    return healthy >= view.voters.length - 1 ? null : 'the other voter is not healthy';
-  }
-  return healthy >= needed ? null : `only ${healthy} of the other ${view.voters.length - 1} voters are healthy`;
-}
-
 export function holds(configuration: ApiCluster, incarnation: string): boolean {
   return configuration.members.some((member) => member.incarnation === incarnation);
 }

@@ -2,14 +2,19 @@
  * The timer for replacing a lost member: when it starts, how long it has run, and when it expires. The start is stored
  * in the status (`lostSince`) because the operator is stateless. The `heal` and `quorumLoss` rules use the timer.
  */
+
 import { isLeaving } from '../../api/deletion.ts';
+import type { PodView } from '../../observe/types.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
+import { lacksObject } from './pod-diagnosis.ts';
 
 /**
  * The timeout multiplier for a member that is opening its data. It gets more time because a replacement would have to
  * start from an empty volume.
  */
 const OPENING_TIMES = 12;
+/** The maximum interval between terminations in a crash loop. The kubelet backs off for up to five minutes. */
+const OOM_LOOP_MS = 600_000;
 
 /**
  * Whether the member is expected to participate but does not, which starts the timer. The member's own status overrides
@@ -27,14 +32,34 @@ export function isLost({ cluster, spec, configuration, status }: ClusterView, in
 }
 
 /**
- * How long a member has been lost. Null if it participates or the status has not recorded the loss yet. A new pod
- * restarts the timer.
+ * How long a member has been lost. Null if it participates or the status has not recorded the loss yet. The timer
+ * restarts whenever the member gets a new chance to run.
  */
 export function lostForMs(view: ClusterView, name: string): number | null {
   const since = view.status.members?.find((member) => member.name === name)?.lostSince;
   if (since === undefined) return null;
-  const createdMs = instanceNamed(view, name)?.pod?.createdMs ?? 0;
-  return view.nowMs - Math.max(Date.parse(since), createdMs);
+  const pod = instanceNamed(view, name)?.pod ?? null;
+  return view.nowMs - Math.max(Date.parse(since), pod === null ? 0 : runnableSinceMs(pod));
+}
+
+export function runnableSinceMs({ createdMs, advancedMs = 0, node }: PodView): number {
+  return Math.max(createdMs, advancedMs, node?.readySinceMs ?? 0);
+}
+
+export function isOnLostNode({ pod, volume }: Instance): boolean {
+  return pod?.node?.isReady === false || (volume?.disk.kind === 'InNode' && volume.disk.isNodeGone);
+}
+
+/** Whether something other than its volume keeps the member from running: an image, a Secret, memory or a container. */
+export function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): boolean {
+  const { pod } = instance;
+  if (pod === null) return false;
+  return (
+    pod.blockingContainer !== undefined ||
+    (pod.waitingReason !== null && pod.waitingReason !== 'CrashLoopBackOff') ||
+    (pod.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < OOM_LOOP_MS) ||
+    lacksObject(instance)
+  );
 }
 
 /**

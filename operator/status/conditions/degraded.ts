@@ -1,7 +1,9 @@
 /** Degraded: whether something is broken that a user should look at, even if the cluster still serves. */
 
-import { listed, verb } from '../../api/sentence.ts';
+import { isLeaving } from '../../api/deletion.ts';
+import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import type { MemberStatus } from '../../api/types.ts';
+import { endangeredData } from '../../decide/view/last-copy.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
 import { blockedWork } from './blocked-work.ts';
@@ -37,6 +39,7 @@ function damage(facts: Facts): Finding | null {
     becauseOf(clusterIdConsistent(facts), ['SeveralClusters', 'ForeignData', 'MembersMoved', 'RestoreHindered']) ??
     restoreFailed(facts) ??
     becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
+    lastCopy(facts) ??
     brokenMembers(facts) ??
     becauseOf(storageReady(facts), ['VolumeLost', 'NoSpace', 'CannotGrow', 'GrowthFailed']) ??
     standbyDegraded(facts)
@@ -69,6 +72,11 @@ export function quorumLost(facts: Facts): Finding | null {
     );
   }
   return becauseOf(available(facts), ['NoQuorum']);
+}
+
+export function lastCopy({ view, cluster }: Facts): Finding | null {
+  const danger = isLeaving(cluster) ? null : endangeredData(view);
+  return danger === null ? null : yes('VolumeTerminating', wholeSentence(danger));
 }
 
 function brokenMembers({ members, observed }: Facts): Finding | null {

@@ -6,7 +6,7 @@ import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import type { Facts } from '../facts.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
-import { quorumLost } from './degraded.ts';
+import { lastCopy, quorumLost } from './degraded.ts';
 import { becauseOf, type Finder, type Finding, no, yes } from './finding.ts';
 import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
@@ -23,10 +23,10 @@ export const stalled: Finder = (facts) => {
       becauseOf(clusterIdConsistent(facts), ['SeveralClusters', 'ForeignData', 'MembersMoved', 'RestoreHindered']) ??
       restoreFailed(facts) ??
       becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
-      becauseOf(membersUpToDate(facts), versionReasons) ??
+      becauseOf(membersUpToDate(facts), [...versionReasons, 'TemplateFailed']) ??
       becauseOf(storageReady(facts), ['NoSpace', 'CannotGrow', 'GrowthFailed', 'GrowthRefused']) ??
       becauseOf(progressing(facts), ['DeadlineExceeded']));
-  return cause ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
+  return cause ?? lastCopy(facts) ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
 };
 
 /** The cluster keeps serving, but the user must decide how to proceed, because Kubernetes cannot undo a deletion. */

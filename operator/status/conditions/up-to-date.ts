@@ -1,13 +1,14 @@
 /** MembersUpToDate: whether all pods match the spec and run the current image. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
+import { failedTemplateAdvice, failedTemplateOf } from '../../decide/view/failed-template.ts';
 import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/view/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 /** The reasons that block the rollout until the user changes `spec.version` or `spec.image`. */
 export const versionReasons: readonly string[] = ['VersionRefused', 'OtherVersion'];
 
-export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, previous, closedWindow }) => {
+export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, wantedSlots, previous, closedWindow }) => {
   const { spec } = cluster;
   const refusal = refusedVersion(view);
   if (refusal !== null) {
@@ -18,6 +19,10 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
   if (mismatch !== undefined && previous.image === view.status.image) {
     return no('OtherVersion', `${capitalized(mismatch)}: set spec.image to an image of that version.`);
   }
+  const failed = failedTemplateOf(view);
+  // While a pod still has the template, it may yet become ready.
+  if (failed !== undefined && wantedSlots.length > 0 && wantedSlots.every(({ name }) => outdated.includes(name)))
+    return no('TemplateFailed', `${capitalized(failedTemplateAdvice(failed))}.`);
   if (outdated.length > 0) {
     const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} an outdated pod template`;
     return spec.updateStrategy.type === 'Manual'

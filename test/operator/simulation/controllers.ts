@@ -10,7 +10,7 @@ import { bytesOf, type DiskGrowth, requestedSize, storageClass } from './disk-gr
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
-import { memberContainerOf, type Policies } from './policies.ts';
+import { INJECTED, memberContainerOf, type Policies } from './policies.ts';
 
 /** An image with this name does not start. */
 export const BROKEN = 'broken';
@@ -215,18 +215,27 @@ export class Controllers {
     const status = (pod['status'] ?? {}) as { phase?: string };
     if (status.phase === 'Running' && this.#policies.isOutOfMemory(pod)) this.#oomKill(pod);
     if (status.phase !== 'Pending' || pod.metadata.annotations?.[RESTORING] !== undefined) return;
+    const { initContainers = [] } = pod['spec'] as { initContainers?: { name: string }[] };
+    const { injection } = this.#policies;
+    if (injection !== null && initContainers[0]?.name === INJECTED) {
+      const state = injection === 'Hangs' ? { running: {} } : { waiting: { reason: 'CrashLoopBackOff' } };
+      this.#patch(pod, { status: { initContainerStatuses: [{ name: INJECTED, state }] } });
+      return;
+    }
     const container = ((pod['spec'] as Fields)['containers'] as { name: string; image: string }[])[0]!;
     if (container.image.endsWith(BROKEN)) {
       const waiting = { reason: 'ImagePullBackOff' };
       this.#patch(pod, {
-        status: { containerStatuses: [{ name: container.name, state: { waiting }, restartCount: 0 }] },
+        status: {
+          initContainerStatuses: [],
+          containerStatuses: [{ name: container.name, state: { waiting }, restartCount: 0 }],
+        },
       });
       return;
     }
-    const { initContainers = [] } = pod['spec'] as { initContainers?: { name: string }[] };
     const initContainerStatuses = initContainers.map(({ name }) => ({
       name,
-      state: { terminated: { message: fetched } },
+      state: { terminated: { exitCode: 0, message: fetched } },
     }));
     this.#patch(pod, { status: { phase: 'Running', containerStatuses: [], initContainerStatuses } });
   }

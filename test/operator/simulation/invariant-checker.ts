@@ -23,6 +23,9 @@ export class InvariantChecker {
   /** The objects that must not be deleted, with the reason. */
   readonly #guarded = new Map<Live, string>();
 
+  /** The UIDs of the claims that the user has deleted. */
+  readonly #deletedByUser = new Set<string>();
+
   constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes) {
     this.#cluster = cluster;
     this.#store = store;
@@ -52,6 +55,10 @@ export class InvariantChecker {
   /** From now on, fails if one of these objects is deleted. */
   guard(objects: readonly Live[], reason: string): void {
     for (const object of objects) this.#guarded.set(object, reason);
+  }
+
+  allowDeletion(claim: Live): void {
+    this.#deletedByUser.add(claim.metadata.uid);
   }
 
   releaseGuards(): void {
@@ -96,6 +103,7 @@ export class InvariantChecker {
     for (const claim of this.#store.list('PersistentVolumeClaim')) {
       if (asksForLess(claim)) throw new Error(`${claim.metadata.name} requests less than its capacity`);
       if (claim.metadata.deletionTimestamp === undefined || this.#cluster.isDiscarded()) continue;
+      if (this.#deletedByUser.has(claim.metadata.uid)) continue;
       const incarnation = this.#members.directories.get(claim.metadata.uid)?.incarnation;
       const member = this.#members.rafts.get(id)?.members.find((one) => one.incarnation === incarnation);
       if (member !== undefined) throw new Error(`the volume of member ${member.name} is deleted`);

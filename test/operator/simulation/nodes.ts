@@ -1,4 +1,5 @@
 /** Models nodes, their attachable disks, the scheduler, and the garbage collection of pods on deleted nodes. */
+import { TOO_MANY_CPUS } from '../../../operator/decide/testing/world.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 
 const NODES = 3;
@@ -65,6 +66,7 @@ export class Nodes {
     const { namespace = '', name } = pod.metadata;
     const claim = this.#store.get('PersistentVolumeClaim', namespace, `data-${name}`);
     if (nodeOf(pod) !== '' || pod.metadata.deletionTimestamp !== undefined || claim === null) return;
+    if (isTooLarge(pod)) return this.#refuse(pod, `0/${NODES} nodes are available: ${NODES} Insufficient cpu.`);
     const hosts = this.#store.list('Node').map(({ metadata }) => metadata.name);
     const bound = this.#disks === 'Anywhere' ? null : this.#nodeWithDisk(claim);
     const ordinal = Number(name.slice(name.lastIndexOf('-') + 1));
@@ -73,12 +75,15 @@ export class Nodes {
       .sort((a, b) => this.#podsOn(a) - this.#podsOn(b) || this.#distance(a, ordinal) - this.#distance(b, ordinal))[0];
     if (node === undefined) {
       const message = `0/${hosts.length} nodes are available: 1 Insufficient memory, 2 node(s) had volume node affinity conflict.`;
-      const condition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message };
-      this.#store.patch('Pod', namespace, name, { status: { conditions: [condition] } });
-      return;
+      return this.#refuse(pod, message);
     }
     this.#store.patch('Pod', namespace, name, { spec: { nodeName: node } });
     if (this.#diskOf(claim) === null) this.#makeDisk(claim, node);
+  }
+
+  #refuse({ metadata: { namespace = '', name } }: Live, message: string): void {
+    const condition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message };
+    this.#store.patch('Pod', namespace, name, { status: { conditions: [condition] } });
   }
 
   #podsOn(node: string): number {
@@ -106,9 +111,12 @@ export class Nodes {
     const isTainted = fault === 'OutOfService' || fault === 'TaintedAlive';
     const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
     const status = this.isUp(name) ? 'True' : 'Unknown';
+    const { conditions: [before] = [] } = this.#store.get('Node', '', name)!['status'] as { conditions?: Fields[] };
+    const lastTransitionTime =
+      before?.['status'] === status ? before['lastTransitionTime'] : new Date(this.#nowMs()).toISOString();
     this.#store.patch('Node', '', name, {
       spec: { taints: isTainted ? [taint] : null },
-      status: { conditions: [{ type: 'Ready', status }] },
+      status: { conditions: [{ type: 'Ready', status, lastTransitionTime }] },
     });
   }
 
@@ -154,4 +162,9 @@ export class Nodes {
 
 export function nodeOf(pod: Live): string {
   return (pod['spec'] as { nodeName?: string }).nodeName ?? '';
+}
+
+export function isTooLarge(pod: Live): boolean {
+  const { containers } = pod['spec'] as { containers: { resources?: { requests?: { cpu?: string } } }[] };
+  return containers[0]?.resources?.requests?.cpu === TOO_MANY_CPUS;
 }

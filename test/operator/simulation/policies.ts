@@ -1,11 +1,14 @@
 /** Models what a platform team imposes on a namespace: quotas, a LimitRange, admission webhooks, and memory limits. */
+
 import { bytesText } from '../../../operator/api/quantity.ts';
+import type { Injection } from '../../../operator/decide/testing/world.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import { bytesOf, requestedSize } from './disk-growth.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 
 const GIB = 2 ** 30;
 export const MIRROR = 'mirror.example/';
+export const INJECTED = 'injected';
 
 /** Operations that a validating webhook may deny. */
 const deniable = ['evictions', 'claim annotations', 'claim deletions'] as const;
@@ -21,6 +24,8 @@ export class Policies {
   readonly #denied = new Set<Deniable>();
   /** Whether a mutating webhook redirects the images of new pods to a mirror. */
   rewritesImages = false;
+  /** What the init container does that a webhook adds to new pods. Once this is null again, the container finishes. */
+  injection: Injection | null = null;
   /** A member that is repeatedly OOMKilled while its limit is below `bytes`. */
   memoryNeed: { readonly pod: string; readonly bytes: number } | null = null;
   /** The rejection messages since this set was last cleared. */
@@ -86,9 +91,11 @@ export class Policies {
   }
 
   /** The spec of a new pod after the mutating webhook. */
-  mutatePod(spec: Fields): Fields {
+  mutatePod(given: Fields): Fields {
+    const initContainers = [{ name: INJECTED }, ...((given['initContainers'] ?? []) as Fields[])];
+    const spec = this.injection === null ? given : { ...given, initContainers };
     if (!this.rewritesImages) return spec;
-    const containers = (spec['containers'] as Container[]).map((one) => ({ ...one, image: `${MIRROR}${one.image}` }));
+    const containers = (given['containers'] as Container[]).map((one) => ({ ...one, image: `${MIRROR}${one.image}` }));
     return { ...spec, containers };
   }
 

@@ -28,6 +28,7 @@ import { statusOf as realStatusOf } from '../../../operator/status/status-of.ts'
 import type { Log } from '../../../operator/telemetry/logging.ts';
 import { createOperatorMetrics } from '../../../operator/telemetry/metrics.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
+import { Consequences } from './consequences.ts';
 import { BROKEN, Controllers } from './controllers.ts';
 import {
   bytesOf,
@@ -53,11 +54,11 @@ import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts
 
 const START_MS = Date.UTC(2030, 0, 1);
 /** The number of steps with faults and spec changes. */
-const WILD_STEPS = 90;
+const FAULTY_STEPS = 90;
 const MAX_SETTLE_STEPS = 600;
 const LEASE_MS = 10_000;
 /** The cluster is steady after this many consecutive reconciliations without a write. */
-const STILL_PASSES = 4;
+const IDLE_RECONCILIATIONS = 4;
 const SAME_APPLIES = 100;
 /** One in this many runs has a mutating webhook. */
 const MUTATED_EVERY = 5;
@@ -71,6 +72,8 @@ const FILLED_BYTES = 1.9 * 2 ** 30;
 const SECOND_EVERY = 4;
 /** One in this many runs that end healthy adds and then removes a NetworkPolicy. */
 const CLOSED_EVERY = 5;
+/** One in this many runs that end healthy combines disruptions, instead of a random task. */
+const DISRUPTED_EVERY = 2;
 /** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
 const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
 const hasMirror = (seed: number): boolean => seed % 10 === 4;
@@ -125,16 +128,17 @@ export async function simulate(
     if (seed % SECOND_EVERY === 0) run.installSecond();
     if (seed % FILLING_EVERY === 0) run.fillVolumes();
     if (withPolicies) run.enablePolicies(seeded(-seed), hasMirror(seed));
-    await run.wild();
+    await run.runWithFaults();
     if (seed % RECREATE_EVERY === 0) {
       await run.recreate();
-      await run.wild();
+      await run.runWithFaults();
     }
-    const end = await run.calm();
+    const end = await run.recover();
     if (end === 'whole' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
     if (end === 'whole' && withPolicies)
       await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
-    else if (end === 'whole' && decide === realDecide) await run.administer();
+    else if (end === 'whole' && decide === realDecide)
+      await run.administer(seed % DISRUPTED_EVERY === 0 ? 'combineDisruptions' : undefined);
     return end;
   } catch (error) {
     throw new SimulationFailure(seed, trace, error);
@@ -169,6 +173,7 @@ class Run {
   readonly #hashes = new Map<string, Observed['templateHashes']>();
   readonly #nodes: Nodes;
   readonly #checker: InvariantChecker;
+  readonly #consequences: Consequences;
   readonly #controllers: Controllers;
   readonly #applied = new Map<string, Fields>();
   /** The operator's processes; the last one leads. */
@@ -195,8 +200,9 @@ class Run {
     this.#trace = trace;
     this.#random = random;
     this.#decide = decide;
-    this.#nodes = new Nodes(this.#store, this.#pick(['Local', 'Zonal', 'Anywhere']), () => this.#nowMs);
+    this.#nodes = new Nodes(this.#store, this.#pick(['Local', 'Zonal', 'Anywhere']), () => START_MS + this.#nowMs);
     this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
+    this.#consequences = new Consequences(this.#cluster, this.#store, this.#members, this.#nodes);
     this.#mutated = mutated;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
@@ -294,11 +300,20 @@ class Run {
   async administer(task: TaskName = this.#pick(taskNames)): Promise<string> {
     const settle = (afterMs = 0): Promise<void> => {
       this.#nowMs += afterMs;
-      return this.#untilRest();
+      return this.#untilSteady();
     };
     await settle();
     this.#trace.push(`administrator: ${task}`);
-    await tasks[task]({ ...this.stage(), settle, checker: this.#checker, proceed: (steps) => this.#proceed(steps) });
+    const stage = this.stage();
+    await tasks[task]({
+      ...stage,
+      settle,
+      settleUnattended: stage.settle,
+      checker: this.#checker,
+      consequences: this.#consequences,
+      nodes: this.#nodes,
+      proceed: (steps) => this.#proceed(steps),
+    });
     await settle();
     this.#checker.releaseGuards();
     const end = this.#checker.mustBeWhole();
@@ -313,7 +328,7 @@ class Run {
       if (chance < 0.4) this.#world();
       else if (chance < 0.95) await this.#reconcile();
       else this.#exchangeProcess();
-      this.#hearSomething();
+      this.#updateSomeCaches();
       this.#check();
     }
   }
@@ -328,9 +343,9 @@ class Run {
     }
   }
 
-  async wild(): Promise<void> {
+  async runWithFaults(): Promise<void> {
     let faults = 3;
-    for (let step = 0; step < WILD_STEPS; step++) {
+    for (let step = 0; step < FAULTY_STEPS; step++) {
       this.#nowMs += this.#random() < 0.05 ? 400_000 : 500 + 3_000 * this.#random();
       for (const [kind, untilMs] of this.#refused) if (this.#nowMs >= untilMs) this.#refused.delete(kind);
       if (this.#policyRandom !== null) this.#changePolicies(this.#policyRandom);
@@ -343,7 +358,7 @@ class Run {
         this.#fault();
       } else if (chance > 0.96) this.#edit();
       if (this.#second !== null && this.#random() < 0.3) await this.#reconcileSecond(this.#second);
-      this.#hearSomething();
+      this.#updateSomeCaches();
       this.#check();
     }
   }
@@ -368,7 +383,7 @@ class Run {
       this.#nowMs += 2_000;
       if (this.#random() < 0.5) this.#world();
       else await this.#reconcile();
-      this.#hearSomething();
+      this.#updateSomeCaches();
       this.#check();
     }
     this.#trace.push('user: recreates the RaftCluster');
@@ -379,7 +394,7 @@ class Run {
    * Ends the faults and runs until the cluster is steady. One kind of object may be rejected first, until all work that
    * does not depend on it is done.
    */
-  async calm(): Promise<string> {
+  async recover(): Promise<string> {
     this.#endFaults();
     this.#refused.clear();
     if (this.#second !== null) this.#uninstallOne();
@@ -390,12 +405,12 @@ class Run {
       this.#refused.set(kind, Number.POSITIVE_INFINITY);
       this.#tamper(kind);
       this.#fault(this.#pick(['pod', 'damage', 'volume']));
-      await this.#untilRest();
+      await this.#untilSteady();
       this.#checker.mustBeHealed(kind);
       this.#refused.clear();
     }
     this.#trace.push('faults end, and nothing is refused');
-    await this.#untilRest();
+    await this.#untilSteady();
     const end = this.#checker.mustBeWhole();
     // Only some runs check this, because the extra reconciliations take as long as the run itself.
     if (end === 'whole' && this.#random() < 0.1) await this.#mustStayQuiet();
@@ -405,14 +420,14 @@ class Run {
   /** The user requests a NetworkPolicy, another client deletes it, and the user then removes it from the spec. */
   async closeAndOpen(): Promise<void> {
     this.#editSpec({ networkPolicy: { clientsFrom: [] } });
-    await this.#untilRest();
+    await this.#untilSteady();
     this.#checker.mustFollowNetworkPolicy();
     this.#trace.push('another client deletes the NetworkPolicy');
     this.#store.delete('NetworkPolicy', NAMESPACE, NAME);
-    await this.#untilRest();
+    await this.#untilSteady();
     this.#checker.mustFollowNetworkPolicy();
     this.#editSpec({ networkPolicy: null });
-    await this.#untilRest();
+    await this.#untilSteady();
     this.#checker.mustFollowNetworkPolicy();
   }
 
@@ -462,11 +477,11 @@ class Run {
     if (this.#cluster.sizeAskedFor() === sizes.at(-1)) this.#editSpec({ storage: { size: LARGEST } });
   }
 
-  async #untilRest(): Promise<void> {
+  async #untilSteady(): Promise<void> {
     for (const { gate } of this.#processes) gate.paused?.resolve();
     await Promise.all(this.#suspended);
     this.#startProcess({ kind: 'Slow', atWrite: 1 + Math.floor(this.#random() * 12) });
-    await this.#settle(() => this.#consented() || this.#grewDisksForRestore() || this.#letTimePass());
+    await this.#settle(() => this.#acknowledgeRecovery() || this.#deleteFormerVolumes() || this.#letTimePass());
   }
 
   /** @param nudge called in the steady state; returns whether it gave the operator more work */
@@ -501,7 +516,7 @@ class Run {
       ) {
         throw new Error('an event was emitted without a write');
       }
-      if (still < STILL_PASSES) continue;
+      if (still < IDLE_RECONCILIATIONS) continue;
       if (!nudge()) return;
       still = 0;
     }
@@ -538,6 +553,7 @@ class Run {
     const before = process.gate.writes;
     const inCharge = this.#inCharge();
     process.audit.beginReconcile();
+    const harmDone = this.#consequences.watch();
     // A failed reconciliation is retried.
     this.#dueMs = this.#nowMs;
     const passing = process.reconciler.reconcile(KEY).then(
@@ -550,7 +566,10 @@ class Run {
     );
     const stopped = await this.#untilDoneOrPaused(passing, process.gate);
     const { plan } = this.#cluster.status();
-    this.#trace.push(`pass: ${process.gate.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`);
+    this.#trace.push(
+      `reconciliation: ${process.gate.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`,
+    );
+    this.#members.problems.push(...harmDone());
     if (stopped) this.#suspended.push(passing);
     else this.#mustStandBy(process, inCharge);
     if (process.gate.isDead || stopped) {
@@ -745,7 +764,7 @@ class Run {
   }
 
   /** Updates each kind's cache independently, so a pod may be seen before its volume. */
-  #hearSomething(): void {
+  #updateSomeCaches(): void {
     for (const cache of this.#leader().caches) if (this.#random() < 0.4) cache.catchUp();
   }
 
@@ -820,14 +839,14 @@ class Run {
     if (objects.length === 0) return;
     const { name } = this.#pick(objects).metadata;
     this.#trace.push(`another client modifies the ${kind} ${name}`);
-    const outsider = { metadata: { labels: { [labels.role]: 'stranger', [labels.name]: 'stranger' } } };
+    const outsider = { metadata: { labels: { [labels.role]: 'other', [labels.name]: 'other' } } };
     if (kind === 'Pod') this.#store.patch(kind, NAMESPACE, name, outsider);
     else if (kind === 'StatefulSet') this.#store.patch(kind, NAMESPACE, name, { spec: { template: outsider } });
     else this.#store.delete(kind, NAMESPACE, name);
   }
 
   #edit(): void {
-    if (this.#grewDisksForRestore()) return;
+    if (this.#deleteFormerVolumes()) return;
     const leastBytes = largestOf(this.#store.list('PersistentVolumeClaim'));
     const askedBytes = bytesOf(this.#cluster.sizeAskedFor());
     // An expansion can be rolled back only to a size above the current capacity.
@@ -847,7 +866,7 @@ class Run {
   }
 
   /** Acknowledges the quorum recovery offered in the steady state. Returns true if that creates work. */
-  #consented(): boolean {
+  #acknowledgeRecovery(): boolean {
     const { quorumRecovery } = this.#cluster.status();
     if (quorumRecovery?.step !== 'Offered') return false;
     const spec = this.#cluster.spec()['quorumRecovery'] as { acknowledge?: string };
@@ -858,7 +877,7 @@ class Run {
   }
 
   /** Deletes the volumes that block a snapshot restore, as the user would. Returns true if there were any. */
-  #grewDisksForRestore(): boolean {
+  #deleteFormerVolumes(): boolean {
     if (this.#cluster.status().plan?.reason.startsWith('volumes of a deleted RaftCluster') !== true) return false;
     this.#trace.push('user: deletes the volumes of the former RaftCluster');
     for (const { metadata } of this.#store.list('PersistentVolumeClaim')) {

@@ -1,12 +1,19 @@
 /** What an administrator's task can do to a simulated cluster. */
+
 import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
+import type { Consequences } from '../consequences.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
+import type { Nodes } from '../nodes.ts';
 import { type Fields, keyOf, type Live } from '../object-store.ts';
 import type { Stage } from '../policy-scenario.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
 
 export type AdminStage = Stage & {
   readonly checker: InvariantChecker;
+  readonly consequences: Consequences;
+  readonly nodes: Nodes;
+  /** Like `settle`, but the user does not acknowledge a quorum recovery. */
+  readonly settleUnattended: Stage['settle'];
   /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */
   readonly proceed: (steps: number) => Promise<void>;
 };

@@ -1,8 +1,10 @@
 /** Runs each of the administrator's tasks, and checks that the tasks find injected bugs. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations } from '../../../../operator/api/names.ts';
 import { decide } from '../../../../operator/decide/decide.ts';
+import { bugs as modelBugs } from '../../../../operator/decide/testing/injected-bugs.ts';
 import { viewOf } from '../../../../operator/decide/view/cluster-view.ts';
 import type { ObjectMeta } from '../../../../operator/kube/types.ts';
 import type { Observed } from '../../../../operator/observe/types.ts';
@@ -50,7 +52,13 @@ const deletesDamagedVolumes: Options = {
 
 const ignoresRestore = seeing(() => ({ origin: { kind: 'Marked' } }));
 
+/** Bugs of the model checker that the simulation finds only by their consequences. */
+const gateBugs = modelBugs
+  .filter(({ name }) => /failed template|timer|is terminating|injected container|broken pod/.test(name))
+  .map(({ name, make, caught }) => [name, 'combineDisruptions', { decide: make() }, caught] as const);
+
 const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, problem: RegExp])[] = [
+  ...gateBugs,
   ['does not wait for restored objects', 'restoreNamespace', ignoresRestore, /displaces the original|just restored/],
   ['bootstraps a restored RaftCluster', 'restoreVolumesLate', ignoresRestore, /starts on empty volumes/],
   [

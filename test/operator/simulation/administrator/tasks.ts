@@ -2,6 +2,7 @@
 
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
+import { combineDisruptions } from './disruptions.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
@@ -16,6 +17,7 @@ export const taskNames = [
   'damageMajority',
   'rollOperatorBack',
   'requireAuthentication',
+  'combineDisruptions',
 ] as const;
 
 export type TaskName = (typeof taskNames)[number];
@@ -30,4 +32,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   damageMajority,
   rollOperatorBack,
   requireAuthentication,
+  combineDisruptions,
 };

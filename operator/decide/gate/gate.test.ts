@@ -1,0 +1,167 @@
+/** Tests each refusal at its boundary, with proposals that no rule would make. decide.test.ts searches for harm. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import type { Observed, Slot } from '../../observe/types.ts';
+import { statusOf } from '../../status/status-of.ts';
+import {
+  clusterId,
+  configurationOf,
+  memberOf,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  slotOf,
+  volumeOf,
+  votersSet,
+} from '../../status/testing/healthy.ts';
+import { unlessBlocked } from '../blocked-actions.ts';
+import { decide } from '../decide.ts';
+import { action } from '../rule.ts';
+import type { Action } from '../types.ts';
+import { viewOf } from '../view/cluster-view.ts';
+import { refusalOf } from './gate.ts';
+
+type Changes = Readonly<Record<number, Partial<Slot>>>;
+
+/** Voters led by db-0, healthy and up to date except for the changes. */
+function cluster(
+  voters: number,
+  changes: Changes = {},
+  spec: RaftClusterSpecInput = {},
+  status: RaftClusterStatus = {},
+): Observed {
+  const leader = reportedStatusOf(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 });
+  const slots = Array.from({ length: voters }, (_, ordinal) =>
+    slotOf(ordinal, {
+      ...(ordinal === 0 ? { report: { kind: 'Answered', status: leader } } : {}),
+      ...changes[ordinal],
+    }),
+  );
+  const { replicas = voters } = spec;
+  const target = { replicas: replicas || voters, readReplicas: 0, generation: 1 };
+  const sets = { Voters: { ...votersSet, replicas: voters }, Readers: null };
+  const pdb = voters < 3 ? { pdb: null } : {};
+  return settledOf(
+    { replicas, ...spec },
+    { target, ...status },
+    { slots, sets, configuration: configurationOf(voters), ...pdb },
+  );
+}
+
+const down = (ordinal: number): Partial<Slot> => ({ pod: podOf(ordinal, { isReady: false }), report: null });
+const terminating = (ordinal: number): Partial<Slot> => ({ volume: volumeOf(ordinal, { isTerminating: true }) });
+const outdated = (ordinal: number): Partial<Slot> => ({
+  pod: podOf(ordinal, { templateHash: 'before', readyChangedMs: 0 }),
+});
+
+const stop = (ordinal: number): Action => ({ kind: 'DeletePod', pod: podOf(ordinal) });
+const scale = (replicas: number): Action => ({
+  kind: 'ScaleSet',
+  set: 'Voters',
+  replicas,
+  start: 0,
+  resourceVersion: '1',
+});
+function remove(ordinal: number): Action {
+  const { id: memberId, name, incarnation } = memberOf(ordinal);
+  return { kind: 'RemoveMember', memberId, name, incarnation, expectedConfigIndex: 9 };
+}
+
+const verdict = (observed: Observed, proposal: Action): string => refusalOf(viewOf(observed), proposal) ?? 'allowed';
+
+function conditionOf(observed: Observed, type: string): string {
+  const view = viewOf(observed);
+  const found = statusOf(view, decide(view), view.status).conditions?.find((condition) => condition.type === type);
+  return `${found?.status} ${found?.reason}`;
+}
+
+test('a voter is removed only if a quorum of the remaining voters is healthy', () => {
+  const shrinking = (changes: Changes) => cluster(5, changes, { replicas: 3 });
+  assert.equal(verdict(shrinking({ 4: down(4), 3: down(3) }), remove(4)), 'allowed');
+  assert.equal(
+    verdict(shrinking({ 4: down(4), 3: down(3), 2: down(2) }), remove(4)),
+    'db-4 is not removed yet: without db-4, only 2 of the remaining 4 voters would be healthy',
+  );
+  assert.match(
+    verdict(cluster(3, { 1: down(1), 2: down(2) }, { replicas: 1 }), remove(2)),
+    /only 1 of the remaining 2/,
+  );
+});
+
+test('a voter restarts only if the others are a healthy quorum, or are too few to be one', () => {
+  assert.equal(verdict(cluster(5, { 1: down(1) }), stop(4)), 'allowed');
+  assert.match(verdict(cluster(5, { 1: down(1), 2: down(2) }), stop(4)), /only 2 of the other 4 voters are healthy/);
+  assert.match(verdict(cluster(3, { 1: down(1) }), stop(2)), /only 1 of the other 2 voters are healthy/);
+  assert.match(verdict(cluster(2, { 0: down(0) }), stop(1)), /the other voter is not healthy/);
+  assert.match(verdict({ ...cluster(3), configuration: null }, stop(1)), /no quorum confirms/);
+  assert.equal(verdict(cluster(2), stop(1)), 'allowed');
+  assert.equal(verdict(cluster(1), stop(0)), 'allowed');
+});
+
+test('a current member keeps its ordinal and its volume, and a healthy one is not replaced', () => {
+  const volume = volumeOf(2);
+  assert.match(verdict(cluster(3), scale(2)), /^db-2 is not stopped/);
+  assert.match(verdict(cluster(3), remove(2)), /a new volume would not help/);
+  for (const proposal of [
+    { kind: 'DeleteVolume', volume, incarnation: volume.incarnation!, clusterId },
+    { kind: 'DisposeVolume', volume, ownerUid: volume.ownerUid! },
+    { kind: 'ReleaseVolume', volume },
+  ] as const) {
+    assert.match(verdict(cluster(3), proposal), /may hold the data of a current member/);
+    assert.equal(verdict({ ...cluster(3), configuration: configurationOf(2) }, proposal), 'allowed');
+  }
+});
+
+test('a refusal holds back the preparatory step too, and ends the reconciliation unless the rule is skippable', () => {
+  const transfer = action({ kind: 'TransferLeader', to: 2, toName: 'db-1' }, 'db-0', '');
+  const proposal = action(stop(0), 'db-0', '', transfer);
+  assert.equal(unlessBlocked(viewOf(cluster(3)), proposal), transfer);
+  assert.equal(unlessBlocked(viewOf(cluster(3, { 2: down(2) })), proposal).kind, 'Wait');
+  assert.equal(unlessBlocked(viewOf(cluster(3, { 2: down(2) })), proposal, true).kind, 'Note');
+});
+
+test('a pod keeps its terminating volume unless the other voters can replace the member', () => {
+  const advice = /the cluster depends on volume data-db-0, which is being deleted: take a snapshot/;
+  const only = cluster(1, { 0: { ...terminating(0), ...outdated(0) } });
+  assert.match(decide(viewOf(only)).plan.reason, advice);
+  assert.equal(conditionOf(only, 'Stalled'), 'True VolumeTerminating');
+  assert.equal(conditionOf(only, 'Degraded'), 'True VolumeTerminating');
+  assert.match(verdict(cluster(2, { 0: terminating(0) }), stop(0)), advice);
+  assert.match(verdict(cluster(1, { 0: terminating(0) }, { replicas: 0 }), scale(0)), advice);
+  assert.match(verdict(cluster(3, { 0: terminating(0) }, { replicas: 1 }), remove(2)), advice);
+  assert.equal(verdict(cluster(3, { 0: terminating(0) }), stop(0)), 'allowed');
+  assert.equal(verdict(cluster(3, { 0: terminating(0) }, { replicas: 0 }), scale(0)), 'allowed');
+  assert.equal(verdict(cluster(3, { 1: terminating(1), 2: terminating(2) }, { replicas: 1 }), remove(2)), 'allowed');
+  assert.equal(conditionOf(cluster(3, { 0: terminating(0) }), 'Stalled'), 'False NotStalled');
+});
+
+test('a failed template outlasts its pod, until it changes or a pod becomes ready with it', () => {
+  const remembered = (observed: Observed) => {
+    const view = viewOf(observed);
+    return statusOf(view, decide(view), view.status).failedTemplate;
+  };
+  const old = { 0: outdated(0), 1: outdated(1) };
+  const pending = podOf(2, { isReady: false, phase: 'Pending', node: null, unschedulable: 'Insufficient cpu' });
+  const failedTemplate = remembered(cluster(3, { ...old, 2: { pod: pending, report: null } }));
+  assert.equal(failedTemplate?.reason, 'Unschedulable');
+  const refused = { pod: null, report: null, warning: 'exceeded quota' };
+  assert.equal(remembered(cluster(3, { ...old, 2: refused }))?.reason, 'PodRefused');
+  assert.equal(remembered(cluster(3, { ...old, 2: down(2) })), undefined, 'the pod is still starting');
+
+  const scaledIn = cluster(2, old, {}, { failedTemplate });
+  assert.match(
+    decide(viewOf(scaledIn)).plan.reason,
+    /^db-1 is not restarted yet: .*Insufficient cpu.*spec\.restartedAt/,
+  );
+  assert.equal(conditionOf(scaledIn, 'Stalled'), 'True TemplateFailed');
+  assert.deepEqual(remembered(scaledIn), failedTemplate);
+  assert.equal(remembered(cluster(3, old, {}, { failedTemplate })), undefined);
+
+  const edited = { ...scaledIn, templateHashes: { Voters: 'next', Readers: 'next' } };
+  assert.match(verdict(edited, stop(1)), /has failed/, 'the StatefulSet still has the failed template');
+  const applied = { ...edited, sets: { Voters: { ...votersSet, replicas: 2, templateHash: 'next' }, Readers: null } };
+  assert.equal(decide(viewOf(applied)).action?.kind, 'DeletePod');
+  assert.equal(remembered(applied), undefined);
+});

@@ -1,0 +1,64 @@
+/**
+ * The safety gate. Rules only propose actions, and `decide` passes each one through `refusalOf`. The gate assumes that a
+ * stopped pod may never return, and guarantees that the operator:
+ * - keeps a healthy quorum, except to restart one of at most two voters;
+ * - applies no template that is known to fail to a serving member;
+ * - lets no volume go whose data the cluster depends on;
+ * - replaces a volume only if a new volume can help.
+ */
+import { isLeaving } from '../../api/deletion.ts';
+import type { Action, VolumeRef } from '../types.ts';
+import { type ClusterView, holds, instanceNamed } from '../view/cluster-view.ts';
+import { removalRefusal } from './removal.ts';
+import { scalingRefusal, stopRefusal } from './stopping.ts';
+
+/** Why the action must not be taken now, with the way out if the user has to act; null if it is safe. */
+export function refusalOf(view: ClusterView, action: Action): string | null {
+  switch (action.kind) {
+    case 'EvictPod':
+    case 'DeletePod':
+      return stopRefusal(view, instanceNamed(view, action.pod.name)!);
+    case 'ScaleSet':
+      return scalingRefusal(view, action);
+    case 'RemoveMember':
+      return removalRefusal(view, action.name);
+    case 'LeaveServices':
+      return removalRefusal(view, action.slot);
+    case 'SetVoters':
+      return view.voters.every(({ id }) => action.voters.includes(id)) ? null : 'a promotion must keep all voters';
+    case 'DeleteVolume':
+    case 'DisposeVolume':
+    case 'ReleaseVolume':
+      return volumeRefusal(view, action.volume);
+    case 'RecoverQuorum':
+      return view.status.quorumRecovery?.step === 'Recovering' ? null : 'the quorum recovery is not acknowledged';
+    // These actions stop nothing, or only complete the user's deletion of the RaftCluster.
+    case 'Record':
+    case 'Bootstrap':
+    case 'AddLearner':
+    case 'Join':
+    case 'Promote':
+    case 'TransferLeader':
+    case 'SetAuthentication':
+    case 'MarkVolume':
+    case 'ShieldVolumes':
+    case 'GrowVolume':
+    case 'AddFinalizer':
+    case 'MarkCluster':
+    case 'LetStop':
+    case 'StopCascade':
+    case 'RemoveFinalizer':
+      return null;
+  }
+}
+
+function volumeRefusal({ cluster, spec, configuration, instances }: ClusterView, { name }: VolumeRef): string | null {
+  const { volume, member } = instances.find((instance) => instance.volume?.name === name)!;
+  const { ownerUid, incarnation } = volume!;
+  if (ownerUid !== cluster.metadata.uid) return `volume ${name} is kept: it was not created for this RaftCluster`;
+  if (isLeaving(cluster) && spec.storage.reclaimPolicy === 'Delete') return null;
+  // A volume may have lost its annotations, so a member of the same name protects it too.
+  const isUnused =
+    configuration !== null && (incarnation === null ? member === null : !holds(configuration, incarnation));
+  return isUnused ? null : `volume ${name} is kept: it may hold the data of a current member`;
+}

@@ -1,0 +1,64 @@
+/** Decides whether a pod may stop. The StatefulSet recreates it from its current template, if the volume still exists. */
+import { isLeaving } from '../../api/deletion.ts';
+import type { Action } from '../types.ts';
+import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
+import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
+import { endangeredData, holdsVoterData, terminatingVolumeAdvice } from '../view/last-copy.ts';
+import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
+
+export function stopRefusal(view: ClusterView, instance: Instance): string | null {
+  const blocker = dataBlocker(view, instance) ?? (mayServe(view, instance) ? serviceBlocker(view, instance) : null);
+  return blocker === null ? null : `${instance.name} is not restarted yet: ${blocker}`;
+}
+
+/** A terminating volume disappears with its pod, so the other voters must be able to replace the member. */
+function dataBlocker(view: ClusterView, instance: Instance): string | null {
+  if (instance.volume?.isTerminating !== true || !holdsVoterData(view, instance)) return null;
+  return hasQuorumWithout(view, instance) ? null : terminatingVolumeAdvice([instance]);
+}
+
+function mayServe({ configuration, status: { hasFormed } }: ClusterView, { pod, status, member }: Instance): boolean {
+  const isListed = configuration === null ? hasFormed === true : member !== null;
+  if (!isListed || pod?.node?.isOutOfService === true) return false;
+  return status === null ? pod?.isReady === true : status.state !== 'Parked';
+}
+
+function serviceBlocker(view: ClusterView, instance: Instance): string | null {
+  const failed = failedTemplateOf(view);
+  if (failed !== undefined) return failedTemplateAdvice(failed);
+  if (instance.member === null) return 'no quorum confirms the membership';
+  if (instance.member.role !== 'Voter') return null;
+  const unprotected = unprotectedRestartBlocker(view);
+  if (unprotected !== null || hasQuorumWithout(view, instance)) return unprotected;
+  const [healthy, others] = [healthyVotersExcept(view, instance.name), view.voters.length - 1];
+  if (others > 1) return `only ${healthy} of the other ${others} voters are healthy`;
+  // With one or two voters, a restart always interrupts service. Allow it anyway, or they could never be upgraded.
+  return healthy === others ? null : 'the other voter is not healthy';
+}
+
+function hasQuorumWithout(view: ClusterView, { name }: Instance): boolean {
+  return healthyVotersExcept(view, name) >= quorumOf(view.voters.length);
+}
+
+/** Only a deletion, a quorum recovery or hibernation, which the user requests, may take a member's ordinal away. */
+export function scalingRefusal(
+  view: ClusterView,
+  { set, start, replicas }: Extract<Action, { kind: 'ScaleSet' }>,
+): string | null {
+  const { cluster, spec, status, configuration, sets } = view;
+  const step = status.quorumRecovery?.step;
+  if (isLeaving(cluster) || step === 'StoppingOthers' || step === 'Recovering' || step === 'WipingOthers') return null;
+  const live = sets[set]!;
+  const stopped = instancesOf(view, set).filter(
+    ({ ordinal }) =>
+      ordinal >= live.start && ordinal < live.start + live.replicas && (ordinal < start || ordinal >= start + replicas),
+  );
+  if (spec.replicas === 0) {
+    const danger = stopped.length === 0 ? null : endangeredData(view);
+    return danger === null ? null : `the cluster does not hibernate yet: ${danger}`;
+  }
+  const needed = stopped.find(({ member, pod }) =>
+    configuration === null ? status.hasFormed === true && pod !== null : member !== null,
+  );
+  return needed === undefined ? null : `${needed.name} is not stopped: it may still be a member`;
+}
