@@ -54,7 +54,11 @@ test('members keep reporting that authentication is enabled, including restarted
 test('scaling in during a halted rollout ends with the refusal to restart a healthy member', () => {
   const pod = podOf(2, { templateHash: 'next', isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' });
   const slots = ledSlots([2, { pod, report: null }]);
-  const predicted = of({ replicas: 2, image: 'quorate:typo' }, { image: 'quorate:typo' }, { slots, configuration: configurationOf(3) });
+  const predicted = of(
+    { replicas: 2, image: 'quorate:typo' },
+    { image: 'quorate:typo' },
+    { slots, configuration: configurationOf(3) },
+  );
   assert.deepEqual(reported(predicted), [
     'Record db',
     'RemoveMember db-2',

@@ -193,7 +193,7 @@ test('a pod waiting for a Secret is reported immediately and eventually gives up
 
 test('a run whose Job is refused reports why, lets other runs go first and eventually fails', () => {
   const words = 'exceeded quota: jobs';
-  const refused = { words, isNameTaken: false, sinceMs: nowMs, triedMs: nowMs };
+  const refused = { words, isNameTaken: false, sinceMs: nowMs, retryAtMs: nowMs + 10_000 };
   const first = runOf('first', { createdMs: nowMs - 1, refused });
   const { steps, summary, againAfterMs } = decide([first, runOf('second')]);
   assert.deepEqual(kinds({ steps } as BackupPlan), ['UpdateStatus first', 'Start second']);

@@ -46,7 +46,7 @@ export type BackupPlan = {
  * The interval for polling a running Job and for retrying a refused Job. Polling is needed because only Kubernetes
  * events, which the operator does not watch, show why a pod is waiting.
  */
-const RUNNING_MS = 10_000;
+export const RUNNING_MS = 10_000;
 /** The maximum requeue delay. It is limited because the wall clock may be adjusted during a long wait. */
 const LONGEST_WAIT_MS = 60_000;
 
@@ -117,7 +117,7 @@ function statusSteps(run: EvaluatedRun): BackupStep[] {
  * affect only that run.
  */
 function mayStart({ refused }: BackupRun, nowMs: number): boolean {
-  return refused === null || nowMs - refused.triedMs >= RUNNING_MS;
+  return refused === null || nowMs >= refused.retryAtMs;
 }
 
 /** The status updates for runs whose RaftCluster does not exist. */

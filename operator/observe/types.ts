@@ -346,7 +346,7 @@ export type RefusedJob = {
   /** Whether an unrelated Job has the same name, so that retrying is pointless. */
   readonly isNameTaken: boolean;
   readonly sinceMs: number;
-  readonly triedMs: number;
+  readonly retryAtMs: number;
 };
 
 /** A Job that runs `quorate backup run`. Its pod may have sidecars that never exit, such as a service mesh proxy. */

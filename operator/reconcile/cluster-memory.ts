@@ -2,20 +2,29 @@
  * In-memory state for one RaftCluster across reconciliations. None of it is essential: a new operator process rebuilds
  * it with extra requests. Durable state belongs in the status.
  */
+
+import { backoffMs } from '../../node/pacing/backoff.ts';
+import { contentOf, objectOf, type ResourceWrite } from '../actions/resource-writes.ts';
+import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
+import { actionKey } from '../decide/blocked-actions.ts';
+import type { Action } from '../decide/types.ts';
 import type { Random } from '../kube/types.ts';
 import type { MemberTls } from '../members/connections.ts';
-import { BlockedActions } from './blocked-actions.ts';
-import { Refusals } from './refusals.ts';
+import type { BlockedAction } from '../observe/types.ts';
+import { BlockedWork } from './blocked-work.ts';
 import { RequeueBackoff } from './requeue-backoff.ts';
 import { SoleOperator } from './sole-operator.ts';
 import { WebhookMutations } from './webhook-mutations.ts';
 
+/** The retry interval of an action that a member or a PodDisruptionBudget has deferred. */
+export const DEFERRED_MS = 2000;
+
 export class ClusterMemory {
   readonly requeueBackoff = new RequeueBackoff();
-  readonly refusals: Refusals;
+  readonly refusals: BlockedWork<ResourceWrite, RefusedWrite>;
   readonly mutations = new WebhookMutations();
-  readonly blockedActions: BlockedActions;
+  readonly blockedActions: BlockedWork<Action, Omit<BlockedAction, 'key' | 'attempts'>>;
   readonly soleOperator = new SoleOperator();
   /** Caches the result of validating the Secrets, because parsing certificates is expensive. */
   goodSecrets: {
@@ -29,9 +38,18 @@ export class ClusterMemory {
   heard: string | null = null;
 
   constructor(random: Random) {
-    this.refusals = new Refusals(random);
-    this.blockedActions = new BlockedActions(random);
+    const backoff = (minMs: number, attempts: number): number => backoffMs({ minMs, maxMs: 60_000 }, attempts, random);
+    this.refusals = new BlockedWork(writeKey, (attempts) => backoff(5000, attempts));
+    this.blockedActions = new BlockedWork(actionKey, (attempts, { cause }) =>
+      cause === 'Deferred' ? DEFERRED_MS : backoff(2000, attempts),
+    );
   }
+}
+
+/** The key includes the content, because the API server may accept another version of a refused object. */
+function writeKey(write: ResourceWrite): string {
+  const { kind, name } = objectOf(write);
+  return `${kind}/${name} ${contentOf(write)}`;
 }
 
 /** The in-memory state of all RaftClusters, by `NAMESPACE/NAME`. */

@@ -1,7 +1,7 @@
 /** Evaluates one RaftCluster: observes it, decides, and computes the pending writes. Read-only. */
 import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
-import type { Decision } from '../decide/types.ts';
+import type { Action, Decision } from '../decide/types.ts';
 import { type ClusterView, viewOf } from '../decide/view/cluster-view.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import type { Clock, ObjectName, Stored } from '../kube/types.ts';
@@ -54,14 +54,25 @@ export async function evaluate(
   if (observed === null) return null;
   const decidedView = decideOn(observed, parts);
   const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
-  const writes = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
+  const writes = due.filter((one) => memory.refusals.retryInMs(one, parts.clock.nowMs()) === 0);
   // If the cache lacks a pod's StatefulSet, it may only have lost its label. Its refusals then still apply.
   const isIncomplete =
     source.isCached && observed.slots.some(({ set, pod }) => pod?.setUid != null && observed.sets[set] === null);
   const hasForgotten =
     !isIncomplete &&
-    [memory.refusals.keepOnly(due), memory.blockedActions.keepOnly(decidedView.decision)].includes(true);
+    [memory.refusals.keepOnly(due), forgetObsoleteActions(memory, decidedView.decision)].includes(true);
   return { ...(hasForgotten ? decideAgain(observed, memory, parts) : withRetry(decidedView, memory, parts)), writes };
+}
+
+/**
+ * Forgets the actions that the rules no longer request. If the decision has a new action, the rules after that action
+ * were not evaluated, so nothing is forgotten.
+ *
+ * @returns whether anything was forgotten
+ */
+export function forgetObsoleteActions({ blockedActions }: ClusterMemory, { action, skipped }: Decision): boolean {
+  if (action !== null && blockedActions.find(action) === null) return false;
+  return blockedActions.keepOnly([...(action === null ? [] : [action]), ...skipped.map((one) => one.action)]);
 }
 
 /** Decides again on the same observation, taking new refusals into account. */
@@ -80,11 +91,18 @@ export function decideAgain(
  */
 function withRetry(
   { view, decision }: DecidedView,
-  memory: ClusterMemory,
+  { blockedActions }: ClusterMemory,
   { clock }: Pick<EvaluationParts, 'clock'>,
 ): DecidedView {
-  const retry = decision.action === null ? memory.blockedActions.nextRetry(decision, clock.nowMs()) : null;
-  return { view, decision: retry === null || retry.inMs > 0 ? decision : { ...decision, action: retry.action } };
+  const nowMs = clock.nowMs();
+  const due = decision.skipped.map(({ action }) => action).filter((one) => blockedActions.retryInMs(one, nowMs) === 0);
+  // The action that has waited longest goes first, so that none starves.
+  const dueAtMs = (action: Action): number => blockedActions.find(action)?.retryAtMs ?? nowMs;
+  const [retry] = due.sort((a, b) => dueAtMs(a) - dueAtMs(b));
+  return {
+    view,
+    decision: decision.action !== null || retry === undefined ? decision : { ...decision, action: retry },
+  };
 }
 
 function decideOn(observed: Observed, { decide }: Pick<EvaluationParts, 'decide'>): DecidedView {

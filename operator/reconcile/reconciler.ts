@@ -199,9 +199,12 @@ export class Reconciler {
   #requeue({ memory }: ReconcileContext, decision: Decision): Work {
     const { random, clock } = this.#parts;
     const resyncMs = RESYNC_MS * (1 + 0.5 * random());
-    const refusedMs = memory.refusals.dueInMs(clock.nowMs()) ?? resyncMs;
-    const retryMs = Math.max(0, memory.blockedActions.nextRetry(decision, clock.nowMs())?.inMs ?? resyncMs);
-    return { againAfterMs: Math.min(decision.requeueAfterMs ?? resyncMs, refusedMs, retryMs, resyncMs) };
+    const nowMs = clock.nowMs();
+    const retriesMs = [
+      ...memory.refusals.all.map(({ retryAtMs }) => Math.max(0, retryAtMs - nowMs)),
+      ...decision.skipped.map(({ action }) => memory.blockedActions.retryInMs(action, nowMs)),
+    ];
+    return { againAfterMs: Math.min(decision.requeueAfterMs ?? resyncMs, ...retriesMs, resyncMs) };
   }
 
   /**

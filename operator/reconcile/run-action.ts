@@ -1,6 +1,6 @@
 /** Performs the action of a reconciliation and reports the outcome. */
 
-import { doneEvent, failedEvent, refusedEvent } from '../actions/action-events.ts';
+import { doneEvent, failedEvent, refusedEvent, taskOf } from '../actions/action-events.ts';
 import type { Fence } from '../actions/fence.ts';
 import { perform } from '../actions/perform.ts';
 import { adviceOn } from '../actions/refusal.ts';
@@ -13,10 +13,10 @@ import { isKubeError } from '../kube/errors.ts';
 import type { Clock, KubeApi } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import type { ObserverParts } from '../observe/observe.ts';
+import type { BlockedAction } from '../observe/types.ts';
 import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';
-import { DEFERRED_MS, type Failure } from './blocked-actions.ts';
-import type { ClusterMemory } from './cluster-memory.ts';
+import { type ClusterMemory, DEFERRED_MS } from './cluster-memory.ts';
 import type { DecidedView } from './evaluate.ts';
 import type { Reporter } from './reporter.ts';
 import { STALE_VIEW_MS } from './requeue-backoff.ts';
@@ -33,6 +33,8 @@ const patches: ReadonlySet<Action['kind']> = new Set([
   'AddFinalizer',
   'MarkCluster',
 ]);
+
+type Failure = Pick<BlockedAction, 'cause' | 'problem' | 'advice'>;
 
 export type RunActionParts = {
   readonly api: KubeApi;
@@ -60,9 +62,14 @@ export async function runAction(
   const retried = decision.skipped.find((skipped) => skipped.action === action);
   const { subject, reason } = retried ?? decision.plan;
   const plan = { subject, reason };
+  const remember = (failure: Failure): void => {
+    // Only attempts that end with the same cause are counted.
+    if (blockedActions.find(action)?.cause !== failure.cause) blockedActions.clear(action);
+    blockedActions.note(action, { ...failure, kind: action.kind, task: taskOf(action, plan) }, clock.nowMs());
+  };
   const block = async (failure: Failure, eventOf: typeof failedEvent): Promise<void> => {
     reporter.emit(cluster, action.kind, eventOf(action, plan, failure.problem));
-    blockedActions.note({ action, ...plan }, failure, clock.nowMs());
+    remember(failure);
     if (retried === undefined) await reporter.showProblem(decidedView, cluster, failure.problem);
   };
   if (action.kind === 'Record') {
@@ -117,7 +124,7 @@ export async function runAction(
     const problem =
       outcome.kind === 'Done' ? 'the API server accepts the change, but does not keep it' : stableMessage(outcome.why);
     const advice = 'Look for an admission webhook that reverts or rejects it. The operator keeps retrying.';
-    blockedActions.note({ action, ...plan }, { cause: 'Ineffective', problem, advice }, clock.nowMs());
+    remember({ cause: 'Ineffective', problem, advice });
   } else blockedActions.clear(action);
   return { againAfterMs };
 }

@@ -50,7 +50,7 @@ export async function syncResources(
       const { verb } = one;
       if (slow !== null) {
         const untried = { ...objectOf(one), words: `not attempted after ${slow.words}`, advice: slow.advice };
-        isRefused = refusals.note(one, untried, clock.nowMs()) || isRefused;
+        isRefused = refusals.note(one, untried, clock.nowMs())?.words !== untried.words || isRefused;
         continue;
       }
       log.write('info', 'write_child', { verb, kind, name });
@@ -69,11 +69,11 @@ export async function syncResources(
         log.write('warn', 'write_refused', { verb, kind, name, message: (error as Error).message });
         metrics.reconcileErrors.inc({ error: errorCode(error) });
         emit(refusedWriteEvent(refused));
-        isRefused = refusals.note(one, refused, clock.nowMs()) || isRefused;
+        isRefused = refusals.note(one, refused, clock.nowMs())?.words !== refused.words || isRefused;
         if (isKubeError(error, 'Timeout')) slow = refused;
         continue;
       }
-      isAllowed = refusals.written(one) || isAllowed;
+      isAllowed = refusals.clear(one) || isAllowed;
     }
   } finally {
     for (const note of writeEvents(done)) emit(note);

@@ -1,5 +1,5 @@
 /**
- * Carries out the steps that `decideBackups` returns for each RaftCluster. This controller has its own work queue, so
+ * Carries out the steps that `decideBackups, RUNNING_MS` returns for each RaftCluster. This controller has its own work queue, so
  * an unavailable bucket never delays work on the members.
  */
 import { type Fence, fenceOf } from '../../actions/fence.ts';
@@ -27,16 +27,16 @@ import {
 } from '../../observe/cluster-kind.ts';
 import type { BackupJob, BackupRun, RefusedJob } from '../../observe/types.ts';
 import { Warnings } from '../../observe/warning-events.ts';
+import { BlockedWork } from '../../reconcile/blocked-work.ts';
 import { backupJob, scheduledBackup } from '../../resources/backup-job.ts';
 import { backupAccount } from '../../resources/backup-pod.ts';
 import { childMeta } from '../../resources/child-meta.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import type { OperatorMetrics } from '../../telemetry/metrics.ts';
 import { timelineEvent, withArchive } from '../archive-summary.ts';
-import { type BackupEvent, type BackupStep, decideBackups, decideOrphans } from '../decide-backups.ts';
+import { type BackupEvent, type BackupStep, decideBackups, decideOrphans, RUNNING_MS } from '../decide-backups.ts';
 import { isOver } from '../run-status.ts';
 import { logArchiveStatus } from './log-archive-status.ts';
-import { RefusedJobs } from './refused-jobs.ts';
 
 export type BackupControllerParts = {
   readonly api: KubeApi;
@@ -65,7 +65,11 @@ const LOG_AGAIN_MS = 10_000;
 
 export class BackupController {
   readonly #parts: BackupControllerParts;
-  readonly #refused = new RefusedJobs();
+  /** The RaftBackups, by UID, whose Jobs the API server refuses to create. */
+  readonly #refused = new BlockedWork<string, Pick<RefusedJob, 'words' | 'isNameTaken'>>(
+    (uid) => uid,
+    () => RUNNING_MS,
+  );
   readonly #warnings: Warnings;
 
   constructor(parts: BackupControllerParts) {
@@ -118,8 +122,7 @@ export class BackupController {
     await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, fence);
     const forked = timelineEvent(cluster.status.backup, backupStatus);
     if (forked !== null) this.#record(cluster, forked);
-    const isRefused = ({ uid, refused }: BackupRun): boolean =>
-      refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
+    const isRefused = ({ uid, refused }: BackupRun): boolean => refused === null && this.#refused.find(uid) !== null;
     if (runs.some(isRefused)) return { againAfterMs: STALE_VIEW_MS };
     return {
       againAfterMs: backupStatus?.log?.archived === false ? Math.min(againAfterMs, LOG_AGAIN_MS) : againAfterMs,
@@ -128,18 +131,16 @@ export class BackupController {
 
   async #runsOf({ namespace, name }: ObjectName, { runs, jobs }: BackupCaches): Promise<readonly BackupRun[]> {
     const ofCluster = runs.list(namespace).filter(({ spec }) => spec?.clusterName === name);
-    const key = `${namespace}/${name}`;
-    const uids = ofCluster.map(({ metadata }) => metadata.uid);
-    this.#refused.keepOnly(
-      key,
-      uids.filter((uid) => jobs.ownedBy(uid).length === 0),
-    );
+    if (this.#refused.all.length > 0)
+      this.#refused.keepOnly(
+        runs.list().flatMap(({ metadata: { uid } }) => (jobs.ownedBy(uid).length === 0 ? [uid] : [])),
+      );
     return Promise.all(
       ofCluster.map(async (object) => {
         const [job = null] = jobs.ownedBy(object.metadata.uid);
         const isDone = job === null || (isOver(object.status ?? {}) && hasEnded(job));
         const pods = isDone ? [] : await this.#podsOf(namespace, object.metadata.name);
-        const run = backupRun(object, job, pods, this.#refused.of(key, object.metadata.uid));
+        const run = backupRun(object, job, pods, this.#refused.find(object.metadata.uid));
         return isDone || run.job === null ? run : { ...run, job: await this.#explained(namespace, run.job) };
       }),
     );
@@ -220,7 +221,7 @@ export class BackupController {
           ? { words: stableMessage(error), isNameTaken: false }
           : null;
       if (refusal === null) throw error;
-      this.#refused.note(`${namespace}/${cluster.metadata.name}`, uid, refusal, this.#parts.clock.wallMs());
+      this.#refused.note(uid, refusal, this.#parts.clock.wallMs());
       const message = sentence(`Backup ${name} cannot start: ${refusal.words}`);
       this.#record(cluster, { type: 'Warning', reason: 'BackupFailed', message });
       return;

@@ -7,7 +7,7 @@ import { ledSlots, settledOf, volumeOf } from '../status/testing/healthy.ts';
 import { createLog } from '../telemetry/logging.ts';
 import { createOperatorMetrics } from '../telemetry/metrics.ts';
 import { ClusterMemory } from './cluster-memory.ts';
-import { decideAgain } from './evaluate.ts';
+import { decideAgain, forgetObsoleteActions } from './evaluate.ts';
 import { type RunActionParts, runAction } from './run-action.ts';
 
 /** A cluster in which one volume must grow. `patch` is what the API server does with that request. */
@@ -58,11 +58,8 @@ test('a refused action is forgotten once the spec no longer asks for it', async 
     Promise.reject(new KubeError('Forbidden', 'exceeded quota')),
   );
   await assert.rejects(attempt());
-  assert.equal(memory.blockedActions.keepOnly(next().decision), false);
-  assert.equal(
-    memory.blockedActions.keepOnly(decideAgain(settledOf({}, {}), memory, { decide, clock }).decision),
-    true,
-  );
+  assert.equal(forgetObsoleteActions(memory, next().decision), false);
+  assert.equal(forgetObsoleteActions(memory, decideAgain(settledOf({}, {}), memory, { decide, clock }).decision), true);
   assert.deepEqual(memory.blockedActions.all, []);
 });
 

@@ -7,26 +7,31 @@ import { annotations } from '../api/names.ts';
 import { KubeError } from '../kube/errors.ts';
 import { serviceKind } from '../kube/kinds.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
-import { Refusals } from './refusals.ts';
+import { ClusterMemory } from './cluster-memory.ts';
 
 function creation(hash = 'h1'): ResourceWrite {
   const metadata = { name: 'db', annotations: { [annotations.appliedHash]: hash } };
   return { verb: 'Create', kind: serviceKind, object: { metadata }, live: null, fields: [] };
 }
 
-function refuse(refusals: Refusals, resourceWrite: ResourceWrite, nowMs: number, words = 'no'): boolean {
-  return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', words))!, nowMs);
+function refuse(
+  refusals: ClusterMemory['refusals'],
+  resourceWrite: ResourceWrite,
+  nowMs: number,
+  words = 'no',
+): string | undefined {
+  return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', words))!, nowMs)?.words;
 }
 
 test('refused writes are retried with a backoff of at most one minute', () => {
-  const refusals = new Refusals(() => 1);
+  const { refusals } = new ClusterMemory(() => 1);
   let nowMs = 0;
   const waits = [1, 2, 3, 4, 5, 6].map(() => {
     refuse(refusals, creation(), nowMs);
-    const waitMs = refusals.dueInMs(nowMs)!;
-    assert.equal(refusals.isHeldBack(creation(), nowMs + waitMs - 1), true);
+    const waitMs = refusals.retryInMs(creation(), nowMs);
+    assert.equal(refusals.retryInMs(creation(), nowMs + waitMs - 1), 1);
     nowMs += waitMs;
-    assert.equal(refusals.isHeldBack(creation(), nowMs), false);
+    assert.equal(refusals.retryInMs(creation(), nowMs), 0);
     return waitMs;
   });
   assert.deepEqual(waits, [5000, 10_000, 20_000, 40_000, 60_000, 60_000]);
@@ -37,28 +42,27 @@ test('an eviction that fails on a second PodDisruptionBudget is not blamed on th
   assert.match(adviceOn(new KubeError('ServerError', message))!, /^Delete your own PodDisruptionBudget/);
 });
 
-test('only a changed refusal message requires a new decision', () => {
-  const refusals = new Refusals(() => 1);
-  assert.equal(refuse(refusals, creation(), 0), true);
-  assert.equal(refuse(refusals, creation(), 5000), false);
-  assert.equal(refuse(refusals, creation(), 15_000, 'not now'), true);
+test('repeated failures update one entry, which keeps the time of the first', () => {
+  const { refusals } = new ClusterMemory(() => 1);
+  assert.equal(refuse(refusals, creation(), 1000), undefined);
+  assert.equal(refuse(refusals, creation(), 15_000, 'not now'), 'no');
   assert.deepEqual(
-    refusals.all.map(({ kind, name, task, words }) => `${task} ${kind} ${name}: ${words}`),
-    ['create Service db: not now'],
+    refusals.all.map(({ words, attempts, sinceMs }) => [words, attempts, sinceMs]),
+    [['not now', 2, 1000]],
   );
 });
 
 test('a refusal is forgotten once the object is written, obsolete or changed', () => {
-  const refusals = new Refusals(() => 1);
+  const { refusals } = new ClusterMemory(() => 1);
   refuse(refusals, creation(), 0);
   assert.equal(refusals.keepOnly([creation()]), false);
   assert.equal(refusals.keepOnly([creation('h2')]), true);
-  assert.equal(refusals.dueInMs(0), null);
+  assert.deepEqual(refusals.all, []);
   refuse(refusals, creation(), 0);
   assert.equal(refusals.keepOnly([]), true);
   refuse(refusals, creation(), 0);
-  assert.equal(refusals.written(creation()), true);
-  assert.equal(refusals.written(creation()), false);
+  assert.equal(refusals.clear(creation()), true);
+  assert.equal(refusals.clear(creation()), false);
 });
 
 test('an error that is not specific to the object ends the reconciliation', () => {
