@@ -93,7 +93,7 @@ export class InvariantChecker {
       members.some(({ incarnation }) => incarnation === directory.incarnation),
     );
     if (isMember && (this.#nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
-      throw new Error(`${replacing.name} is replaced although its disk is intact and its node exists`);
+      throw new Error(`${replacing.name} is replaced although its disk is intact, and a new volume cannot help`);
     }
   }
 

@@ -312,6 +312,7 @@ class Run {
       checker: this.#checker,
       consequences: this.#consequences,
       nodes: this.#nodes,
+      reconcileAtOnce: () => this.#reconcileAtOnce(),
       proceed: (steps) => this.#proceed(steps),
     });
     await settle();
@@ -319,6 +320,12 @@ class Run {
     const end = this.#checker.mustBeWhole();
     if (end !== 'whole') throw new Error(`not recovered after ${task}: ${end}`);
     return end;
+  }
+
+  async #reconcileAtOnce(): Promise<void> {
+    for (const cache of this.#leader().caches) cache.catchUp();
+    await this.#reconcile();
+    this.#check();
   }
 
   async #proceed(steps: number): Promise<void> {
@@ -455,9 +462,7 @@ class Run {
     for (let steps = Math.floor(30 * this.#random()); steps > 0; steps--) {
       this.#nowMs += 30_000;
       this.#world();
-      for (const cache of this.#leader().caches) cache.catchUp();
-      await this.#reconcile();
-      this.#check();
+      await this.#reconcileAtOnce();
     }
     this.#nodes.repairAll();
   }

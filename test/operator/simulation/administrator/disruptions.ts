@@ -94,7 +94,7 @@ async function stopNode(stage: AdminStage): Promise<void> {
   trace.push(`${node} returns`);
   nodes.repairAll();
   nodes.step();
-  await stage.proceed(10);
+  await stage.reconcileAtOnce();
 }
 
 /** Does what the status advises about terminating volumes and a template that failed for another reason. */

@@ -14,6 +14,8 @@ export type AdminStage = Stage & {
   readonly nodes: Nodes;
   /** Like `settle`, but the user does not acknowledge a quorum recovery. */
   readonly settleUnattended: Stage['settle'];
+  /** Reconciles with current caches, before any controller or member has moved. */
+  readonly reconcileAtOnce: () => Promise<void>;
   /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */
   readonly proceed: (steps: number) => Promise<void>;
 };
