@@ -7,7 +7,7 @@ import type { Node, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { containerProblemOf } from './container-problem.ts';
 import { fetchedSnapshot } from './fetched-snapshot.ts';
-import { advancedMsOf, blockingContainerOf, isStarting } from './pod-start.ts';
+import { advancedMsOf } from './pod-start.ts';
 import type { NodeView, PodView } from './types.ts';
 
 /** A Node object. `NotKnown`: the operator may not read nodes. */
@@ -31,7 +31,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   // If an init container cannot start, the member's own container does not report the cause.
   const waiting = [...(status?.initContainerStatuses ?? []), ...(containerStatus ? [containerStatus] : [])]
     .map(({ state }) => state?.waiting?.reason)
-    .find((reason) => reason !== undefined && !isStarting(reason));
+    .find((reason) => reason !== undefined && reason !== 'PodInitializing' && reason !== 'ContainerCreating');
   const image = metadata.annotations?.[annotations.image] ?? container?.image ?? null;
   const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
   const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
@@ -39,7 +39,6 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const containerProblem = containerProblemOf(pod);
   const madeForUid = metadata.annotations?.[annotations.ownerUid];
   const foreignInitContainer = foreignInitContainerOf(pod);
-  const blockingContainer = blockingContainerOf(pod);
   return {
     name: metadata.name,
     uid: metadata.uid,
@@ -48,7 +47,6 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     ...(madeForUid === undefined ? {} : { madeForUid }),
     ...(metadata.annotations?.[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
     ...(foreignInitContainer === undefined ? {} : { foreignInitContainer }),
-    ...(blockingContainer === undefined ? {} : { blockingContainer }),
     advancedMs: advancedMsOf(pod),
     templateHash: metadata.annotations?.[annotations.templateHash] ?? null,
     restartedAt: metadata.annotations?.[annotations.kubectlRestartedAt] ?? null,

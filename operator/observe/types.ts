@@ -193,8 +193,6 @@ export type PodView = {
   readonly requiresAuth?: true;
   /** The name of an unfinished init container that another program has added to the pod. */
   readonly foreignInitContainer?: string;
-  /** The name of another container that keeps the member from running, because it crashes or does not finish. */
-  readonly blockingContainer?: string;
   /** When the pod was last scheduled or initialized, or a container started. A crash loop of the member is ignored. */
   readonly advancedMs?: number;
   /** The hash of the pod's template. The pod is outdated if this differs from the desired hash. */

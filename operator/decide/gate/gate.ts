@@ -54,7 +54,8 @@ export function refusalOf(view: ClusterView, action: Action): string | null {
 
 function volumeRefusal({ cluster, spec, configuration, instances }: ClusterView, { name }: VolumeRef): string | null {
   const { volume, member } = instances.find((instance) => instance.volume?.name === name)!;
-  const { ownerUid, incarnation } = volume!;
+  const { ownerUid, incarnation, isBlank } = volume!;
+  if (isBlank === true) return null;
   if (ownerUid !== cluster.metadata.uid) return `volume ${name} is kept: it was not created for this RaftCluster`;
   if (isLeaving(cluster) && spec.storage.reclaimPolicy === 'Delete') return null;
   // A volume may have lost its annotations, so a member of the same name protects it too.

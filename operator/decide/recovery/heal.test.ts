@@ -84,7 +84,7 @@ test('a member that has not started is replaced only if its own disk cannot be m
   assert.equal(replaced(losing({ pod, warning: 'Failed to create pod sandbox' }, 60)), null);
   const warning = 'MountVolume.MountDevice failed for volume "pvc-1": bad superblock';
   assert.equal(replaced(losing({ pod, warning }, 60)), 'db-2');
-  assert.equal(replaced(losing({ pod: { ...pod, blockingContainer: 'vault' }, warning }, 60)), null);
+  assert.equal(replaced(losing({ pod: { ...pod, containerProblem: 'container vault fails' }, warning }, 60)), null);
 });
 
 test('a recorded replacement is canceled if the member gets a new chance before its removal', () => {

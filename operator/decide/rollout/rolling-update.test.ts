@@ -34,7 +34,7 @@ test('the next restart waits until the previous pod has been ready long enough',
 });
 
 test('a revert restarts the pod whose sidecar crashes, although that pod never becomes ready', () => {
-  const crashing = { ...before, isReady: false, blockingContainer: 'proxy' };
+  const crashing = { ...before, isReady: false, containerProblem: 'container proxy fails' };
   const { action } = rolling([done, crashing, done], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
   assert.ok(action?.kind === 'EvictPod' && action.pod.name === 'db-1');
 });

@@ -103,7 +103,7 @@ function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instanc
 }
 
 function hasFailingSidecar({ pod, isOutdated }: Instance): boolean {
-  return isOutdated && pod?.blockingContainer !== undefined;
+  return isOutdated && pod?.containerProblem !== undefined;
 }
 
 function rank({ leader }: ClusterView, instance: Instance): number {

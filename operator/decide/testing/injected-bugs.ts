@@ -183,8 +183,8 @@ export const bugs: readonly Bug[] = [
   {
     name: 'blames the member for an injected container',
     make: () =>
-      seeingPods(({ blockingContainer, ...pod }) =>
-        blockingContainer === undefined ? pod : { ...pod, phase: 'Running' },
+      seeingPods(({ containerProblem, ...pod }) =>
+        containerProblem === undefined ? pod : { ...pod, phase: 'Running' },
       ),
     caught: /a new volume cannot help|a revert would help/,
   },

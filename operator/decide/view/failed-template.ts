@@ -38,7 +38,7 @@ function failsToStart(view: ClusterView, instance: Instance): boolean {
   if (pod === null) return warning !== null && volume !== null && view.sets[set]?.templateHash === hash;
   if (pod.templateHash !== hash || pod.deletionDueMs !== null || isOnLostNode(instance)) return false;
   if (status?.state === 'Parked') return status.reason === 'NewerFormat';
-  if (problemOf(pod) !== null || warning !== null || pod.blockingContainer !== undefined) return true;
+  if (problemOf(pod) !== null || warning !== null || pod.containerProblem !== undefined) return true;
   // A member that responds is unready for other reasons too: it is catching up, leaving, or has no quorum.
   const isStuck = status === null ? !instance.isOpening : view.configuration !== null && (status.leader ?? 0) === 0;
   return isStuck && view.nowMs - runnableSinceMs(pod) >= STARTS_WITHIN_MS;

@@ -55,7 +55,7 @@ export function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): b
   const { pod } = instance;
   if (pod === null) return false;
   return (
-    pod.blockingContainer !== undefined ||
+    pod.containerProblem !== undefined ||
     (pod.waitingReason !== null && pod.waitingReason !== 'CrashLoopBackOff') ||
     (pod.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < OOM_LOOP_MS) ||
     lacksObject(instance)
