@@ -10,7 +10,7 @@ import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/ba
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { createOperatorMetrics } from '../../operator/telemetry/metrics.ts';
 import { ObjectStore } from './simulation/object-store.ts';
-import { type Fault, Gate, SimApi } from './simulation/sim-api.ts';
+import { type Fault, FaultInjector, SimApi } from './simulation/sim-api.ts';
 import { StaleCache } from './simulation/stale-cache.ts';
 import { KEY, NAME, NAMESPACE, StoredCluster } from './simulation/stored-cluster.ts';
 
@@ -28,7 +28,7 @@ class World {
   makesPods = true;
   /** Kinds that the API server rejects. */
   readonly refusedKinds = new Set<string>();
-  #gate: Gate;
+  #gate: FaultInjector;
   #controller!: BackupController;
   #caches: readonly StaleCache<never>[] = [];
 
@@ -59,8 +59,8 @@ class World {
     return this.store.list(raftBackupKind.kind) as unknown as readonly RaftBackupObject[];
   }
 
-  #start(fault: Fault): Gate {
-    const gate = new Gate(
+  #start(fault: Fault): FaultInjector {
+    const gate = new FaultInjector(
       () => this.nowMs,
       () => undefined,
     );

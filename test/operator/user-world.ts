@@ -13,7 +13,7 @@ import { type RaftUserObject, raftUserKind } from '../../operator/users/controll
 import { decodeSecretData, encodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { parseUserId } from '../../operator/users/names.ts';
 import { type Fields, type Live, ObjectStore } from './simulation/object-store.ts';
-import { type Fault, Gate, SimApi } from './simulation/sim-api.ts';
+import { type Fault, FaultInjector, SimApi } from './simulation/sim-api.ts';
 import { StaleCache } from './simulation/stale-cache.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 
@@ -38,7 +38,7 @@ export class UserWorld {
   ca: KeyPair | null = null;
   isOfOldVersion = false;
   nowMs = 0;
-  #gate: Gate;
+  #gate: FaultInjector;
   #controller!: UserController;
   #caches: readonly StaleCache<never>[] = [];
   #passwords = 0;
@@ -148,8 +148,8 @@ export class UserWorld {
     return condition && { reason: condition.reason as UserReason, message: condition.message };
   }
 
-  #start(fault: Fault): Gate {
-    const gate = new Gate(
+  #start(fault: Fault): FaultInjector {
+    const gate = new FaultInjector(
       () => 0,
       () => undefined,
     );

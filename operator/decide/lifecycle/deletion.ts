@@ -13,7 +13,7 @@ export const deletion: Rule = (view) => {
   const { metadata } = view.cluster;
   if (metadata.deletionTimestamp === undefined) {
     if (!view.observed.isNamespaceTerminating) return skip;
-    return letStop(view) ?? wait('the namespace is being deleted', [], { requeueAfterMs: null, mayApply: false });
+    return announceStop(view) ?? wait('the namespace is being deleted', [], { requeueAfterMs: null, mayApply: false });
   }
   if (metadata.finalizers?.includes(finalizer) !== true) {
     return wait('the RaftCluster is being deleted', [], { requeueAfterMs: null, mayApply: false });
@@ -64,7 +64,7 @@ function isOrphaning({ cluster, sets }: ClusterView): boolean {
  * RaftCluster. Without the notification, the last two members would try to preserve the quorum: they would wait for the
  * others to return until their preStop hooks time out.
  */
-function letStop({ observed }: ClusterView): Outcome | null {
+function announceStop({ observed }: ClusterView): Outcome | null {
   const slots = observed.slots
     .filter(({ pod, report }) => pod !== null && pod.deletionDueMs !== null && report?.kind === 'Answered')
     .map(({ name }) => name);

@@ -141,8 +141,8 @@ export class InvariantChecker {
     }
   }
 
-  /** @returns why the cluster is steady: `whole`, or the plan's reason */
-  mustBeWhole(): string {
+  /** @returns why the cluster is steady: `converged`, or the plan's reason */
+  mustHaveConverged(): string {
     const spec = this.#cluster.spec() as { replicas: number; readReplicas: number };
     const status = this.#cluster.status();
     const reason = status.plan?.reason ?? '';
@@ -168,7 +168,7 @@ export class InvariantChecker {
     if (full !== undefined) throw new Error(`in the steady state, ${full.metadata.name} is nearly full`);
     if (this.#cluster.spec()['bootstrap'] !== undefined && status.clusterID === FORMER)
       throw new Error('the steady state has the data of a deleted RaftCluster instead of the snapshot');
-    return 'whole';
+    return 'converged';
   }
 
   /** Checks that a NetworkPolicy exists if and only if the spec asks for one. */

@@ -194,8 +194,8 @@ export class ModelMembers {
     return status;
   }
 
-  /** The member API for one operator process. Every write passes through `gate`. */
-  door(gate: <T>(write: () => T) => Promise<T>): Members {
+  /** The member API for one operator process. Every write passes through `injector`. */
+  apiFor(injector: <T>(write: () => T) => Promise<T>): Members {
     const read = async <T>(what: () => T): Promise<T> => what();
     return {
       isOpening: async () => false,
@@ -205,10 +205,10 @@ export class ModelMembers {
           const { id, raft } = this.#agreed(names);
           return { cluster_id: id, config_index: raft.configIndex, members: [...raft.members] };
         }),
-      bootstrap: (name, record) => gate(() => this.#bootstrap(name, record)),
+      bootstrap: (name, record) => injector(() => this.#bootstrap(name, record)),
       join: (name, record) =>
-        gate(() => {
-          const directory = this.#running1(name);
+        injector(() => {
+          const directory = this.#runningDirectory(name);
           const isSame = directory.grant?.id === record.member_id && directory.grant.clusterId === record.cluster_id;
           if (isSame) return;
           if (directory.grant !== null || directory.incarnation !== record.incarnation) throw refusal('grant_conflict');
@@ -216,9 +216,9 @@ export class ModelMembers {
         }),
       stopTogether: async () => undefined,
       leaveServices: async (name) => void this.#left.set(name, STEPS_UNREADY),
-      recover: (name, record) => gate(() => this.#recover(name, record.cluster_id)),
+      recover: (name, record) => injector(() => this.#recover(name, record.cluster_id)),
       addMember: (names, { name, peer_address, incarnation, expected_config_index }) =>
-        gate(() => {
+        injector(() => {
           const { raft } = this.#change(names, expected_config_index);
           if (raft.members.some((one) => one.name === name || one.incarnation === incarnation))
             throw refusal('member_exists');
@@ -229,7 +229,7 @@ export class ModelMembers {
           return { id, config_index: raft.configIndex };
         }),
       promote: (names, id, { expected_config_index }) =>
-        gate(() => {
+        injector(() => {
           const { id: cluster, raft } = this.#change(names, expected_config_index);
           const learner = raft.members.find((one) => one.id === id);
           if (learner === undefined) throw refusal('member_not_found');
@@ -239,7 +239,7 @@ export class ModelMembers {
           return { config_index: ++raft.configIndex };
         }),
       remove: (names, id, { expected_config_index }) =>
-        gate(() => {
+        injector(() => {
           const { id: cluster, raft } = this.#change(names, expected_config_index);
           const member = raft.members.find((one) => one.id === id);
           if (member === undefined) throw refusal('member_not_found');
@@ -253,13 +253,13 @@ export class ModelMembers {
           return { config_index: raft.configIndex };
         }),
       replaceVoters: (names, { voters, expected_config_index }) =>
-        gate(() => {
+        injector(() => {
           const { raft } = this.#change(names, expected_config_index);
           raft.members = raft.members.map((one) => (voters.includes(one.id) ? { ...one, role: 'Voter' } : one));
           return { config_index: ++raft.configIndex };
         }),
       transferLeader: (names, to) =>
-        gate(() => {
+        injector(() => {
           const { id, raft } = this.#agreed(names);
           const voter = this.votersOf(id).find((one) => one.id === to);
           if (voter === undefined || !this.isAlive(id, voter)) throw refusal('transfer_failed');
@@ -267,7 +267,7 @@ export class ModelMembers {
         }),
       users: (names) => {
         const setAuthentication = (isEnabled: boolean) =>
-          gate(() => {
+          injector(() => {
             this.#agreed(names).raft.isAuthEnabled = isEnabled;
           });
         // There are no RaftUsers here, so nothing else is called.
@@ -277,7 +277,7 @@ export class ModelMembers {
   }
 
   #bootstrap(name: string, record: ApiBootstrap): ApiBootstrap {
-    const directory = this.#running1(name);
+    const directory = this.#runningDirectory(name);
     if (directory.grant !== null) {
       const { founding } = directory.grant;
       const reported = { ...record, snapshot_sha256: record.snapshot_sha256 ?? founding?.snapshot_sha256 };
@@ -318,7 +318,7 @@ export class ModelMembers {
   }
 
   #recover(name: string, clusterId: string): void {
-    const directory = this.#running1(name);
+    const directory = this.#runningDirectory(name);
     if (directory.grant?.clusterId === clusterId) return;
     if (directory.grant === null || !directory.hasState || this.hasQuorum(directory.grant.clusterId))
       throw refusal('grant_conflict');
@@ -354,7 +354,7 @@ export class ModelMembers {
     throw new QuorateError('unreachable', 'no response');
   }
 
-  #running1(name: string): Directory {
+  #runningDirectory(name: string): Directory {
     const directory = this.directoryOf(name);
     if (directory === null) throw new QuorateError('unreachable', `${name} does not answer`);
     return directory;

@@ -26,8 +26,8 @@ export type Stage = {
   readonly settle: (afterMs?: number) => Promise<void>;
   /** Restarts the operator with another image and its newest data format, then runs until the cluster is steady. */
   readonly upgradeOperator: (image: string, format?: number) => Promise<void>;
-  /** @returns `whole`, or a valid reason why the cluster is not fully healthy */
-  readonly mustBeWhole: () => string;
+  /** @returns `converged`, or a valid reason why the cluster is not fully healthy */
+  readonly mustHaveConverged: () => string;
 };
 
 /** Longer than both the progress deadline and the downtime after which a member is replaced. */
@@ -118,10 +118,11 @@ function canJoin({ store, cluster, members, policies }: Stage, name: string): bo
   return !policies.denies('claim annotations') && policies.hasStorageFor(needed - bytesOf(requestedSize(claim)));
 }
 
-function mustHaveRecovered({ cluster, mustBeWhole }: Stage): void {
-  const end = mustBeWhole();
+function mustHaveRecovered({ cluster, mustHaveConverged }: Stage): void {
+  const end = mustHaveConverged();
   const degraded = cluster.status().conditions?.find(({ type }) => type === 'Degraded');
-  if (end !== 'whole' || degraded?.status !== 'False') throw new Error(`not recovered: ${end}: ${degraded?.message}`);
+  if (end !== 'converged' || degraded?.status !== 'False')
+    throw new Error(`not recovered: ${end}: ${degraded?.message}`);
 }
 
 function mustBeNamed({ cluster }: Stage, type: ConditionType, reason: string): void {

@@ -48,7 +48,7 @@ import { Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, ObjectStore } from './object-store.ts';
 import { Policies } from './policies.ts';
 import { changeUnderPolicies, type Stage, upgradeBehindMirror } from './policy-scenario.ts';
-import { type Admission, type Fault, Gate, SimApi } from './sim-api.ts';
+import { type Admission, type Fault, FaultInjector, SimApi } from './sim-api.ts';
 import { PromptCache, StaleCache } from './stale-cache.ts';
 import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts';
 
@@ -108,7 +108,7 @@ export class SimulationFailure extends Error {
 
 /**
  * @param trace receives a line for each event
- * @returns why the cluster is steady: `whole`, or the plan's reason
+ * @returns why the cluster is steady: `converged`, or the plan's reason
  * @throws SimulationFailure
  */
 export async function simulate(
@@ -134,10 +134,10 @@ export async function simulate(
       await run.runWithFaults();
     }
     const end = await run.recover();
-    if (end === 'whole' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
-    if (end === 'whole' && withPolicies)
+    if (end === 'converged' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
+    if (end === 'converged' && withPolicies)
       await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
-    else if (end === 'whole' && decide === realDecide)
+    else if (end === 'converged' && decide === realDecide)
       await run.administer(seed % DISRUPTED_EVERY === 0 ? 'combineDisruptions' : undefined);
     return end;
   } catch (error) {
@@ -147,7 +147,7 @@ export async function simulate(
 
 type Process = {
   readonly operatorName: string;
-  readonly gate: Gate;
+  readonly injector: FaultInjector;
   readonly reconciler: Reconciler;
   readonly caches: readonly StaleCache<KubeObject>[];
   readonly leadership: { isLeader: boolean; validUntilMs: number };
@@ -292,7 +292,7 @@ class Run {
         this.#startProcess(null);
         return this.#settle(() => this.#letTimePass());
       },
-      mustBeWhole: () => this.#checker.mustBeWhole(),
+      mustHaveConverged: () => this.#checker.mustHaveConverged(),
     };
   }
 
@@ -317,8 +317,8 @@ class Run {
     });
     await settle();
     this.#checker.releaseGuards();
-    const end = this.#checker.mustBeWhole();
-    if (end !== 'whole') throw new Error(`not recovered after ${task}: ${end}`);
+    const end = this.#checker.mustHaveConverged();
+    if (end !== 'converged') throw new Error(`not recovered after ${task}: ${end}`);
     return end;
   }
 
@@ -418,9 +418,9 @@ class Run {
     }
     this.#trace.push('faults end, and nothing is refused');
     await this.#untilSteady();
-    const end = this.#checker.mustBeWhole();
+    const end = this.#checker.mustHaveConverged();
     // Only some runs check this, because the extra reconciliations take as long as the run itself.
-    if (end === 'whole' && this.#random() < 0.1) await this.#mustStayQuiet();
+    if (end === 'converged' && this.#random() < 0.1) await this.#mustStayQuiet();
     return end;
   }
 
@@ -440,14 +440,14 @@ class Run {
 
   /** Checks that reapplying the same manifest causes no writes and no events. */
   async #mustStayQuiet(): Promise<void> {
-    const { gate, audit } = this.#leader();
-    const before = [gate.writes, audit.events];
+    const { injector, audit } = this.#leader();
+    const before = [injector.writes, audit.events];
     for (let times = 0; times < SAME_APPLIES; times++) {
       this.#nowMs += 20_000;
       this.#editSpec(copy(this.#cluster.spec()));
       await this.#reconcile();
     }
-    const after = [gate.writes, audit.events];
+    const after = [injector.writes, audit.events];
     if (String(after) !== String(before))
       throw new Error(`writes and events in the steady state: ${before} became ${after}`);
   }
@@ -483,7 +483,7 @@ class Run {
   }
 
   async #untilSteady(): Promise<void> {
-    for (const { gate } of this.#processes) gate.paused?.resolve();
+    for (const { injector } of this.#processes) injector.paused?.resolve();
     await Promise.all(this.#suspended);
     this.#startProcess({ kind: 'Slow', atWrite: 1 + Math.floor(this.#random() * 12) });
     await this.#settle(() => this.#acknowledgeRecovery() || this.#deleteFormerVolumes() || this.#letTimePass());
@@ -496,7 +496,7 @@ class Run {
     this.#awaitedGrowths.clear();
     for (let step = 0; step < MAX_SETTLE_STEPS; step++) {
       this.#nowMs += 20_000;
-      const { gate, caches, audit } = this.#leader();
+      const { injector, caches, audit } = this.#leader();
       const before = this.#store.state;
       this.#world();
       for (const cache of caches) cache.catchUp();
@@ -507,11 +507,11 @@ class Run {
         continue;
       }
       seen = reported;
-      const { writes } = gate;
+      const { writes } = injector;
       const { events } = audit;
       await this.#reconcile();
       this.#check();
-      const isStill = gate.writes === writes && this.#store.state === before;
+      const isStill = injector.writes === writes && this.#store.state === before;
       still = isStill ? still + 1 : 0;
       if (
         isStill &&
@@ -555,7 +555,7 @@ class Run {
   async #reconcile(): Promise<void> {
     const process = this.#leader();
     process.leadership.validUntilMs = this.#nowMs + LEASE_MS;
-    const before = process.gate.writes;
+    const before = process.injector.writes;
     const inCharge = this.#inCharge();
     process.audit.beginReconcile();
     const harmDone = this.#consequences.watch();
@@ -569,16 +569,16 @@ class Run {
       (error: unknown) =>
         void this.#trace.push(`reconciliation failed: ${error instanceof Error ? error.message : String(error)}`),
     );
-    const stopped = await this.#untilDoneOrPaused(passing, process.gate);
+    const stopped = await this.#untilDoneOrPaused(passing, process.injector);
     const { plan } = this.#cluster.status();
     this.#trace.push(
-      `reconciliation: ${process.gate.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`,
+      `reconciliation: ${process.injector.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`,
     );
     this.#members.problems.push(...harmDone());
     if (stopped) this.#suspended.push(passing);
     else this.#mustStandBy(process, inCharge);
-    if (process.gate.isDead || stopped) {
-      this.#trace.push(process.gate.isDead ? 'the operator was killed' : 'the operator was stopped before a write');
+    if (process.injector.isDead || stopped) {
+      this.#trace.push(process.injector.isDead ? 'the operator was killed' : 'the operator was stopped before a write');
       process.leadership.isLeader = false;
       this.#startProcess(this.#newFault());
     }
@@ -610,12 +610,12 @@ class Run {
   }
 
   /** Runs a reconciliation until it completes or pauses before a write. Returns true if it paused. */
-  async #untilDoneOrPaused(passing: Promise<unknown>, gate: Gate): Promise<boolean> {
+  async #untilDoneOrPaused(passing: Promise<unknown>, injector: FaultInjector): Promise<boolean> {
     let isDone = false;
     void passing.then(() => {
       isDone = true;
     });
-    while (!isDone && gate.paused === null) await new Promise((resolve) => setImmediate(resolve));
+    while (!isDone && injector.paused === null) await new Promise((resolve) => setImmediate(resolve));
     return !isDone;
   }
 
@@ -625,14 +625,14 @@ class Run {
 
   /** Replaces the leading process, or resumes a paused one, which then sends its pending write. */
   #exchangeProcess(): void {
-    for (const { gate } of this.#processes) {
-      if (gate.paused === null) continue;
+    for (const { injector } of this.#processes) {
+      if (injector.paused === null) continue;
       this.#trace.push('a paused operator resumes');
-      gate.paused.resolve();
+      injector.paused.resolve();
       return;
     }
-    const { gate } = this.#leader();
-    if (gate.fault === null) gate.fault = this.#newFault(gate.writes);
+    const { injector } = this.#leader();
+    if (injector.fault === null) injector.fault = this.#newFault(injector.writes);
   }
 
   #newFault(after = 0): Fault {
@@ -645,19 +645,19 @@ class Run {
   }
 
   #newProcess(fault: Fault, operatorName: string): Process {
-    const gate = new Gate(
+    const injector = new FaultInjector(
       () => this.#nowMs,
       () => {
         this.#trace.push('the operator is slow');
         this.#nowMs += 2 * LEASE_MS;
       },
     );
-    gate.fault = fault;
+    injector.fault = fault;
     const audit = new EventAudit();
     const wrote = (what: string) => audit.wrote(what);
     const refusedKinds = { has: (kind: string) => this.#refused.has(kind as Refusable) } as ReadonlySet<string>;
     const admission = { refusedKinds, policies: this.#policies, wrote, mutated: this.#mutated };
-    const api = new SimApi(this.#store, gate, admission, this.#applied, (pod) => this.#controllers.evict(pod));
+    const api = new SimApi(this.#store, injector, admission, this.#applied, (pod) => this.#controllers.evict(pod));
     const all: StaleCache<KubeObject>[] = [];
     const cacheOf = <T extends KubeObject>(kind: Kind<T>, label: string | null = labels.cluster): StaleCache<T> => {
       const cache = new StaleCache(kind, this.#store, label);
@@ -685,8 +685,8 @@ class Run {
       all,
     };
     const leadership = { isLeader: true, validUntilMs: this.#nowMs + LEASE_MS } satisfies Leadership;
-    const members = this.#members.door((write) =>
-      gate.write(() => {
+    const members = this.#members.apiFor((write) =>
+      injector.write(() => {
         const response = write();
         wrote('member');
         return response;
@@ -740,7 +740,7 @@ class Run {
       operatorName,
       forget: (key) => memories.forget(key),
     });
-    return { operatorName, gate, reconciler, caches: all, leadership, audit };
+    return { operatorName, injector, reconciler, caches: all, leadership, audit };
   }
 
   /** Cached, because hashing the templates would take a tenth of a run's time. */

@@ -27,7 +27,7 @@ import type { Policies } from './policies.ts';
 export type Fault = { readonly kind: 'Kill' | 'Pause' | 'Slow'; readonly atWrite: number } | null;
 
 /** Intercepts the writes of one process, counts them, and injects the process's fault. */
-export class Gate {
+export class FaultInjector {
   readonly nowMs: () => number;
   readonly #outlastLeadership: () => void;
   fault: Fault = null;
@@ -81,7 +81,7 @@ export type Admission = {
 
 export class SimApi implements KubeApi {
   readonly #store: ObjectStore;
-  readonly #gate: Gate;
+  readonly #injector: FaultInjector;
   readonly #admission: Admission;
   /** The last applied fields of each object, by UID. The next apply removes the fields that it omits. */
   readonly #applied: Map<string, Fields>;
@@ -89,25 +89,25 @@ export class SimApi implements KubeApi {
 
   constructor(
     store: ObjectStore,
-    gate: Gate,
+    injector: FaultInjector,
     admission: Admission,
     applied: Map<string, Fields>,
     evict: (pod: Live) => Eviction,
   ) {
     this.#store = store;
-    this.#gate = gate;
+    this.#injector = injector;
     this.#admission = admission;
     this.#applied = applied;
     this.#evict = evict;
   }
 
   async get<T extends KubeObject>(kind: Kind<T>, { namespace, name }: ObjectName): Promise<Stored<T> | null> {
-    this.#gate.read();
+    this.#injector.read();
     return handedOut<T>(this.#store.get(kind.kind, namespace, name));
   }
 
   async list<T extends KubeObject>(kind: Kind<T>, scope: Scope): Promise<ObjectList<T>> {
-    this.#gate.read();
+    this.#injector.read();
     const items = this.#store.list(kind.kind).filter((object) => isIn(object, scope));
     return { items: items.map((object) => handedOut<T>(object)!), resourceVersion: '1' };
   }
@@ -118,7 +118,7 @@ export class SimApi implements KubeApi {
 
   async create<T extends KubeObject>(kind: Kind<T>, object: T, options: RequestOptions = {}): Promise<Stored<T>> {
     this.#admit('create', kind.kind);
-    return this.#gate.write(() => {
+    return this.#injector.write(() => {
       this.#admission.wrote(kind.kind);
       const created = this.#store.create(this.#admission.mutated(kind.kind, object as unknown as Fields));
       this.#applied.set(created.metadata.uid, copy(object as unknown as Fields));
@@ -128,7 +128,7 @@ export class SimApi implements KubeApi {
 
   async apply<T extends KubeObject>(kind: Kind<T>, object: T, options: ApplyOptions = {}): Promise<Stored<T>> {
     this.#admit('apply', kind.kind);
-    return this.#gate.write(() => {
+    return this.#injector.write(() => {
       this.#admission.wrote(kind.kind);
       const { namespace = '', name = '' } = object.metadata ?? {};
       const live = this.#store.get(kind.kind, namespace, name);
@@ -155,7 +155,7 @@ export class SimApi implements KubeApi {
   ): Promise<Stored<T>> {
     this.#admit('patch', kind.kind);
     this.#admission.policies?.admit('patch', kind.kind, this.#store.get(kind.kind, namespace, name), patch);
-    return this.#gate.write(() => {
+    return this.#injector.write(() => {
       const change = this.#admission.mutated(kind.kind, copy(patch));
       const patched = this.#store.patch(kind.kind, namespace, name, change, options);
       this.#admission.wrote(options.subresource ?? kind.kind);
@@ -170,7 +170,7 @@ export class SimApi implements KubeApi {
   ): Promise<'Accepted' | 'Absent'> {
     if (kind.kind !== 'Pod') this.#admit('delete', kind.kind);
     this.#admission.policies?.admit('delete', kind.kind, this.#store.get(kind.kind, namespace, name));
-    return this.#gate.write(() => {
+    return this.#injector.write(() => {
       const response = this.#store.delete(kind.kind, namespace, name, options, kind.kind === 'Pod');
       this.#admission.wrote(kind.kind);
       return response;
@@ -179,7 +179,7 @@ export class SimApi implements KubeApi {
 
   async evict({ namespace, name }: ObjectName, options: EvictOptions = {}): Promise<Eviction> {
     this.#admission.policies?.admit('evict', 'Pod', this.#store.get('Pod', namespace, name));
-    return this.#gate.write((): Eviction => {
+    return this.#injector.write((): Eviction => {
       const pod = this.#store.get('Pod', namespace, name);
       if (pod === null) return { outcome: 'Absent' };
       const { uid, resourceVersion } = pod.metadata;
@@ -194,7 +194,7 @@ export class SimApi implements KubeApi {
 
   /** A rejected request changes nothing, so it does not count as a write. */
   #admit(verb: string, kind: string): void {
-    this.#gate.read();
+    this.#injector.read();
     if (!this.#admission.refusedKinds.has(kind)) return;
     throw new KubeError('Forbidden', `${verb} ${kind}: admission webhook "strict" denied the request`);
   }

@@ -15,7 +15,7 @@ export async function rollBackOneDisk(stage: AdminStage): Promise<void> {
   else members.directories.delete(disk());
   await stage.proceed(20);
   await settle();
-  assert.equal(stage.mustBeWhole(), 'whole');
+  assert.equal(stage.mustHaveConverged(), 'converged');
   members.directories.set(disk(), saved);
   await stage.proceed(20);
 }

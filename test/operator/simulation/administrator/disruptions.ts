@@ -14,12 +14,24 @@ import { type AdminStage, LONG_MS } from './stage.ts';
 const DISRUPTIONS = 5;
 const CLAIM = 'PersistentVolumeClaim';
 
+/** The likelier ones are listed twice. */
+const disruptions: readonly ((stage: AdminStage) => void | Promise<void>)[] = [
+  scale,
+  scale,
+  breakTemplate,
+  breakTemplate,
+  revert,
+  pause,
+  expand,
+  deleteClaim,
+  inject,
+  stopNode,
+];
+
 export async function combineDisruptions(stage: AdminStage): Promise<void> {
   const { cluster, members, consequences, trace, pick, editSpec, proceed } = stage;
   for (let count = 0; count < DISRUPTIONS; count++) {
-    await pick([scale, scale, breakTemplate, breakTemplate, revert, pause, expand, deleteClaim, inject, stopNode])(
-      stage,
-    );
+    await pick(disruptions)(stage);
     if (pick([true, false])) await proceed(pick([0, 5, 20]));
     else await settleForLong(stage);
   }
