@@ -14,7 +14,7 @@ Applies a sample of mutations to a copy of the tree, one at a time, and lists th
   PATH             a directory, a source file, FILE:LINE or FILE:LINE:COLUMN
   --count N        the size of the sample (default: 30)
   --seed SEED      selects the sample (default: 1)
-  --tests N        how many of the nearest test files to consider for a mutant (default: 20)
+  --tests N        how many of the nearest test files to consider for a mutant (default: 15)
   --min-percent N  fail if fewer mutants are killed (default: 100)`;
 
 const MAX_EXCERPT_CHARACTERS = 100;
@@ -41,7 +41,7 @@ function readOptions(): Options {
     options: {
       count: { type: 'string', default: '30' },
       seed: { type: 'string', default: '1' },
-      tests: { type: 'string', default: '20' },
+      tests: { type: 'string', default: '15' },
       'min-percent': { type: 'string', default: '100' },
     },
   });
@@ -121,10 +121,10 @@ function isUnder(name: string, prefix: string): boolean {
   return `${name}:`.startsWith(`${prefix}:`) || name.startsWith(`${prefix}/`);
 }
 
-/** Tests of injected bugs look for the text of the source, so they would fail for the wrong reason. */
+/** Unit tests and simulations. Real processes are too slow, and a test of injected bugs fails if the source text changes. */
 function canJudge(test: string): boolean {
-  const file = classify(test);
-  return file?.needs.length === 0 && ['core', 'integration'].includes(file.suite) && !test.includes('bugs');
+  const isInProcess = !test.startsWith('test/') || /^test\/(simulation|operator|standby|backups)\//.test(test);
+  return isInProcess && !test.includes('bugs') && classify(test)?.needs.length === 0;
 }
 
 function excerpt(code: string): string {

@@ -16,7 +16,10 @@ export function importersIn(sources: ReadonlyMap<string, string>): Importers {
   return importers;
 }
 
-/** The file's own test comes first, then the tests in its directory, on its subject, and with the fewest imports between. */
+/**
+ * The file's own test comes first. Then come the tests in its directory, on its subject, and under its parent directory.
+ * Among equals, the shortest chain of imports wins.
+ */
 export function nearestTests(file: string, importers: Importers): string[] {
   const reached = new Set([file]);
   for (const imported of reached) {
@@ -24,9 +27,10 @@ export function nearestTests(file: string, importers: Importers): string[] {
   }
   const subjects = wordsOf(file);
   const closeness = (test: string): number =>
-    4 * Number(test === file.replace(/\.ts$/, '.test.ts')) +
-    2 * Number(path.dirname(test) === path.dirname(file)) +
-    Number(wordsOf(test).some((word) => subjects.includes(word)));
+    8 * Number(test === file.replace(/\.ts$/, '.test.ts')) +
+    4 * Number(path.dirname(test) === path.dirname(file)) +
+    2 * Number(wordsOf(test).some((word) => subjects.includes(word))) +
+    Number(test.startsWith(`${path.dirname(path.dirname(file))}/`));
   // The breadth-first search has ordered the files by distance, and the sort is stable.
   return [...reached].filter((found) => found.endsWith('.test.ts')).sort((a, b) => closeness(b) - closeness(a));
 }

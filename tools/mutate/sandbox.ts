@@ -15,7 +15,6 @@ import {
 import type { Profiler } from 'node:inspector';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { type Mutant, mutated } from './mutants.ts';
 
@@ -26,6 +25,7 @@ export type Verdict =
 
 type Baseline = { readonly ms: number; readonly scripts: readonly Profiler.ScriptCoverage[] };
 
+const EXIT_ON_FAILURE = import.meta.resolve('./exit-on-failure.ts');
 const NOT_COPIED = ['.git', 'node_modules'];
 const BASELINE_TIMEOUT_MS = 15 * 60_000;
 /** A test hangs if it takes this many times as long as without the mutant, plus the slack for a busy machine. */
@@ -97,15 +97,14 @@ export class Sandbox implements Disposable {
   async #run(test: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<'Passed' | 'Failed' | 'TimedOut'> {
     rmSync(this.#scratch, { recursive: true, force: true, maxRetries: 3 });
     mkdirSync(this.#scratch);
-    const child = spawn(process.execPath, [`--max-old-space-size=${MAX_HEAP_MIB}`, '--test-reporter=tap', test], {
+    const child = spawn(process.execPath, [`--max-old-space-size=${MAX_HEAP_MIB}`, `--import=${EXIT_ON_FAILURE}`, test], {
       cwd: this.#root,
       env: { ...process.env, NODE_TEST_CONTEXT: undefined, TMPDIR: this.#scratch, ...env },
-      stdio: ['ignore', 'pipe', 'ignore'],
+      stdio: 'ignore',
       // In its own process group, the test can be killed together with the processes that it started.
       detached: true,
     });
     this.#killTest = () => killGroup(child.pid!);
-    createInterface(child.stdout).on('line', (line) => /^\s*not ok /.test(line) && killGroup(child.pid!));
     try {
       const [code] = await once(child, 'exit', { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) });
       return code === 0 ? 'Passed' : 'Failed';
