@@ -134,6 +134,15 @@ test('reads are reported as dropped when there is no leader or the leader is los
   ]);
 });
 
+test('a read that is not forwarded yet is also dropped with the leader', () => {
+  const cluster = new Cluster(THREE);
+  cluster.elect(1);
+  cluster.member(2).raft.readIndex(1);
+  cluster.member(2).raft.forgetLeader(1);
+  cluster.settle();
+  assert.deepEqual(cluster.droppedReads, [{ member: 2, requestId: 1 }]);
+});
+
 test('a forwarded read whose request is lost is dropped after an election timeout', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);

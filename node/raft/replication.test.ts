@@ -72,6 +72,25 @@ test('the commit index is piggybacked on the next entries, and sent separately o
   );
 });
 
+test('a member that no longer leads ignores a request to announce the commit', () => {
+  const cluster = new Cluster(THREE);
+  cluster.elect(1);
+  cluster.elect(2);
+  cluster.member(1).raft.awaitCommit(3);
+  assert.deepEqual(cluster.outputOf(1), []);
+});
+
+test('a member with an empty log applies the first committed entry', () => {
+  const cluster = new Cluster({ voters: [2] });
+  const member = cluster.add(1);
+  cluster.responsesTo(appendRequest({ previousIndex: 0, previousTerm: 0, entries: [entryOf(2, 1)] }));
+  assert.equal(member.state.index, 1);
+});
+
+test('a member does not start from a log that is ahead of its term', () => {
+  assert.throws(() => new Cluster(THREE).giveLog(1, [3], { term: 2 }), /hard state of term 2, but an entry of term 3/);
+});
+
 test('a commit index that no request awaits can be deferred', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);

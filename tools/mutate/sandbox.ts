@@ -97,13 +97,17 @@ export class Sandbox implements Disposable {
   async #run(test: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<'Passed' | 'Failed' | 'TimedOut'> {
     rmSync(this.#scratch, { recursive: true, force: true, maxRetries: 3 });
     mkdirSync(this.#scratch);
-    const child = spawn(process.execPath, [`--max-old-space-size=${MAX_HEAP_MIB}`, `--import=${EXIT_ON_FAILURE}`, test], {
-      cwd: this.#root,
-      env: { ...process.env, NODE_TEST_CONTEXT: undefined, TMPDIR: this.#scratch, ...env },
-      stdio: 'ignore',
-      // In its own process group, the test can be killed together with the processes that it started.
-      detached: true,
-    });
+    const child = spawn(
+      process.execPath,
+      [`--max-old-space-size=${MAX_HEAP_MIB}`, `--import=${EXIT_ON_FAILURE}`, test],
+      {
+        cwd: this.#root,
+        env: { ...process.env, NODE_TEST_CONTEXT: undefined, TMPDIR: this.#scratch, ...env },
+        stdio: 'ignore',
+        // In its own process group, the test can be killed together with the processes that it started.
+        detached: true,
+      },
+    );
     this.#killTest = () => killGroup(child.pid!);
     try {
       const [code] = await once(child, 'exit', { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) });

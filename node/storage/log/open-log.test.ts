@@ -304,3 +304,38 @@ test('an append that waits for the next segment does not wait for a step per meg
   const segment = await disk.boot().disk.open(segmentPath(DIRECTORY, 2), 'read');
   assert.equal(await segment.size(), maxSegmentBytes);
 });
+
+test('a segment that no append waits for is preallocated in steps', async () => {
+  const { disk } = await written(3, 1);
+  const writtenBytes: number[] = [];
+  const { disk: mounted } = disk.boot();
+  const measured: Disk = {
+    ...mounted,
+    open: async (path, mode) => {
+      const file = await mounted.open(path, mode);
+      const write: typeof file.write = (chunks, position) => {
+        writtenBytes.push(Buffer.concat(chunks).length);
+        return file.write(chunks, position);
+      };
+      return { ...file, write };
+    },
+  };
+  await (await open(measured, { maxSegmentBytes: 2 << 20 })).log.close();
+  assert.equal(Math.max(...writtenBytes), 1 << 20);
+});
+
+test('a failure to delete a truncated segment stops all further writes', async () => {
+  const { disk } = new FaultyDisk().boot();
+  const { log } = await open({ ...disk, remove: () => Promise.reject(new Error('read-only file system')) });
+  const append = (index: number) =>
+    log.append({
+      hardState: null,
+      configuration: null,
+      entries: [{ index, term: 1, kind: 0, data: Buffer.alloc(400) }],
+    });
+  await append(1);
+  await append(2);
+  await log.truncatePrefix({ index: 2, term: 1 });
+  await log.giveUpArchive(0);
+  await assert.rejects(append(3), /the log could not be written \(read-only file system\)/);
+});

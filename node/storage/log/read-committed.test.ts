@@ -146,3 +146,42 @@ test('the archive respects its limit, frees its oldest entries on request, and i
 function kept(disk: FaultyDisk): string[] {
   return disk.files().filter((file) => file.endsWith('.kept'));
 }
+
+function entryAt(index: number, term: number, bytes: number): Entry {
+  return { index, term, kind: 0, data: Buffer.alloc(bytes, term) };
+}
+
+test('the entries of small batches are returned together', async () => {
+  const log = await open(new FaultyDisk().boot().disk, 0, UNBOUNDED);
+  for (const index of [1, 2, 3]) {
+    await log.append({
+      hardState: { term: 1, vote: 0, commit: index },
+      configuration: null,
+      entries: [entryAt(index, 1, 400)],
+    });
+  }
+  assert.deepEqual(
+    (await Array.fromAsync(log.read(1, 3))).map((entries) => entries.length),
+    [3],
+  );
+});
+
+test('an entry that an unreadable batch may have replaced is not returned', async () => {
+  const disk = new FaultyDisk();
+  const log = await open(disk.boot().disk, 0, UNBOUNDED);
+  // Each batch fills a segment.
+  for (const [index, term, commit] of [
+    [1, 1, 0],
+    [1, 2, 0],
+    [2, 2, 2],
+  ] as const) {
+    await log.append({
+      hardState: { term, vote: 0, commit },
+      configuration: null,
+      entries: [entryAt(index, term, 400)],
+    });
+  }
+  const second = segmentPath(DIRECTORY, 2);
+  disk.setContent(second, disk.content(second).fill(7, 300, 301));
+  assert.deepEqual((await Array.fromAsync(log.read(1, 2))).flat(), [entryAt(2, 2, 400)]);
+});

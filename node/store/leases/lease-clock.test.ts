@@ -105,6 +105,7 @@ test('before a leadership transfer, every lease below its full TTL is checkpoint
     [...many.lastCheckpoints(1000)].map((portion) => portion.length),
     [1000, 1000, 500],
   );
+  assert.deepEqual([...started([lease(1n, 60)]).lastCheckpoints(0)], [], 'no entry is needed');
 });
 
 test('a renewal after a checkpoint must be in the log before it is acknowledged', () => {

@@ -46,3 +46,9 @@ test('the oldest leases are evicted, and a lease with large keys is cached in pa
   const large = reading(5000);
   assert.equal((await large.keys.of(1n)).isComplete, false);
 });
+
+test('a lease that is cached in part keeps its first and last key, which bound a permission check', async () => {
+  const [first, middle, last] = ['a', 'b', 'c'].map((letter) => Buffer.alloc(2000, letter)) as [Buffer, Buffer, Buffer];
+  const keys = new LeaseKeys(async () => ({ keys: [first, middle, last], isComplete: true }));
+  assert.deepEqual(await keys.of(1n), { keys: [first, last], isComplete: false });
+});
