@@ -31,8 +31,8 @@ const BASELINE_TIMEOUT_MS = 15 * 60_000;
 /** A test hangs if it takes this many times as long as without the mutant, plus the slack for a busy machine. */
 const TIMEOUT_FACTOR = 3;
 const TIMEOUT_SLACK_MS = 10_000;
-/** An endless loop that allocates must not take the machine down. */
-const MAX_HEAP_MIB = 1024;
+/** Neither an endless loop nor the diff of a failed assertion, which is outside V8's heap, may take the machine down. */
+const WITH_MEMORY_LIMIT = `ulimit -d ${2 << 20}; exec "$0" "$@"`;
 
 export class Sandbox implements Disposable {
   readonly #directory = realpathSync(mkdtempSync(path.join(tmpdir(), 'quorate-mutate-')));
@@ -97,17 +97,13 @@ export class Sandbox implements Disposable {
   async #run(test: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<'Passed' | 'Failed' | 'TimedOut'> {
     rmSync(this.#scratch, { recursive: true, force: true, maxRetries: 3 });
     mkdirSync(this.#scratch);
-    const child = spawn(
-      process.execPath,
-      [`--max-old-space-size=${MAX_HEAP_MIB}`, `--import=${EXIT_ON_FAILURE}`, test],
-      {
-        cwd: this.#root,
-        env: { ...process.env, NODE_TEST_CONTEXT: undefined, TMPDIR: this.#scratch, ...env },
-        stdio: 'ignore',
-        // In its own process group, the test can be killed together with the processes that it started.
-        detached: true,
-      },
-    );
+    const child = spawn('sh', ['-c', WITH_MEMORY_LIMIT, process.execPath, `--import=${EXIT_ON_FAILURE}`, test], {
+      cwd: this.#root,
+      env: { ...process.env, NODE_TEST_CONTEXT: undefined, TMPDIR: this.#scratch, ...env },
+      stdio: 'ignore',
+      // In its own process group, the test can be killed together with the processes that it started.
+      detached: true,
+    });
     this.#killTest = () => killGroup(child.pid!);
     try {
       const [code] = await once(child, 'exit', { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) });
