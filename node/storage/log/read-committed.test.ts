@@ -151,6 +151,12 @@ function entryAt(index: number, term: number, bytes: number): Entry {
   return { index, term, kind: 0, data: Buffer.alloc(bytes, term) };
 }
 
+async function groupsOf(read: AsyncIterable<readonly Entry[]>): Promise<(readonly Entry[])[]> {
+  const groups = [];
+  for await (const entries of read) groups.push(entries);
+  return groups;
+}
+
 test('the entries of small batches are returned together', async () => {
   const log = await open(new FaultyDisk().boot().disk, 0, UNBOUNDED);
   for (const index of [1, 2, 3]) {
@@ -161,7 +167,7 @@ test('the entries of small batches are returned together', async () => {
     });
   }
   assert.deepEqual(
-    (await Array.fromAsync(log.read(1, 3))).map((entries) => entries.length),
+    (await groupsOf(log.read(1, 3))).map((entries) => entries.length),
     [3],
   );
 });
@@ -183,5 +189,5 @@ test('an entry that an unreadable batch may have replaced is not returned', asyn
   }
   const second = segmentPath(DIRECTORY, 2);
   disk.setContent(second, disk.content(second).fill(7, 300, 301));
-  assert.deepEqual((await Array.fromAsync(log.read(1, 2))).flat(), [entryAt(2, 2, 400)]);
+  assert.deepEqual((await groupsOf(log.read(1, 2))).flat(), [entryAt(2, 2, 400)]);
 });

@@ -8,7 +8,7 @@ import { until } from '../../../test/harness/until.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { type Clock, systemClock } from '../../server/clock.ts';
-import { pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { del, pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Command, Watch, WatchOptions } from '../types.ts';
 
 /** Retries without delay. */
@@ -121,6 +121,29 @@ test("a watch does not wait for another client's long scan of history", async ()
   await streamOf(subject, admission)({ startRevision: 19_990 }).next();
   assert.ok(subject.store.laggingWatches(1)[0]!.revisionsBehind > 5000);
   await long;
+});
+
+test('a scan does not give way within its first revision, which it would have to read again', async (t) => {
+  const [subject, admission] = [await StoreUnderTest.create(), testAdmission()];
+  for (let n = 0; n < 9; n += 1) await subject.applyAll(Array.from({ length: 1000 }, (_, m) => put(`k${n}-${m}`, '')));
+  await subject.apply(del('k', 'l'));
+  await subject.apply(put('k0-0', 'v'));
+  await subject.store.settle();
+  await subject.reopen();
+  let rows = 0;
+  const pages = subject.engine.pages.bind(subject.engine);
+  t.mock.method(subject.engine, 'pages', async function* (...wanted: Parameters<typeof pages>) {
+    for await (const page of pages(...wanted)) {
+      rows += page.length;
+      yield page;
+    }
+  });
+  const through = subject.store.revision;
+  const watches = [through - 1, through].map((startRevision) =>
+    streamOf(subject, admission)({ ...span('k0-0', null), startRevision }),
+  );
+  await Promise.all(watches.map((watch) => pull(watch, { through })));
+  assert.ok(rows >= 9000 && rows < 10_000, `${rows} rows were read`);
 });
 
 test('refusals and evictions at any moment lose and repeat no event', async () => {
