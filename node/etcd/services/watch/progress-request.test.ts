@@ -63,7 +63,7 @@ function openStream(t: TestContext) {
     auth: () => ({ isEnabled: false }),
     watch: async () => watches.at(-1),
   };
-  const etcd = { header: (revision = store.revision) => ({ revision }), memberOf: () => member };
+  const etcd = { header: (revision = store.revision) => ({ revision }), member, memberOf: () => member };
   const call = { onAbort: (abort: () => void) => t.after(abort), request: { client: testClient(admission) } };
   const sent: string[] = [];
   const requests = new TransformStream<WatchRequest, WatchRequest>();
