@@ -3,8 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
 import type { Observed, PodView } from '../../observe/types.ts';
-import { ledSlots, podOf, settledOf, startMs, votersSet } from '../../status/testing/healthy.ts';
+import {
+  configurationOf,
+  ledSlots,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  startMs,
+  votersSet,
+} from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
+import type { Decision } from '../types.ts';
 import { viewOf } from '../view/cluster-view.ts';
 
 const before: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
@@ -33,14 +43,43 @@ test('the next restart waits until the previous pod has been ready long enough',
   assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
 });
 
-test('a revert restarts the pod whose sidecar crashes, although that pod never becomes ready', () => {
+const spentBudget = { pdb: { minAvailable: 2, disruptionsAllowed: 0 } };
+
+function stepOf({ action }: Decision): string {
+  return action !== null && 'pod' in action ? `${action.kind} ${action.pod.name}` : (action?.kind ?? 'none');
+}
+
+test('a corrected spec restarts the pods whose sidecars crash, although they never become ready', () => {
   const crashing = { ...before, isReady: false, containerProblem: 'container proxy fails' };
-  const { action } = rolling([done, crashing, done], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
-  assert.ok(action?.kind === 'EvictPod' && action.pod.name === 'db-1');
+  const step = (...pods: Partial<PodView>[]) => stepOf(rolling(pods, {}, spentBudget));
+  assert.equal(step(done, crashing, done), 'DeletePod db-1');
+  assert.equal(step(crashing, crashing, crashing), 'DeletePod db-2');
+  assert.equal(step(crashing, crashing, { ...crashing, deletionDueMs: startMs }), 'none');
+  assert.equal(step(crashing, crashing, { readyChangedMs: startMs }), 'none');
+  assert.equal(step(crashing, crashing, done), 'DeletePod db-1');
+  assert.equal(step(crashing, before, before), 'TransferLeader');
+});
+
+test('a revert restarts a member that runs but cannot reach the others, also during a scale-down', () => {
+  const step = (unreadyMs: number, replicas: number) => {
+    const pod = podOf(1, { ...before, isReady: false, readyChangedMs: startMs - unreadyMs });
+    const leader = reportedStatusOf(0, { peers: [{ ...peerOf(2), last_contact_ms: 600_000 }, peerOf(3)] });
+    const slots = ledSlots(
+      [0, { pod: podOf(0, done), report: { kind: 'Answered', status: leader } }],
+      [1, { pod, report: { kind: 'Answered', status: reportedStatusOf(1, { leader: 0 }) } }],
+      [2, { pod: podOf(2, done) }],
+    );
+    const target = { replicas, readReplicas: 0, generation: 1 };
+    const observed = { slots, configuration: configurationOf(3), ...spentBudget };
+    return stepOf(decide(viewOf(settledOf({ replicas }, { target }, observed))));
+  };
+  assert.equal(step(59_000, 3), 'none', 'the member may still catch up');
+  assert.equal(step(60_000, 3), 'DeletePod db-1');
+  assert.equal(step(60_000, 2), 'DeletePod db-1');
 });
 
 test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {
-  const spent = rolling([before, before, before], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
+  const spent = rolling([before, before, before], {}, spentBudget);
   assert.equal(spent.action, null);
   assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget does not currently allow evicting db-2']);
   const missing = rolling([before, before, before], {}, { pdb: null });

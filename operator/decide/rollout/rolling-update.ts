@@ -1,8 +1,8 @@
 /**
  * Updates outdated pods one at a time. Each member must catch up and stay ready for `minReadySeconds` before the next
- * one restarts. Non-voters go first, then followers from the highest ordinal down, and finally the leader after a
- * leadership transfer. Healthy voters are evicted through the Eviction API, so that the API server arbitrates between
- * rollouts and drains.
+ * one restarts. Stuck pods go first, then non-voters, followers from the highest ordinal down, and finally the leader
+ * after a leadership transfer. Ready voters are evicted through the Eviction API, so that the API server arbitrates
+ * between rollouts and drains.
  */
 import type { PodView, VolumeView } from '../../observe/types.ts';
 import { transferLeadership } from '../membership/transfer-leadership.ts';
@@ -24,6 +24,8 @@ import { usableSize } from '../volumes/foreign-volumes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
 
 const RESIZE_TIMEOUT_MS = 300_000;
+/** How long the rollout waits for an outdated member to become healthy without a restart. */
+const RECOVERY_TIMEOUT_MS = 60_000;
 
 export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   const outdated = view.instances.filter((instance) => instance.isWanted && needsRestart(view, instance));
@@ -35,14 +37,14 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') {
     return externalBlocker(`spec.updateStrategy.type is Manual: to update the outdated pods, delete pod ${names}`);
   }
-  // During a scale-down, only pods without a member restart. The scale-down may be waiting for one of them to join.
+  // During a scale-down, only pods that the scale-down may be waiting for restart.
   const isScalingDown = view.instances.some(({ isWanted, member }) => !isWanted && member !== null);
   const next = outdated
-    .filter(({ member }) => member === null || !isScalingDown)
+    .filter((one) => !isScalingDown || one.member === null || (!one.isHealthy && isStuck(view, one)))
     .sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0];
   if (next === undefined) return consequence('the rollout is waiting for the scale-down to finish');
-  // A pod whose sidecar crashes never settles, so waiting for it would keep a reverted spec from repairing it.
-  const awaited = view.instances.filter((one) => one.isWanted && !(one === next && hasFailingSidecar(one)));
+  // A stuck pod never settles, so waiting for it would keep a corrected spec from repairing it.
+  const awaited = view.instances.filter((one) => one.isWanted && !isStuck(view, one));
   const unsettled = firstOf(awaited.map((instance) => settled(view, instance)));
   if (unsettled.kind !== 'Skip') return unsettled;
   const reason = canBeUpdated(view, next)
@@ -102,24 +104,36 @@ function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instanc
   return volume === null && ordinal >= endOfMembers(view, set);
 }
 
-function hasFailingSidecar({ pod, isOutdated }: Instance): boolean {
-  return isOutdated && pod?.containerProblem !== undefined;
+/**
+ * Whether an outdated pod stays unready although its member runs: a sidecar fails, or the member cannot keep up with
+ * the leader. `replaceBrokenPods` handles members that do not run.
+ */
+function isStuck(view: ClusterView, instance: Instance): boolean {
+  const { pod, status, isHealthy, differs } = instance;
+  if (pod === null || pod.isReady || pod.deletionDueMs !== null || !canBeUpdated(view, instance)) return false;
+  if (status?.state !== 'Member' || differs) return false;
+  const unreadyMs = view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
+  return pod.containerProblem !== undefined || (!isHealthy && unreadyMs >= RECOVERY_TIMEOUT_MS);
 }
 
-function rank({ leader }: ClusterView, instance: Instance): number {
-  if (hasFailingSidecar(instance)) return -1;
+function rank(view: ClusterView, instance: Instance): number {
+  const isLeader = view.leader?.name === instance.name;
+  if (isStuck(view, instance)) return !instance.isHealthy ? -3 : isLeader ? -1 : -2;
   if (instance.member?.role !== 'Voter') return 0;
-  return leader?.name === instance.name ? 2 : 1;
+  return isLeader ? 2 : 1;
 }
 
-/** Restarts a member. A voter is evicted if there is a budget. */
+/**
+ * Restarts a member. A ready voter is evicted if there is a budget. An unready pod already counts as disrupted, and the
+ * API server would reject its eviction while too few others are ready.
+ */
 export function restart(view: ClusterView, instance: Instance, reason: string): Outcome {
   const { name, member, pod } = instance;
   const { pdb } = view.observed;
-  const isEvicted = member?.role === 'Voter' && pdb !== null;
+  const isEvicted = member?.role === 'Voter' && pdb !== null && pod!.isReady;
   let first: Outcome | null = null;
   if (view.leader?.name === name && view.voters.length > 1) first = transferLeadership(view, instance, reason);
-  else if (isEvicted && pdb.disruptionsAllowed === 0 && pod!.isReady)
+  else if (isEvicted && pdb.disruptionsAllowed === 0)
     first = note(`the PodDisruptionBudget does not currently allow evicting ${name}`, SOON_MS);
   return action({ kind: isEvicted ? 'EvictPod' : 'DeletePod', pod: ref(pod!) }, name, reason, first);
 }
