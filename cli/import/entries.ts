@@ -72,7 +72,8 @@ export async function* entriesOf(
 
 function entryOf(place: JsonRecord['place'], fields: Fields, fail: (why: string) => never): Omit<Entry, 'position'> {
   // Only Consul's field tells that the keys of an array are text and its values are base64.
-  if (place === 'Array' && !('flags' in fields)) fail(`'flags' is missing; an array must be from consul kv export`);
+  if (place === 'Array' && !('flags' in fields))
+    fail(`'flags' is missing: if the keys are text and the values base64, as in consul kv export, add "flags": 0`);
   const key = fieldOf(fields, 'key', place === 'Kvs', fail);
   // etcdctl omits an empty value.
   const isEmpty = place !== 'Document' && (fields['value'] ?? null) === null;
