@@ -14,7 +14,9 @@ _quorate() {
   candidates=("\${(@)candidates/$'\\t'/:}")
   if (( $#candidates )); then _describe quorate candidates; else _files; fi
 }
-if [[ $funcstack[1] == _quorate ]]; then _quorate "$@"; else compdef _quorate quorate; fi
+if [[ $funcstack[1] == _quorate ]]; then _quorate "$@"; return; fi
+(( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i; }
+compdef _quorate quorate
 `,
   fish: `function __quorate_complete
   set -l words (commandline -opc)
@@ -33,7 +35,7 @@ export function define(command: Command): void {
       `
 Examples:
   source <(quorate completion bash)    in ~/.bashrc
-  source <(quorate completion zsh)     in ~/.zshrc, after compinit
+  source <(quorate completion zsh)     in ~/.zshrc, after any compinit
   quorate completion fish | source     in ~/.config/fish/config.fish`,
     )
     .action((shell: keyof typeof scripts) => void process.stdout.write(scripts[shell]));
