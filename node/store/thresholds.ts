@@ -15,6 +15,8 @@ export type Thresholds = {
   readonly maxShortScanBytes: number;
   /** A prescan of up to this many slices is repeated when the entry is applied, which needs no new data format. */
   readonly maxShortScanSlices: number;
+  /** The rows that a client's read scans before other work gets a turn (reads/paced-read.ts). */
+  readonly sliceRows: number;
   /** The rows that one step of background work reads. */
   readonly rowsPerStep: number;
   /** A revision's events are delivered in one batch unless they exceed these limits. */
@@ -36,6 +38,7 @@ export const THRESHOLDS: Thresholds = {
   maxHeldEvents: 5000,
   maxShortScanBytes: 2 << 20,
   maxShortScanSlices: 12,
+  sliceRows: 512,
   rowsPerStep: 1000,
   watchBatch: { events: 1000, bytes: 1 << 20 },
   recentEvents: 4096,

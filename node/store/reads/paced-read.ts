@@ -9,9 +9,9 @@
 import type { Pacer } from '../../admission/pacer.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import type { EngineReader, Row } from '../engine.ts';
+import { THRESHOLDS } from '../thresholds.ts';
 
-/** A slice ends after the engine call that reaches one of these. */
-const SLICE_ROWS = 512;
+/** A slice ends after the engine call that reaches this size or `Thresholds.sliceRows`. */
 const SLICE_BYTES = 512 << 10;
 /** A round trip to the engine costs about as much as this many rows. */
 const ROWS_PER_TRIP = 4;
@@ -28,13 +28,14 @@ export async function pacedRead<T>(
   pacer: Pacer | undefined,
   read: (wrap: WrapReader) => Promise<T>,
   heldBytesOf: (result: T) => number,
+  maxSliceRows: number = THRESHOLDS.sliceRows,
 ): Promise<T> {
   if (pacer === undefined) return read((reader) => reader);
   try {
-    return await new Attempt(pacer).run(0, read, heldBytesOf);
+    return await new Attempt(pacer, maxSliceRows).run(0, read, heldBytesOf);
   } catch (error) {
     if (!(error instanceof MemoryUnavailable)) throw error;
-    return new Attempt(pacer).run(Math.max(WORKING_BYTES, error.bytes), read, heldBytesOf);
+    return new Attempt(pacer, maxSliceRows).run(Math.max(WORKING_BYTES, error.bytes), read, heldBytesOf);
   }
 }
 
@@ -54,6 +55,7 @@ class MemoryUnavailable extends Error {
 
 class Attempt {
   readonly #pacer: Pacer;
+  readonly #maxSliceRows: number;
   #reservedBytes = 0;
   #retainedBytes = 0;
   #sliceRows = 0;
@@ -62,7 +64,8 @@ class Attempt {
   #turn: Promise<void> | undefined;
   #isOver = false;
 
-  constructor(pacer: Pacer) {
+  constructor(pacer: Pacer, maxSliceRows: number) {
+    this.#maxSliceRows = maxSliceRows;
     this.#pacer = pacer;
   }
 
@@ -139,7 +142,7 @@ class Attempt {
   }
 
   #beforeTrip(): Promise<void> | undefined {
-    const isSpent = this.#sliceRows >= SLICE_ROWS || this.#sliceBytes >= SLICE_BYTES;
+    const isSpent = this.#sliceRows >= this.#maxSliceRows || this.#sliceBytes >= SLICE_BYTES;
     if (isSpent || this.#retainedBytes > this.#reservedBytes + SLICE_BYTES) {
       this.#sliceRows = 0;
       this.#sliceBytes = 0;

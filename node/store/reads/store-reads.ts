@@ -94,7 +94,7 @@ export class StoreReads {
       this.#deps.cache.filling((memory) =>
         this.#loadTxn(txn, wrap, (readSet) => readTxn(readSet, txn, { ...memory, encode })),
       );
-    return pacedRead(request, read, responseBytes);
+    return pacedRead(request, read, responseBytes, this.#deps.thresholds.sliceRows);
   }
 
   #loadTxn<T>(txn: Txn, wrap: WrapReader, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
@@ -118,7 +118,7 @@ export class StoreReads {
     read: (view: StoreView) => Promise<T>,
     heldBytesOf: (result: T) => number = () => 0,
   ): Promise<T> {
-    return pacedRead(request, (wrap) => this.#readView(wrap, read), heldBytesOf);
+    return pacedRead(request, (wrap) => this.#readView(wrap, read), heldBytesOf, this.#deps.thresholds.sliceRows);
   }
 
   /** Runs a paced read with the transaction's keys loaded. */
@@ -127,6 +127,7 @@ export class StoreReads {
       request,
       (wrap) => this.#loadTxn(txn, wrap, read),
       () => 0,
+      this.#deps.thresholds.sliceRows,
     );
   }
 
@@ -216,7 +217,7 @@ export class StoreReads {
           });
         }),
       );
-    return pacedRead(request, read, responseBytes);
+    return pacedRead(request, read, responseBytes, this.#deps.thresholds.sliceRows);
   }
 
   /** The current cached state. */
