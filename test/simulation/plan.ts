@@ -80,6 +80,8 @@ export type Plan = {
   readonly backendQuotaBytes: number | null;
   readonly clockRateSpread: number;
   readonly thinkMs: number;
+  /** The share of writes with an idempotency key. Every member computes and stores their results. */
+  readonly idempotentChance: number;
   /** The relative frequency of each kind of client request. */
   readonly mixture: Readonly<Record<RequestKind, number>>;
   /** The maximum delay before a dead process is restarted. */
@@ -92,12 +94,16 @@ export type Plan = {
   /** As with `quorate etcd`, members publish their client URLs, and a removed member leaves promptly. */
   readonly runsAsEtcd: boolean;
   readonly bursts: Bursts;
+  /** Whether users and permissions change during the run, and a restricted client sends requests. */
+  readonly hasAuth: boolean;
 };
 
 /** Burst sizes. They are 0 in most runs, to keep those runs fast. */
 export type Bursts = {
   /** The maximum number of keys under each prefix that is filled and deleted as a whole. */
   readonly keysPerPrefix: number;
+  /** The number of clients that work on these prefixes, unless `keysPerPrefix` is 0. */
+  readonly prefixClients: number;
   /** The maximum number of leases that are granted together and expire simultaneously. */
   readonly leases: number;
   /** The number of watches on one member. */
@@ -118,6 +124,12 @@ export type Disaster = 'None' | 'QuorumLoss' | 'Restore' | 'BareMajority';
  */
 const EMPHASES = ['None', 'None', 'None', 'Lossy', 'Contested', 'Deposed'] as const;
 
+/**
+ * The share of the runs without another emphasis that fill and delete prefixes in quick succession, under watch streams
+ * and slow reads. They have few other faults, because races inside the store need members that keep serving.
+ */
+const BULK_CHANCE = 0.3;
+
 const DISASTERS = ['None', 'BareMajority', 'BareMajority', 'QuorumLoss', 'Restore'] as const;
 
 export function drawPlan(random: Random): Plan {
@@ -129,7 +141,15 @@ export function drawPlan(random: Random): Plan {
   if (disaster !== 'QuorumLoss' && disaster !== 'BareMajority') return { ...plan, disaster };
   const initialMemberCount =
     disaster === 'QuorumLoss' ? Math.max(2, plan.initialMemberCount) : random.pick([2, 4, 4, 5]);
-  return { ...plan, disaster, initialMemberCount, machineCount: Math.max(initialMemberCount, plan.machineCount) };
+  // The permission checker follows one history, and a quorum loss starts a second one.
+  const hasAuth = plan.hasAuth && disaster !== 'QuorumLoss';
+  return {
+    ...plan,
+    disaster,
+    hasAuth,
+    initialMemberCount,
+    machineCount: Math.max(initialMemberCount, plan.machineCount),
+  };
 }
 
 function drawMixture(random: Random): Omit<Plan, 'disaster'> {
@@ -137,7 +157,8 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
   const isLossy = emphasis === 'Lossy';
   const isContested = emphasis === 'Contested';
   const isDeposed = emphasis === 'Deposed';
-  const areFaultsFew = isLossy || isDeposed;
+  const isBulk = emphasis === 'None' && random.fork('bulk').chance(BULK_CHANCE);
+  const areFaultsFew = isLossy || isDeposed || isBulk;
   const initialMemberCount = random.pick(emphasis === 'None' ? [1, 2, 3, 3, 3, 3, 4, 5, 5] : [3, 3, 4, 5, 5]);
   const electionTimeoutMs = random.pick(
     { None: [150, 300, 1000], Lossy: [150, 300, 1000], Contested: [150], Deposed: [300, 1000] }[emphasis],
@@ -151,7 +172,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     machineCount: Math.min(7, initialMemberCount + random.pick([0, 1, 2])),
     clientCount: random.integer(2, 5),
     watcherCount: random.integer(0, 2),
-    streamCount: random.fork('streams').pick([0, 1, 2]),
+    streamCount: isBulk ? 3 : random.fork('streams').pick([0, 0, 1]),
     durationMs: random.pick([2_000, 4_000, 8_000]),
     electionTimeoutMs,
     heartbeatIntervalMs: electionTimeoutMs / 10,
@@ -165,7 +186,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     ]),
     maxResultBytes: THRESHOLDS.maxResultBytes,
     localThresholds: [1, 2, 3].map((n) => drawLocalThresholds(random.fork(`thresholds ${n}`))),
-    slowReadChance: random.fork('slow reads').pick([0, 0.03, 0.15]),
+    slowReadChance: random.fork('slow reads').pick(isBulk ? [0.1, 0.25] : [0, 0.03, 0.15]),
     maxLogArchiveBytes: random.fork('archive').pick([0, 30_000, 10_000_000]),
     maxValueBytes: random.pick([20, 20, 200, 3_000]),
     autoCompaction: random.pick<CompactionPolicy>([
@@ -176,6 +197,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     backendQuotaBytes: random.fork('backend quota').chance(0.1) ? 1 << 30 : null,
     runsAsEtcd: random.fork('program').chance(0.15),
     clockRateSpread: random.pick([0, 0.01, 0.08]),
+    idempotentChance: isBulk ? 0.9 : 0.4,
     thinkMs: random.pick(isDeposed ? [3, 15] : [3, 15, 50]),
     mixture: {
       Put: 30,
@@ -189,7 +211,8 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       Compact: random.pick([0, 2]),
     },
     restartMs: isContested ? 5 : random.pick([5, 50, 400]),
-    bursts: drawBursts(random.fork('crowds')),
+    hasAuth: random.fork('auth').chance(0.4),
+    bursts: { ...drawBursts(random.fork('crowds')), ...(isBulk && { keysPerPrefix: 12, prefixClients: 4 }) },
     network: {
       leastDelayMs: random.pick([0.05, 0.5]),
       mostDelayMs: random.pick(isContested ? [2, 15, 40] : [0.5, 2, 15]),
@@ -232,6 +255,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
 function drawBursts(random: Random): Bursts {
   return {
     keysPerPrefix: random.pick([0, 0, 0, 10, 50]),
+    prefixClients: 2,
     leases: random.pick([0, 0, 0, 0, 6, 30]),
     watches: random.pick([0, 0, 0, 0, 8, 25]),
   };

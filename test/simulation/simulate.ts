@@ -17,7 +17,9 @@ import { PrefixClient } from './actors/prefixes.ts';
 import { QuorumLoss } from './actors/quorum-loss.ts';
 import { QuotaAlarm } from './actors/quota-alarm.ts';
 import { restoredCluster } from './actors/restored-cluster.ts';
+import { RestrictedClient } from './actors/restricted-client.ts';
 import { StreamClient } from './actors/stream-client.ts';
+import { UserAdmin } from './actors/user-admin.ts';
 import { watchBurst } from './actors/watch-burst.ts';
 import { Watcher } from './actors/watcher.ts';
 import { Client } from './actors/workload.ts';
@@ -93,10 +95,11 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   const clients = [
     ...Array.from({ length: plan.clientCount }, (_, at) => new Client(cluster, `c${at}`)),
     ...Array.from(
-      { length: plan.bursts.keysPerPrefix > 0 ? 2 : 0 },
+      { length: plan.bursts.keysPerPrefix > 0 ? plan.bursts.prefixClients : 0 },
       (_, at) => new PrefixClient(cluster, `p${at}`, faults),
     ),
     ...(plan.bursts.leases > 0 ? [new LeaseBurst(cluster, faults)] : []),
+    ...(plan.hasAuth ? [new UserAdmin(cluster), new RestrictedClient(cluster)] : []),
   ];
   const alarm = plan.backendQuotaBytes === null ? null : new QuotaAlarm(cluster);
   const watchers = [

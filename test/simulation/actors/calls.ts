@@ -27,6 +27,8 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'invalid_request',
   'limit_reached',
   'rate_limited',
+  'unauthenticated',
+  'permission_denied',
 ]);
 
 /**

@@ -2,8 +2,10 @@
 import { EventEmitter } from 'node:events';
 import { EtcdContext, type EtcdOptions, fixedLimits } from '../../../node/etcd/context.ts';
 import { Call } from '../../../node/etcd/grpc/call.ts';
+import type { AuthorizedMember } from '../../../node/server/auth/authorized-member.ts';
 import { SimpleTokens } from '../../../node/server/auth/user-tokens.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
+import type { Caller } from '../checkers/permissions.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 const contexts = new WeakMap<LocalMember, EtcdContext>();
@@ -14,12 +16,19 @@ export class Connection {
   readonly call: Call;
   readonly #socket = new Socket();
 
-  constructor(member: LocalMember) {
+  /** @param caller the name in the client's certificate */
+  constructor(member: LocalMember, caller: Caller) {
     const { admission } = member;
     this.etcd = contexts.get(member) ?? new EtcdContext(etcdOptions(member));
     contexts.set(member, this.etcd);
     const request = admission.begin(admission.clients.of(this.#socket), 'simulated');
     this.call = new Call(request, {}, this.#socket, null, REQUEST_TIMEOUT_MS);
+    Object.defineProperty(this.call, 'certificateName', { value: caller });
+  }
+
+  /** The member behind the production permission checks. */
+  get member(): AuthorizedMember {
+    return this.etcd.memberOf(this.call);
   }
 
   close(): void {
@@ -29,8 +38,12 @@ export class Connection {
 }
 
 /** Serves one request on a connection of its own. */
-export async function serve<T>(member: LocalMember, handle: (connection: Connection) => Promise<T>): Promise<T> {
-  const connection = new Connection(member);
+export async function serve<T>(
+  member: LocalMember,
+  caller: Caller,
+  handle: (connection: Connection) => Promise<T>,
+): Promise<T> {
+  const connection = new Connection(member, caller);
   try {
     return await handle(connection);
   } finally {

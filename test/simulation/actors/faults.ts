@@ -129,7 +129,7 @@ export class Faults {
       disk.engineReadDelayMs = () => {
         if (!random.chance(plan.slowReadChance)) return 0;
         world.count('slow engine reads');
-        return random.between(0, random.pick([1, 1, 1, 8])) * plan.tickMs;
+        return random.between(0.5, random.pick([1, 2, 2, 6])) * plan.tickMs;
       };
     }
   }

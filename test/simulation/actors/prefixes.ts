@@ -36,10 +36,10 @@ export class PrefixClient {
     const requests = [
       () => this.#fill(),
       () => this.#fill(),
-      () => this.#delete(),
+      () => this.#delete(this.#someKeys()),
       () => this.#replace(),
-      () => this.#readInTransaction(),
-      () => this.#readInTransaction(),
+      () => this.#readInTransaction(this.#someKeys()),
+      () => this.#readInTransaction(this.#someKeys()),
       () => this.#read(),
       () => this.#read(),
       () => this.#read(),
@@ -59,8 +59,10 @@ export class PrefixClient {
     await this.#writer.change([], keys, { mostValueBytes: MOST_VALUE_BYTES });
   }
 
-  async #delete(): Promise<void> {
-    const keys = this.#someKeys();
+  /** Often reads the same keys without waiting for the delete, whose background work then overlaps the read. */
+  async #delete(keys: Keys): Promise<void> {
+    for (let count = this.#random.below(4); count > 0; count--)
+      void sleep(this.#cluster.world, this.#random.between(0, 10)).then(() => this.#readInTransaction(keys));
     // Crash a member when it may have written only part of the delete.
     if (this.#random.chance(0.2) && !this.#faults.isOver)
       this.#faults.crashAtPoint(this.#cluster.someMachine(this.#random), this.#random, 'engineWrite');
@@ -84,14 +86,14 @@ export class PrefixClient {
   }
 
   /** Reads a range before or after a write, in a transaction that may also compare a range. */
-  async #readInTransaction(): Promise<void> {
+  async #readInTransaction(keys: Keys): Promise<void> {
     const random = this.#random;
     const floor = this.#oracle.floor();
-    const key = keyOf(random.below(DIRECTORY_COUNT + 1), random.below(this.#cluster.plan.bursts.keysPerPrefix));
+    const key = keyOf(random.below(2 * DIRECTORY_COUNT), random.below(this.#cluster.plan.bursts.keysPerPrefix));
     const value = this.#writer.drawValue(MOST_VALUE_BYTES);
     // The keys of a recent revision may be under a range tombstone that is still being converted.
     const recentRevision = (): number => Math.max(1, floor - random.below(random.pick([3, 30])));
-    const range = this.#someRange(random.chance(0.8) ? recentRevision() : 0);
+    const range = this.#someRange(keys, random.chance(0.8) ? recentRevision() : 0);
     const compares: Txn['compares'] = random.chance(0.3)
       ? [{ ...this.#someKeys(), target: 'Mod', comparison: 'Less', number: recentRevision() }]
       : [];
@@ -110,7 +112,7 @@ export class PrefixClient {
 
   async #read(): Promise<void> {
     const random = this.#random;
-    const range = this.#someRange(random.chance(0.3) ? drawPastRevision(this.#cluster, random) : 0);
+    const range = this.#someRange(this.#someKeys(), random.chance(0.3) ? drawPastRevision(this.#cluster, random) : 0);
     const consistency = random.pick(['linearizable', 'serializable'] as const);
     const machine = this.#cluster.someMachine(random);
     const response = await readChecked(this.#cluster, machine, range, {
@@ -120,11 +122,11 @@ export class PrefixClient {
     if (response !== null) this.#cluster.world.count(response.more ? 'pages' : 'whole ranges');
   }
 
-  /** Picks a range, a page of it, or only its count. */
-  #someRange(revision: number): Range {
+  /** Reads all of these keys, a page of them, or only their count. */
+  #someRange(keys: Keys, revision: number): Range {
     const random = this.#random;
     return {
-      ...rangeOf(this.#someKeys(), revision),
+      ...rangeOf(keys, revision),
       limit: random.pick([null, 1, random.integer(1, 2 * this.#cluster.plan.bursts.keysPerPrefix)]),
       countOnly: random.chance(0.3),
       keysOnly: random.chance(0.3),

@@ -1,5 +1,6 @@
 /** Reads whose responses are checked against the oracle. */
 import type { ReadOptions } from '../../../node/server/types.ts';
+import { ROOT } from '../../../node/store/auth/state.ts';
 import type { Range, RangeResult } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
@@ -16,7 +17,7 @@ export async function readChecked(
 ): Promise<RangeResult | null> {
   const floor = options.consistency === 'linearizable' ? oracle.floor() : 0;
   const response = await call(world, machine, MAX_WAIT_MS, (member) =>
-    serve(member, ({ call: { request } }) => member.range(range, { ...options, request })),
+    serve(member, ROOT, ({ member: checked, call: { request } }) => checked.range(range, { ...options, request })),
   );
   if (response.kind === 'Answered') {
     oracle.returnedRange(range, response.value, floor);

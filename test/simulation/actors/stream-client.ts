@@ -5,6 +5,7 @@
 import { GrpcError } from '../../../node/etcd/grpc/status.ts';
 import type { WatchRequest, WatchResponse } from '../../../node/etcd/proto/watch-codec.ts';
 import { WatchStream } from '../../../node/etcd/services/watch/watch-stream.ts';
+import { ROOT } from '../../../node/store/auth/state.ts';
 import { StreamChecker, type Subscription } from '../checkers/stream-checker.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Life } from '../machine/life.ts';
@@ -12,6 +13,7 @@ import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
 import { serve } from './connection.ts';
 import { decodeJoinedEvents } from './joined-events.ts';
+import { drawCaller } from './restricted-client.ts';
 import { drawWatched } from './watch-burst.ts';
 
 const NOPUT = 0;
@@ -50,10 +52,11 @@ export class StreamClient {
   }
 
   async #useStream(): Promise<void> {
-    const { world, observers } = this.#cluster;
+    const { world, plan, observers } = this.#cluster;
     const machine = this.#cluster.someMachine(this.#random);
     const life = machine.process?.life;
-    const checker = new StreamChecker(world, observers.oracle);
+    const caller = plan.hasAuth && !this.isEager && this.#random.chance(0.5) ? drawCaller(this.#random) : ROOT;
+    const checker = new StreamChecker(world, observers, caller);
     let isOver = false;
     const send = (response: WatchResponse, joined: readonly Buffer[] | undefined): Promise<void> | undefined => {
       if (isOver || !life!.isAlive) return undefined;
@@ -63,7 +66,7 @@ export class StreamClient {
     };
     let disconnect = (): void => {};
     const ended = await call(world, machine, this.#random.between(0, MAX_STREAM_MS), (member) =>
-      serve(member, async (connection) => {
+      serve(member, caller, async (connection) => {
         disconnect = () => life!.deliver(() => connection.close());
         const requests = this.#requests(checker, life!, () => isOver);
         try {

@@ -3,14 +3,18 @@
  */
 
 import { createHash } from 'node:crypto';
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
+import { ROOT } from '../../../node/store/auth/state.ts';
 import type { Command, DeleteRangeResult, Keys, LeaseId, Put, Result } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
+import type { Caller } from '../checkers/permissions.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, MAX_WAIT_MS, type Reply, sleep } from './calls.ts';
 import { serve } from './connection.ts';
+
+/** These rejections are not stored under the idempotency key, so an earlier attempt may succeed or have succeeded. */
+const NOT_STORED: ReadonlySet<string> = new Set(['no_space', 'auth_outdated']);
 
 export class Writer {
   readonly #name: string;
@@ -34,30 +38,32 @@ export class Writer {
    * is sent once.
    * @param values the write's puts, as `key=value`
    */
-  async write(command: Command, values: readonly string[], only?: Machine): Promise<Reply<Result>> {
+  async write(
+    command: Command,
+    values: readonly string[],
+    only?: Machine,
+    caller: Caller = ROOT,
+  ): Promise<Reply<Result>> {
     const { world } = this.#cluster;
-    const isIdempotent = this.#random.chance(0.4);
+    const isIdempotent = this.#random.chance(this.#cluster.plan.idempotentChance);
     const key = `${this.#name}-${this.#valueCount++}`;
     const idempotency = { key, fingerprint: createHash('sha256').update(key).digest() };
     let mayHaveHappened = false;
     for (let attempt = 1; ; attempt++) {
       const machine = only ?? this.#cluster.someMachine(this.#random);
-      const options = {
-        timeoutMs: drawTimeoutMs(this.#random),
-        ...(isIdempotent ? { idempotency } : {}),
-        proposer: BY_MEMBER,
-      };
+      const options = { timeoutMs: drawTimeoutMs(this.#random), ...(isIdempotent ? { idempotency } : {}) };
       world.trace.add(`client ${this.#name} ${machine.name} ${command.kind} ${values}`);
       const response = await call(world, machine, MAX_WAIT_MS, (member) =>
-        serve(member, ({ call: { request } }) => member.propose(command, { ...options, request })),
+        serve(member, caller, ({ member: checked, call: { request } }) =>
+          checked.propose(command, { ...options, request }),
+        ),
       );
       world.trace.add(`client ${this.#name} ${command.kind} ${describe(response)}`);
       world.count(`writes ${response.kind}`);
       if (response.kind === 'Unknown') mayHaveHappened = true;
       const failure = response.kind === 'Answered' && response.value.kind === 'Failed' ? response.value.code : null;
-      // An alarm's rejection is not stored, so an earlier attempt can still succeed after the alarm is disarmed.
       const isFailed =
-        failure !== null && failure !== 'outcome_unknown' && !(failure === 'no_space' && mayHaveHappened);
+        failure !== null && failure !== 'outcome_unknown' && !(NOT_STORED.has(failure) && mayHaveHappened);
       if (isFailed) for (const value of values) this.#oracle.failed(value);
       else if (response.kind === 'Refused' && !mayHaveHappened) for (const value of values) this.#oracle.refused(value);
       if (response.kind === 'Answered') return response;

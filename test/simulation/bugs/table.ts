@@ -43,7 +43,7 @@ export const bugs: readonly Bug[] = [
     find: 'vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,',
     replace: 'vote: NO_MEMBER,',
     seeds: 400,
-    lastFoundBy: 18,
+    lastFoundBy: 3,
   },
   {
     name: "commits an old term's entry directly",
@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 82,
+    lastFoundBy: 3,
   },
   {
     name: 'counts a learner',
@@ -180,7 +180,7 @@ export const bugs: readonly Bug[] = [
     find: '(voter) => voter === core.id || (leader.peers.get(voter)?.readCounter ?? 0) >= round.counter,',
     replace: '() => true,',
     seeds: 400,
-    lastFoundBy: 2,
+    lastFoundBy: 55,
   },
   {
     name: 'executes an idempotent request twice',
@@ -189,7 +189,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
-    lastFoundBy: 2,
+    lastFoundBy: 1,
   },
   {
     name: 'retries a write whose outcome is unknown',
@@ -334,7 +334,7 @@ export const bugs: readonly Bug[] = [
     find: '      this.resumeFrom(batch.first);\n',
     replace: '      this.resumeFrom(startOf(batch.batch.revision + 1));\n',
     seeds: 100,
-    lastFoundBy: 1,
+    lastFoundBy: 5,
   },
   {
     name: 'renews a lease that is expiring',
@@ -356,7 +356,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'counts keys at a different index than it reads them',
-    finds: /a read at revision \d+ gave/,
+    finds: /a read at revision \d+ gave|an acknowledged deletion of|has a different result/,
     file: 'node/store/rows/write-buffer.ts',
     find: '{ meta, counts, tombstones:',
     replace: '{ meta, tombstones:',
@@ -370,7 +370,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 72,
+    lastFoundBy: 8,
   },
   {
     name: 'puts a key into a range that is still being deleted',
@@ -379,7 +379,7 @@ export const bugs: readonly Bug[] = [
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
     seeds: 50,
-    lastFoundBy: 32,
+    lastFoundBy: 6,
   },
   {
     name: 'numbers the events of a large delete in processing order instead of key order',
@@ -388,7 +388,7 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 49,
+    lastFoundBy: 6,
   },
   {
     name: 'keeps serving after a recovery has replaced its cluster',
@@ -461,5 +461,56 @@ export const bugs: readonly Bug[] = [
     replace: 'this.#save(',
     seeds: 200,
     lastFoundBy: 8,
+  },
+  {
+    name: 'reads the live engine while it applies an entry',
+    finds: /has a different (result|state)|a read at revision \d+ gave|the model at/,
+    file: 'node/store/execute/batch-view.ts',
+    find: 'this.#view = this.#held.view;',
+    replace: `const live = async () => (await this.#writeBuffer.holdViewForBatch()).view.reader;
+      this.#view = this.#held.view.through(() => ({
+        get: async (key) => (await live()).get(key),
+        getMany: async (keys) => (await live()).getMany(keys),
+        scan: async (range, options) => (await live()).scan(range, options),
+        async *pages(range, options) { yield* (await live()).pages(range, options); },
+      }));`,
+    seeds: 400,
+    lastFoundBy: 30,
+  },
+  {
+    name: 'lets a watch join a scan that lacks the events of a large delete',
+    finds: /a watch (skipped|reported)/,
+    file: 'node/store/watch/history-reader.ts',
+    find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
+    replace: 'true',
+    seeds: 400,
+    lastFoundBy: 28,
+  },
+  {
+    name: 'checks permissions only before it has caught up',
+    finds: /was served a snapshot without permission/,
+    file: 'node/server/auth/authorized-member.ts',
+    find: '      else this.#checkUntilEnd(invocation.name, check);\n',
+    replace: '',
+    seeds: 200,
+    lastFoundBy: 1,
+  },
+  {
+    name: 'leaves a new watch out of a pending progress request',
+    finds: /a progress response overtook events/,
+    file: 'node/etcd/services/watch/watch-stream.ts',
+    find: '    this.#progress?.add(watch);\n',
+    replace: '',
+    seeds: 100,
+    lastFoundBy: 5,
+  },
+  {
+    name: 'reports progress below an event that it has sent',
+    finds: /a progress response went back/,
+    file: 'node/etcd/services/watch/watch-stream.ts',
+    find: 'revision < this.#replies.highestRevision',
+    replace: 'false',
+    seeds: 100,
+    lastFoundBy: 5,
   },
 ];

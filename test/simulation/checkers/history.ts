@@ -96,7 +96,7 @@ export class History {
     if (entry.data.length === 0) return;
     const proposal = decodeProposal(entry.data);
     const { command } = proposal;
-    if (entry.kind === EntryKind.Normal && command.kind === 'LeaseRevoke' && this.model.leases.has(command.id))
+    if (command.kind === 'LeaseRevoke' && this.model.leases.has(command.id) && !this.model.isOutdated(proposal))
       this.leaseEnds.set(command.id, { atMs, isExpiry: false });
     this.model.apply(index, proposal);
   }

@@ -2,6 +2,9 @@
  * A minimal model of the replicated store that keeps every revision in memory. It applies the same committed entries as
  * the production store and defines the expected content of each revision.
  */
+import { applyAuthChange } from '../../../node/store/auth/change.ts';
+import { type AuthState, NO_AUTH } from '../../../node/store/auth/state.ts';
+import { OLDEST_FORMAT } from '../../../node/store/formats.ts';
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type {
   Command,
@@ -43,6 +46,10 @@ export class ModelStore {
   readonly leases: Map<LeaseId, ModelLease> = new Map();
   /** The members that have the NOSPACE alarm. */
   readonly overQuota: Set<number> = new Set();
+  /** Every state of the users and roles, with the store's revision when it began. */
+  readonly authStates: { readonly state: AuthState; readonly afterRevision: number }[] = [
+    { state: NO_AUTH, afterRevision: 0 },
+  ];
   /** Each key's versions, oldest first. */
   readonly #versions = new Map<string, ModelEvent[]>();
   readonly #events = new Map<number, ModelEvent[]>();
@@ -59,8 +66,19 @@ export class ModelStore {
     this.#maxResultBytes = maxResultBytes;
   }
 
+  get auth(): AuthState {
+    return this.authStates.at(-1)!.state;
+  }
+
+  /** Whether the entry was authorized under other users and roles than the current ones. */
+  isOutdated({ proposer }: Proposal): boolean {
+    if (!this.auth.isEnabled || proposer.kind === 'Member') return false;
+    return proposer.kind === 'Anonymous' || proposer.authRevision !== this.auth.revision;
+  }
+
   apply(index: number, proposal: Proposal): void {
     const { command, idempotency } = proposal;
+    if (this.isOutdated(proposal)) return;
     if (idempotency !== null) {
       if (this.#completed.has(idempotency.key)) return;
       if (!this.#isRefused(command)) this.#completed.add(idempotency.key);
@@ -101,10 +119,15 @@ export class ModelStore {
       case 'LeaseCheckpoint':
       case 'ChangeMembership':
       case 'RaiseFormat':
-      case 'ChangeAuth':
       case 'NoteTime':
       case 'SetLimit':
         break;
+      case 'ChangeAuth': {
+        // The rules for changing users are production code. The simulation checks how members enforce the result.
+        const state = applyAuthChange(this.auth, command.change, OLDEST_FORMAT);
+        if (!('kind' in state)) this.authStates.push({ state, afterRevision: this.revision });
+        break;
+      }
       case 'MarkOverQuota':
         for (const id of command.members) {
           if (command.isOver) this.overQuota.add(id);

@@ -17,9 +17,11 @@ import type { Step } from './history.ts';
 import { Invariants } from './invariants.ts';
 import { LogMirror, type MirroredEntry, mirrored } from './log-mirror.ts';
 import { Oracle } from './oracle.ts';
+import { Permissions } from './permissions.ts';
 
 export class Observers implements MachineObserver {
   readonly oracle: Oracle;
+  readonly permissions: Permissions;
   /** The invariants by cluster ID, for the first cluster and each successor. */
   readonly #invariants = new Map<string, Invariants>();
   readonly #world: World;
@@ -30,6 +32,10 @@ export class Observers implements MachineObserver {
     // The oracle inspects all members first, because a response may arrive in the same step as its commit.
     const look = (): void => this.#look(machines());
     this.oracle = new Oracle(world, plan, look);
+    this.permissions = new Permissions(world, () => {
+      look();
+      return this.oracle.model;
+    });
     network.watcher = (from, to, frame) => this.#of(from.clusterId).sending(from.memberId, to, frame);
     network.onAccepted = (acceptor, caller) =>
       world.check(

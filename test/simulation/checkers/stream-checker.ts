@@ -5,7 +5,9 @@
 import type { WatchResponse } from '../../../node/etcd/proto/watch-codec.ts';
 import type { WatchBatch, WatchedEvent } from '../../../node/store/types.ts';
 import type { World } from '../world.ts';
+import type { Observers } from './observers.ts';
 import type { Oracle } from './oracle.ts';
+import type { Caller, Permissions } from './permissions.ts';
 import type { Watched } from './watch-violation.ts';
 
 /** A watch that outlives its streams. */
@@ -24,11 +26,15 @@ export class StreamChecker {
   readonly requested: Subscription[] = [];
   readonly #world: World;
   readonly #oracle: Oracle;
+  readonly #permissions: Permissions;
+  readonly #caller: Caller;
   /** The member also confirms a request to cancel one of these. */
   readonly #compacted = new Set<number>();
   #fragments: { readonly watchId: number; readonly events: readonly WatchedEvent[] } | null = null;
 
-  constructor(world: World, oracle: Oracle) {
+  constructor(world: World, { oracle, permissions }: Observers, caller: Caller) {
+    this.#permissions = permissions;
+    this.#caller = caller;
     this.#world = world;
     this.#oracle = oracle;
   }
@@ -48,6 +54,10 @@ export class StreamChecker {
     if (subscription === undefined)
       return this.#world.fail(`a stream responded for watch ${watchId}, which is not open`);
     if (response.canceled) return this.#canceled(subscription, response);
+    if (events.length > 0) {
+      const written = this.#permissions.at(events.at(-1)!.item.modRevision);
+      this.#permissions.served('watch events', this.#caller, { ...subscription.watched, right: 'Read' }, written);
+    }
     const all = [...(begun?.events ?? []), ...events];
     if (response.fragment) {
       this.#fragments = { watchId, events: all };

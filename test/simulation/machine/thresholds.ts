@@ -18,7 +18,8 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
   return {
     maxHeldEvents: shrunk('maxHeldEvents', 1, 2, 4, 4, 10),
     maxShortScanBytes: shrunk('maxShortScanBytes', 0, 10_000),
-    maxShortScanSlices: shrunk('maxShortScanSlices', 0, 1),
+    maxShortScanSlices: shrunk('maxShortScanSlices', 0, 4),
+    sliceRows: shrunk('sliceRows', 8, 40),
     rowsPerStep: shrunk('rowsPerStep', 5, 50),
     watchBatch: shrunk('watchBatch', { events: 1, bytes: 1_000 }, { events: 3, bytes: 1_000 }),
     recentEvents: shrunk('recentEvents', 2, 16),
