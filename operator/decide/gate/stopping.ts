@@ -2,12 +2,13 @@
 import { isLeaving } from '../../api/deletion.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
-import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
+import { failedTemplateAdvice, failedTemplateOf, isLeftByRevert } from '../view/failed-template.ts';
 import { endangeredData, holdsVoterData, terminatingVolumeAdvice } from '../view/last-copy.ts';
 import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
 
 export function stopRefusal(view: ClusterView, instance: Instance): string | null {
-  const blocker = dataBlocker(view, instance) ?? (mayServe(view, instance) ? serviceBlocker(view, instance) : null);
+  const isNeeded = mayServe(view, instance) && !isLeftByRevert(view, instance);
+  const blocker = dataBlocker(view, instance) ?? (isNeeded ? serviceBlocker(view, instance) : null);
   return blocker === null ? null : `${instance.name} is not restarted yet: ${blocker}`;
 }
 

@@ -6,6 +6,7 @@
 import { fileRestoreBlocker } from '../recovery/restored-objects.ts';
 import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ClusterView, type Instance, isEmpty, ref } from '../view/cluster-view.ts';
+import { isLeftByRevert } from '../view/failed-template.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') return skip;
@@ -15,7 +16,7 @@ export const replaceBrokenPods: Rule = (view) => {
 function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
   const { pod, status } = instance;
   if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) return skip;
-  if (status !== null && status.state !== 'Parked') return skip;
+  if (status !== null && status.state !== 'Parked' && !isLeftByRevert(view, instance)) return skip;
   if (isLateInitialMember(view, instance)) return skip;
   const blocker = fileRestoreBlocker(view, instance);
   if (blocker !== null) return note(blocker);

@@ -10,6 +10,7 @@ import {
   podOf,
   reportedStatusOf,
   settledOf,
+  slotOf,
   startMs,
   votersSet,
 } from '../../status/testing/healthy.ts';
@@ -76,6 +77,26 @@ test('a revert restarts a member that runs but cannot reach the others, also dur
   assert.equal(step(59_000, 3), 'none', 'the member may still catch up');
   assert.equal(step(60_000, 3), 'DeletePod db-1');
   assert.equal(step(60_000, 2), 'DeletePod db-1');
+});
+
+test('a revert restarts the second of two voters, whose new pod has cost the quorum by not reaching the first', () => {
+  const step = (unreadyMs: number, outdatedOrdinal: number) => {
+    const slots = [0, 1].map((ordinal) => {
+      const pod = podOf(ordinal, {
+        ...(ordinal === outdatedOrdinal ? before : done),
+        createdMs: ordinal,
+        isReady: false,
+        readyChangedMs: startMs - unreadyMs,
+      });
+      return slotOf(ordinal, { pod, report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) } });
+    });
+    const target = { replicas: 2, readReplicas: 0, generation: 1 };
+    const observed = { slots, configuration: null, sets: { Voters: { ...votersSet, replicas: 2 }, Readers: null } };
+    return stepOf(decide(viewOf(settledOf({ replicas: 2 }, { target }, observed))));
+  };
+  assert.equal(step(60_000, 1), 'DeletePod db-1');
+  assert.doesNotMatch(step(59_000, 1), /Pod/, 'the members may still elect a leader');
+  assert.doesNotMatch(step(60_000, 0), /Pod/, 'without a revert, the rollout stays halted');
 });
 
 test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {

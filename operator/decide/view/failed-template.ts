@@ -28,6 +28,20 @@ export function failedTemplateOf(view: ClusterView): FailedTemplate | undefined 
   return { hash, reason: reasonOf(failing), message: whyUnresponsive({ ...failing, error: null }) };
 }
 
+/**
+ * Whether a pod runs a template that was reverted after it had cost the quorum, as the second of two voters can. The
+ * other pod is older and runs the current template, so that template is known to work.
+ */
+export function isLeftByRevert({ configuration, instances, nowMs }: ClusterView, instance: Instance): boolean {
+  const { pod, isOutdated } = instance;
+  if (configuration !== null || pod === null || pod.isReady || !isOutdated) return false;
+  const others = instances.filter((other) => other !== instance && other.set === 'Voters' && other.pod !== null);
+  const isProven = (other: Instance): boolean =>
+    !other.isOutdated && other.status !== null && other.pod!.createdMs < pod.createdMs;
+  const unreadyMs = nowMs - (pod.readyChangedMs ?? pod.createdMs);
+  return others.length === 1 && others.every(isProven) && unreadyMs >= STARTS_WITHIN_MS;
+}
+
 export function failedTemplateAdvice({ message }: FailedTemplate): string {
   return `the pod template has failed (${message}): revert or fix the spec, or change spec.restartedAt to try it again`;
 }
