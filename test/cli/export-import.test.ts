@@ -175,12 +175,11 @@ test('the bash script completes a subcommand', () => {
   assert.equal(spawnSync('bash', ['-c', script], { env, encoding: 'utf8' }).stdout, 'keep-alive\n');
 });
 
-test('the zsh script loads in a shell that has not run compinit', async (t) => {
+test('the zsh script loads in a shell that has not run compinit', async () => {
   await using directory = await temporaryDirectory();
   const env = { ...process.env, ZDOTDIR: directory.path, PATH: `${root}/bin:${process.env['PATH']}` };
   const script = 'source <(quorate completion zsh); echo $_comps[quorate]';
-  const { error, stdout, stderr } = spawnSync('zsh', ['-fc', script], { env, encoding: 'utf8' });
-  if (error !== undefined) return t.skip('zsh is not installed');
+  const { stdout, stderr } = spawnSync('zsh', ['-fc', script], { env, encoding: 'utf8' });
   assert.equal(stdout + stderr, '_quorate\n');
 });
 

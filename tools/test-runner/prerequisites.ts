@@ -43,6 +43,7 @@ export const prerequisites = {
   iproute2: programs(['ip'], fromApt('iproute2')),
   mmdebstrap: programs(['mmdebstrap', 'ip', 'newuidmap'], fromApt('mmdebstrap iproute2 uidmap')),
   openssl: programs(['openssl'], fromApt('openssl')),
+  zsh: programs(['zsh'], fromApt('zsh')),
   prometheus: programs(['prometheus', 'promtool'], fromApt('prometheus')),
   python: {
     description: 'python3 with venv and pip',

@@ -88,6 +88,7 @@ const integration: Suite = {
   'test/cli/': [],
   'test/cli/backup.test.ts': ['python'],
   'test/cli/bootstrap.test.ts': ['ipv6'],
+  'test/cli/export-import.test.ts': ['zsh'],
   'test/docs/': ['curl', 'openssl', 'etcd', 'go'],
   'test/docs/monitoring-compose.test.ts': ['prometheus'],
   'test/docs/monitoring.test.ts': ['curl', 'prometheus'],
