@@ -170,3 +170,14 @@ test('a member that stops during a read does not take the loss of its users for 
     code: 'parked',
   });
 });
+
+test('a lagging member protects the membership even if the leader is too old to check the proposer', async (t) => {
+  const { leader, follower, lag, heal } = await startWithUsers(t);
+  await lag();
+  await changeAuth(leader, ENABLE);
+  const { mock } = t.mock.method(follower.member, 'changeMembership', async () => ({ id: 4, configIndex: 9 }));
+  const changing = callerOf(follower.member, null).changeMembership(LEARNER, null, PATIENT);
+  heal();
+  await assert.rejects(changing, { code: 'unauthenticated' });
+  assert.equal(mock.callCount(), 0);
+});
