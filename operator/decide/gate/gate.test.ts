@@ -165,3 +165,33 @@ test('a failed template outlasts its pod, until it changes or a pod becomes read
   assert.equal(decide(viewOf(applied)).action?.kind, 'DeletePod');
   assert.equal(remembered(applied), undefined);
 });
+
+test('a member that has only crashed keeps its pod and its volume while the template has failed', () => {
+  const failedTemplate = { hash: 'now', reason: 'ImagePullBackOff', message: 'pod db-4 cannot pull its image' };
+  const status = reportedStatusOf(0, { peers: [peerOf(2)], last_index: 9 });
+  const old: Changes = { 0: { ...outdated(0), report: { kind: 'Answered', status } }, 1: outdated(1) };
+  const crashed = { pod: podOf(2, { templateHash: 'before', isReady: false, createdMs: 0 }), report: null };
+  const members = [{ name: 'db-2', role: 'Follower', ready: false, lostSince: '2026-01-01T00:00:00Z' }] as const;
+  const halted = cluster(3, { ...old, 2: crashed }, {}, { failedTemplate, members: [...members] });
+  assert.match(verdict(halted, stop(2)), /the pod template has failed/);
+  assert.match(verdict(halted, remove(2)), /the pod template has failed/);
+  assert.equal(verdict(cluster(3, { ...old, 2: crashed }), stop(2)), 'allowed');
+
+  // The template's pod runs now, and cannot become ready until the crashed members are back.
+  const waiting = cluster(3, { ...old, 1: { pod: podOf(1, { isReady: false }) }, 2: crashed }, {}, { failedTemplate });
+  assert.equal(verdict({ ...waiting, configuration: null }, stop(2)), 'allowed');
+});
+
+test('a failed template no longer stalls the cluster once the spec is fixed', () => {
+  const failedTemplate = { hash: 'now', reason: 'ImagePullBackOff', message: 'pod db-2 cannot pull its image' };
+  const halted = cluster(2, { 0: outdated(0), 1: outdated(1) }, {}, { failedTemplate });
+  const edited = { ...halted, templateHashes: { Voters: 'next', Readers: 'next' } };
+  assert.equal(conditionOf(edited, 'Stalled'), 'False NotStalled');
+});
+
+test('a refused hibernation advises raising spec.replicas, without which no member is replaced', () => {
+  const { plan } = decide(
+    viewOf(cluster(1, { 0: terminating(0) }, { replicas: 0 }, { hibernation: { replicas: 1, readReplicas: 0 } })),
+  );
+  assert.match(plan.reason, /^the cluster does not hibernate yet: .*spec\.replicas/);
+});

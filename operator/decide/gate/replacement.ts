@@ -9,6 +9,7 @@ import { importState } from '../lifecycle/import-etcd.ts';
 import { fileRestoreBlocker } from '../recovery/restored-objects.ts';
 import { nodeFencingAdvice } from '../recovery/stuck-pods.ts';
 import { bootstrapRecordOf, type ClusterView, type Instance, reportOfLeader } from '../view/cluster-view.ts';
+import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { isKeptFromRunning, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { eventsOfSet, whyUnresponsive } from '../view/pod-diagnosis.ts';
 
@@ -118,6 +119,9 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
   );
   if (!worksElsewhere)
     return { kind: 'Leave', why: `${unavailable}, but no other member is healthy with the same pod template yet` };
+  // A new volume comes with a new pod, which would not start.
+  const failed = failedTemplateOf(view);
+  if (failed !== undefined) return { kind: 'Leave', why: `${unavailable}, but ${failedTemplateAdvice(failed)}` };
   return { kind: 'Replace', why: `${unavailable}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
 }
 

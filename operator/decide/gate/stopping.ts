@@ -7,8 +7,7 @@ import { endangeredData, holdsVoterData, terminatingVolumeAdvice } from '../view
 import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
 
 export function stopRefusal(view: ClusterView, instance: Instance): string | null {
-  const isNeeded = mayServe(view, instance) && !isLeftByRevert(view, instance);
-  const blocker = dataBlocker(view, instance) ?? (isNeeded ? serviceBlocker(view, instance) : null);
+  const blocker = dataBlocker(view, instance) ?? memberBlocker(view, instance);
   return blocker === null ? null : `${instance.name} is not restarted yet: ${blocker}`;
 }
 
@@ -18,10 +17,23 @@ function dataBlocker(view: ClusterView, instance: Instance): string | null {
   return hasQuorumWithout(view, instance) ? null : terminatingVolumeAdvice([instance]);
 }
 
-function mayServe({ configuration, status: { hasFormed } }: ClusterView, { pod, status, member }: Instance): boolean {
-  const isListed = configuration === null ? hasFormed === true : member !== null;
-  if (!isListed || pod?.node?.isOutOfService === true) return false;
-  return status === null ? pod?.isReady === true : status.state !== 'Parked';
+function memberBlocker(view: ClusterView, instance: Instance): string | null {
+  const { pod, status, member } = instance;
+  const isListed = view.configuration === null ? view.status.hasFormed === true : member !== null;
+  if (!isListed || pod?.node?.isOutOfService === true || status?.state === 'Parked') return null;
+  if (isLeftByRevert(view, instance)) return null;
+  if (status !== null || pod?.isReady === true) return serviceBlocker(view, instance);
+  return pod?.phase === 'Running' ? crashBlocker(view) : null;
+}
+
+/**
+ * A member that has crashed may return in its pod, but would not with a failed template. A template whose member
+ * responds is exempt, because its pod may only lack the quorum that this restart restores.
+ */
+function crashBlocker(view: ClusterView): string | null {
+  const failed = failedTemplateOf(view);
+  const responds = ({ pod, status }: Instance): boolean => status !== null && pod?.templateHash === failed?.hash;
+  return failed === undefined || view.instances.some(responds) ? null : failedTemplateAdvice(failed);
 }
 
 function serviceBlocker(view: ClusterView, instance: Instance): string | null {
@@ -56,7 +68,7 @@ export function scalingRefusal(
   );
   if (spec.replicas === 0) {
     const danger = stopped.length === 0 ? null : endangeredData(view);
-    return danger === null ? null : `the cluster does not hibernate yet: ${danger}`;
+    return danger === null ? null : `the cluster does not hibernate yet: ${danger} (first raise spec.replicas)`;
   }
   const needed = stopped.find(({ member, pod }) =>
     configuration === null ? status.hasFormed === true && pod !== null : member !== null,

@@ -20,8 +20,9 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, wan
     return no('OtherVersion', `${capitalized(mismatch)}: set spec.image to an image of that version.`);
   }
   const failed = failedTemplateOf(view);
+  const isWanted = failed?.hash === observed.templateHashes.Voters && previous.image === view.status.image;
   // While a pod still has the template, it may yet become ready.
-  if (failed !== undefined && wantedSlots.length > 0 && wantedSlots.every(({ name }) => outdated.includes(name)))
+  if (isWanted && wantedSlots.length > 0 && wantedSlots.every(({ name }) => outdated.includes(name)))
     return no('TemplateFailed', `${capitalized(failedTemplateAdvice(failed))}.`);
   if (outdated.length > 0) {
     const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} an outdated pod template`;
