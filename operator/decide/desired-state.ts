@@ -6,6 +6,7 @@ import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import type { DesiredState } from './types.ts';
 import { type ClusterView, endOfData, endOfMembers, quorumOf } from './view/cluster-view.ts';
+import { endangeredData } from './view/last-copy.ts';
 import { usableSize } from './volumes/foreign-volumes.ts';
 
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
@@ -66,8 +67,12 @@ function replicasOf(view: ClusterView, set: SetName): number {
  * larger. It is an absolute number, because a percentage would shrink while a member is being replaced and let a drain
  * break the quorum. Null for one or two voters, which tolerate no failure.
  */
-function minAvailable({ spec, voters, target, configuration, observed, status }: ClusterView): number | null {
-  if (spec.disruption.mode === 'Disabled' || spec.replicas === 0 || status.hibernation !== undefined) return null;
+function minAvailable(view: ClusterView): number | null {
+  const { spec, voters, target, configuration, observed, status } = view;
+  if (spec.disruption.mode === 'Disabled') return null;
+  // While the gate refuses a hibernation, the pods keep running, and a drain must not stop them either.
+  if (spec.replicas === 0 || status.hibernation !== undefined)
+    return endangeredData(view) === null ? null : (observed.pdb?.minAvailable ?? null);
   if (configuration === null && status.hasFormed === true) return observed.pdb?.minAvailable ?? budget(target.Voters);
   return budget(Math.max(voters.length, target.Voters));
 }

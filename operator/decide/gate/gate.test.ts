@@ -195,3 +195,12 @@ test('a refused hibernation advises raising spec.replicas, without which no memb
   );
   assert.match(plan.reason, /^the cluster does not hibernate yet: .*spec\.replicas/);
 });
+
+test('a refused hibernation keeps the disruption budget, because its pods keep running', () => {
+  const budgetWith = (changes: Parameters<typeof cluster>[1]) => {
+    const observed = cluster(3, changes, { replicas: 0 }, { hibernation: { replicas: 3, readReplicas: 0 } });
+    return decide(viewOf({ ...observed, pdb: { minAvailable: 2, disruptionsAllowed: 1 } })).desired.minAvailable;
+  };
+  assert.equal(budgetWith({ 0: terminating(0), 1: terminating(1) }), 2);
+  assert.equal(budgetWith({}), null);
+});
