@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startTestApi, type TestApi } from '../node/api/testing/start-test-api.ts';
+import { PRIMARY } from '../node/store/replication/state.ts';
 import { type Client, createClient } from './client.ts';
 import { relationOf } from './cursor.ts';
 import { apiHeaders } from './types.ts';
@@ -74,6 +75,27 @@ test('a watch resumes on a member that lags, and keeps waiting for a future revi
 test('a standby continues the history of its source, but a cluster with the same etcd ID does not', () => {
   assert.equal(relationOf('a alias', 'b b alias'), 'Replica');
   assert.equal(relationOf('b b alias', 'a alias'), 'Replica');
+  assert.equal(relationOf('b b alias', 'c c alias'), 'Replica');
   assert.equal(relationOf('a alias', 'c alias'), 'Unrelated');
   assert.equal(relationOf('a a', 'b b c'), 'Unrelated');
+});
+
+test('a watch fails if it returns to the former source after a failover, but not after a switchover', async (t) => {
+  const [standby, source] = [await startTestApi(t), await startTestApi(t)];
+  const position = standby.member.position.bind(standby.member);
+  t.mock.method(standby.member, 'position', () => ({ ...position(), clusterId: 'c2'.padStart(16, '0') }));
+  await standby.put('/v1/kv/a', 'standby');
+  for (const value of ['behind', 'next']) await source.put('/v1/kv/a', value);
+  for (const isForced of [true, false]) {
+    const promotion = { source: position().clusterId, lastRevision: 1, authRevision: 1, isForced, epoch: 1 };
+    t.mock.method(standby.member, 'replication', () => ({ ...PRIMARY, role: { state: 'Promoted', promotion } }));
+    const { client, replace } = switching(standby, source, []);
+    const watch = client.watch({ key: 'a' });
+    await watch.start();
+    replace();
+    const batches = watch[Symbol.asyncIterator]();
+    if (isForced) await assert.rejects(batches.next(), { code: 'history_changed' });
+    else assert.equal((await batches.next()).value?.revision, 3);
+    await batches.return();
+  }
 });

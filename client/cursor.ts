@@ -27,11 +27,12 @@ export function rangeOfKey(key: Bytes): { from: Bytes; to: Bytes } {
   return { from: key, to: Uint8Array.from([...toBytes(key), 0]) };
 }
 
-/** Compares two values of `apiHeaders.history`. A standby and its source have the same revisions. */
+/** Compares two values of `apiHeaders.history`. A source and its standbys have the same revisions. */
 export function relationOf(known: string | null, found: string | null): 'SameCluster' | 'Replica' | 'Unrelated' {
   if (known === null || found === null) return 'SameCluster';
   const [knownId, knownAlias, knownSource] = known.split(' ');
   const [id, alias, source] = found.split(' ');
   if (id === knownId) return 'SameCluster';
-  return source === knownAlias || alias === knownSource ? 'Replica' : 'Unrelated';
+  const isSibling = source !== undefined && source === knownSource;
+  return source === knownAlias || alias === knownSource || isSibling ? 'Replica' : 'Unrelated';
 }

@@ -37,8 +37,8 @@ export const apiHeaders = {
   clusterId: 'x-quorate-cluster-id',
   lineage: 'x-quorate-lineage',
   /**
-   * On ranges and watches: the cluster's ID, its ID in the etcd API and, if it is or was a standby, its source's ID in
-   * the etcd API. They are separated by spaces.
+   * On ranges and watches: the cluster's ID, its ID in the etcd API and, on a standby and after a switchover, its
+   * source's ID in the etcd API. They are separated by spaces.
    */
   history: 'x-quorate-history',
 } as const;

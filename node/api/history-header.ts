@@ -8,6 +8,8 @@ import { sourceOf } from '../store/replication/state.ts';
 export function historyHeader(member: Pick<Member, 'position' | 'replication'>): string[] {
   const position = member.position();
   const replication = member.replication();
-  const source = replication.role.state === 'Promoted' ? replication.role.promotion.source : sourceOf(replication);
+  const { role } = replication;
+  // After a failover, the former source does not have this cluster's revisions and never gets them.
+  const source = role.state === 'Promoted' && !role.promotion.isForced ? role.promotion.source : sourceOf(replication);
   return [apiHeaders.history, `${position.clusterId} ${etcdClusterId(position)}${source === null ? '' : ` ${source}`}`];
 }
