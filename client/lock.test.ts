@@ -148,6 +148,25 @@ test('a holder keeps the lock when it changes the value of its key', async (t) =
   assert.equal(lock.lost.aborted, false);
 });
 
+test('a holder keeps the lock while members refuse its watch, and still notices a deletion', async (t) => {
+  const { url } = await startTestApi(t);
+  let refusedCount = 0;
+  const fetch: typeof globalThis.fetch = async (address, init) => {
+    if (!(address as string).includes('/v1/watch')) return globalThis.fetch(address, init);
+    refusedCount++;
+    const error = { code: 'overloaded', message: 'too many streams' };
+    // The delay exceeds the client's timeout, so each call fails at once.
+    return Response.json({ error }, { status: 429, headers: { 'retry-after': '61' } });
+  };
+  const client = createClient({ endpoints: [url], fetch });
+  const lock = await acquireLock(client, 'job', { ttlSeconds: 3600 });
+  await until('a second attempt to watch', () => refusedCount >= 2);
+  assert.equal(lock.lost.aborted, false);
+  await client.delete(lock.key);
+  await until('the lease to be revoked', async () => (await client.leases()).length === 0);
+  assert.equal(lock.lost.reason.code, 'lease_lost');
+});
+
 test('a waiter whose key was restored does not get the lock with an outdated fence', async (t) => {
   const client = await start(t);
   const first = await acquireLock(client, 'job');
