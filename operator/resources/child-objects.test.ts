@@ -35,6 +35,10 @@ test('the objects of a minimal cluster are listed in apply order', () => {
   ]);
 });
 
+test('a hibernated cluster is not scraped, so that a pod that is stuck terminating raises no alert', () => {
+  assert.equal(named(childObjects(clusterOf({ replicas: 0 }), desired, nothingLive), 'PodMonitor', 'db'), null);
+});
+
 test('the objects of a minimal cluster match the snapshot', (t) => {
   // Update the snapshot (node --test-update-snapshots) only for an intended change: a changed pod template restarts
   // every member of every cluster when the operator is upgraded.

@@ -52,7 +52,8 @@ export function childObjects(
       kind: networkPolicyKind,
       object,
     })),
-    ...(wants(cluster.spec.monitoring.podMonitor) && context.hasPodMonitors
+    // In a hibernated cluster, a pod that is stuck terminating would look like an outage.
+    ...(wants(cluster.spec.monitoring.podMonitor) && context.hasPodMonitors && cluster.spec.replicas > 0
       ? [{ kind: podMonitorKind, object: podMonitor(cluster) }]
       : []),
     ...(wantsAlerts(cluster, context) && context.hasPrometheusRules
