@@ -54,8 +54,8 @@ async function importKeys(file: string, options: Options): Promise<void> {
   const name = file === '-' ? 'standard input' : file;
   const entries = () => entriesOf(recordsOf(chunksOf(source), name), name, options);
   const progress = new Progress();
-  const { total, prefix } = await survey(entries(), progress);
-  const { client, runner, writeRate } = await connectRunner(options, prefix, true);
+  const total = await survey(entries(), progress);
+  const { client, runner } = await connectRunner(options);
   const counts: Record<Outcome, number> = { created: 0, overwritten: 0, unchanged: 0, kept: 0, skipped: 0 };
   let doneCount = 0;
   for await (const batch of batchesOf(entries())) {
@@ -77,7 +77,7 @@ async function importKeys(file: string, options: Options): Promise<void> {
           past: { valueBytes: entry.value, lease: null },
         });
       }
-      if (!options.dryRun) for await (const step of stepsOf(changes, writeRate)) await runner.apply(step);
+      if (!options.dryRun) for await (const step of stepsOf(changes, null)) await runner.apply(step);
     } catch (error) {
       const { key, position } = changes[runner.appliedCount - appliedBefore] ?? batch[0]!;
       if (error instanceof QuorateError || error instanceof UserError)
@@ -92,15 +92,11 @@ async function importKeys(file: string, options: Options): Promise<void> {
   if (counts.kept > 0) process.exitCode = 1;
 }
 
-/** Validates the whole input. Returns the number of keys, and their common prefix, which selects the quotas. */
-async function survey(entries: AsyncIterable<Entry>, progress: Progress): Promise<{ total: number; prefix: Buffer }> {
+/** Validates the whole input, and returns the number of keys. */
+async function survey(entries: AsyncIterable<Entry>, progress: Progress): Promise<number> {
   let [total, flaggedCount, emptyCount] = [0, 0, 0];
-  let prefix: Buffer | undefined;
   try {
-    for await (const { key, value, hasFlags } of entries) {
-      prefix ??= key;
-      const differsAt: number = prefix.findIndex((byte, index) => byte !== key[index]);
-      if (differsAt >= 0) prefix = prefix.subarray(0, differsAt);
+    for await (const { value, hasFlags } of entries) {
       if (hasFlags) flaggedCount++;
       if (value.length === 0) emptyCount++;
       progress.show(`validated ${++total} keys`);
@@ -111,7 +107,7 @@ async function survey(entries: AsyncIterable<Entry>, progress: Progress): Promis
   if (flaggedCount > 0) progress.done(`warning: Consul's flags are not imported (keys with flags: ${flaggedCount})`);
   if (total > 0 && emptyCount === total)
     progress.done('warning: all values are empty, as in the output of --keys-only');
-  return { total, prefix: prefix ?? Buffer.alloc(0) };
+  return total;
 }
 
 function outcomeOf(entry: Entry, existing: KeyValue | null, { overwrite, includeLeased }: Options): Outcome {

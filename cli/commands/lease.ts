@@ -100,10 +100,8 @@ async function status(id: string, options: ConnectionOptions): Promise<void> {
   const client = await connect(options);
   const lease = await client.lease(id, { keys: true });
   if (options.json) return printJson(lease);
-  printLines([
-    `${lease.remaining_seconds} of ${lease.ttl_seconds} s left`,
-    ...(lease.keys ?? []).map((key) => printable(key)),
-  ]);
+  const keys = [...(lease.keys ?? []), ...(lease.keys_base64 ?? []).map((key) => Buffer.from(key, 'base64'))];
+  printLines([`${lease.remaining_seconds} of ${lease.ttl_seconds} s left`, ...keys.map((key) => printable(key))]);
 }
 
 async function list(options: ConnectionOptions): Promise<void> {

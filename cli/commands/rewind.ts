@@ -58,7 +58,8 @@ type Preview = { readonly changeCount: number; readonly stepCount: number };
 async function rewind(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
     throw new UserError('specify a key, or use --prefix for all keys', 2);
-  const { client, runner, writeRate } = await connectRunner(options, key ?? '', options.prefix === true);
+  const { client, runner, writeRateOf } = await connectRunner(options);
+  const writeRate = writeRateOf([key ?? ''], options.prefix);
   const range = options.prefix ? (key ? { prefix: key } : {}) : { from: key!, to: `${key}\0` };
   const leases = new LeaseCache(client);
   const revision = await revisionOf(client, options.to);

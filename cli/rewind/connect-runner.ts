@@ -1,16 +1,13 @@
 /** Connects a command that writes many keys within the cluster's quotas. */
-import type { Bytes } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
 import type { QuorateError } from '../../client/errors.ts';
 import { type ConnectionOptions, clientOptions } from '../connection.ts';
 import { StepRunner } from './step-runner.ts';
-import { writeRateOf } from './write-rate.ts';
+import { readWriteRates, type WriteRateOf } from './write-rate.ts';
 
 export async function connectRunner(
   options: ConnectionOptions,
-  key: Bytes,
-  isPrefix: boolean,
-): Promise<{ client: Client; runner: StepRunner; writeRate: number | null }> {
+): Promise<{ client: Client; runner: StepRunner; writeRateOf: WriteRateOf }> {
   const { createClient } = await import('../../client/client.ts');
   const settings = await clientOptions(options);
   let isThrottled = false;
@@ -19,6 +16,6 @@ export async function connectRunner(
     settings.onRetry?.(error);
   };
   const client = createClient({ ...settings, onRetry });
-  const writeRate = await writeRateOf(client, key, isPrefix);
-  return { client, runner: new StepRunner(client, writeRate, () => isThrottled), writeRate };
+  const writeRateOf = await readWriteRates(client);
+  return { client, runner: new StepRunner(client, writeRateOf, () => isThrottled), writeRateOf };
 }

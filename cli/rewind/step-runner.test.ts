@@ -7,7 +7,11 @@ import { StepRunner } from './step-runner.ts';
 test('tries again after the client has given up on a rate quota', async (t) => {
   const txn = t.mock.fn(async () => ({ succeeded: true, revision: 7 }));
   txn.mock.mockImplementationOnce(() => Promise.reject(new QuorateError('rate_limited', 'too fast', { status: 429 })));
-  const runner = new StepRunner({ txn } as unknown as Client, null, () => true);
+  const runner = new StepRunner(
+    { txn } as unknown as Client,
+    () => null,
+    () => true,
+  );
   await runner.apply([{ kind: 'Delete', key: Buffer.from('a'), modRevision: 2, past: null }]);
   assert.deepEqual([txn.mock.callCount(), runner.appliedCount, runner.revision], [2, 1, 7]);
 });

@@ -4,6 +4,7 @@ import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { runStep } from './run-step.ts';
 import { putsIn, type Step } from './steps.ts';
+import type { WriteRateOf } from './write-rate.ts';
 
 export class StepRunner {
   /** The number of changes applied so far. */
@@ -11,7 +12,7 @@ export class StepRunner {
   /** The revision of the last transaction. */
   revision = 0;
   readonly #client: Client;
-  readonly #writesPerSecond: number | null;
+  readonly #writeRateOf: WriteRateOf;
   readonly #isThrottled: () => boolean;
   /**
    * The maximum number of changes per transaction. The members' limits are unknown, so this is lowered when they reject
@@ -20,22 +21,20 @@ export class StepRunner {
   #maxChanges = Number.POSITIVE_INFINITY;
   #pauseMs = 0;
 
-  /**
-   * @param writesPerSecond the write rate quota that covers the keys; null if there is none or it is unknown
-   * @param isThrottled whether a member has responded with `rate_limited` so far
-   */
-  constructor(client: Client, writesPerSecond: number | null, isThrottled: () => boolean) {
+  /** @param isThrottled whether a member has responded with `rate_limited` so far */
+  constructor(client: Client, writeRateOf: WriteRateOf, isThrottled: () => boolean) {
     this.#client = client;
-    this.#writesPerSecond = writesPerSecond;
+    this.#writeRateOf = writeRateOf;
     this.#isThrottled = isThrottled;
   }
 
   /** Applies the step in one transaction if possible, and otherwise in halves. */
   async apply(step: Step): Promise<void> {
+    const writesPerSecond = this.#writeRateOf(step.map(({ key }) => key));
     // A transaction with many puts can overshoot the rate quota and so block other writers. Single puts cannot.
-    const maxPuts = this.#writesPerSecond ?? (this.#isThrottled() ? 1 : Number.POSITIVE_INFINITY);
+    const maxPuts = writesPerSecond ?? (this.#isThrottled() ? 1 : Number.POSITIVE_INFINITY);
     if (step.length <= this.#maxChanges && putsIn(step) <= maxPuts) {
-      const outcome = await this.#attempt(step);
+      const outcome = await this.#attempt(step, writesPerSecond);
       if (outcome === 'Applied') return;
       if (outcome === 'RateLimited') return this.apply(step);
     }
@@ -44,7 +43,7 @@ export class StepRunner {
     await this.apply(step.slice(half));
   }
 
-  async #attempt(step: Step): Promise<'Applied' | 'RateLimited' | 'TooLarge'> {
+  async #attempt(step: Step, writesPerSecond: number | null): Promise<'Applied' | 'RateLimited' | 'TooLarge'> {
     if (this.#pauseMs > 0) await sleep(this.#pauseMs);
     try {
       this.revision = await runStep(this.#client, step);
@@ -63,7 +62,7 @@ export class StepRunner {
       return 'TooLarge';
     }
     this.appliedCount += step.length;
-    this.#pauseMs = this.#writesPerSecond === null ? 0 : (1000 * putsIn(step)) / this.#writesPerSecond;
+    this.#pauseMs = writesPerSecond === null ? 0 : (1000 * putsIn(step)) / writesPerSecond;
     return 'Applied';
   }
 }

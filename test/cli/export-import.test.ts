@@ -105,6 +105,18 @@ test('an import that a quota stops can be repeated', async () => {
   assert.equal(await ok(['import', '-'], linesFor('team/', 300)), '100 created, 0 overwritten, 200 unchanged\n');
 });
 
+test('a rate quota slows only the keys that it covers', async () => {
+  await cluster.client.setLimit('mixed/slow/', { writes_per_second: 50 });
+  const file = linesFor('mixed/a/', 64) + linesFor('mixed/b/', 64) + linesFor('mixed/slow/', 60);
+  await ok(['import', '-'], file);
+  const { items } = (await cluster.client.pages({ prefix: 'mixed/' }).next()).value!;
+  const transactions = Map.groupBy(items, ({ modRevision }) => modRevision).values();
+  assert.deepEqual(
+    [...transactions].map(({ length }) => length),
+    [128, 30, 30],
+  );
+});
+
 test('an import adapts to members that allow only small transactions', async (t) => {
   const { url } = await startTestApi(t, { limits: { maxTxnOperations: 10 } });
   const { stdout } = await run(['import', '-', `--endpoints=${url}`], { input: linesFor('a/', 50) });
@@ -159,6 +171,9 @@ test("users' text cannot forge lines or escape sequences, and binary keys stay d
   assert.equal((await cluster.run(['get', name])).stderr, `quorate: key '"${escaped}"' not found\n`);
   for (const byte of [0xfe, 0xff]) await cluster.client.put(Uint8Array.of(0x7e, byte), 'a\u200bb');
   assert.equal(await ok(['get', '--prefix', '~']), '"~\\udcfe"\ta\u200bb\n"~\\udcff"\ta\u200bb\n');
+  const { id: lease } = await cluster.client.grantLease(600);
+  await cluster.client.put(Uint8Array.of(0x21, 0xff), '', { lease });
+  assert.match(await ok(['lease', 'status', lease]), /left\n"!\\udcff"\n$/);
   await cluster.client.put('screen', '\x1b[2J');
   assert.equal(await ok(['get', 'screen']), '\x1b[2J');
   const command = `${root}/bin/quorate get --prefix '~'; ${root}/bin/quorate get screen`;

@@ -96,7 +96,11 @@ test('waits for a rate quota that the user cannot list', async () => {
   const step = [];
   const [past, present] = [client.range({ prefix: 'hidden/', revision }), client.range({ prefix: 'none/' })];
   for await (const change of changesBetween(past, present, { has: async () => true })) step.push(change);
-  const runner = new StepRunner(client, null, () => true);
+  const runner = new StepRunner(
+    client,
+    () => null,
+    () => true,
+  );
   await runner.apply(step);
   assert.deepEqual([runner.appliedCount, runner.revision], [5, overdrawn + 5]);
 });
