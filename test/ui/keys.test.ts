@@ -308,7 +308,12 @@ test('a folder is deleted after a confirmation that counts all of its keys', inB
   await (await ask()).dismiss();
   const question = await ask();
   assert.match(question.message(), /^Delete 61 keys under app\/, including all subfolders\?/);
+  await api.put('/v1/kv/app/late', 'x');
+  const { revision } = api.member.position();
+  const report = page.waitForEvent('dialog');
   await question.accept();
+  assert.match((await report).message(), new RegExp(`^Deleted 62 keys, not 61.*rewind.* revision ${revision}\\.$`));
+  await (await report).dismiss();
   await noteOf(page, '0 keys');
   await page.click('#folder-above');
   await noteOf(page, '2 keys');

@@ -149,8 +149,12 @@ export class KeyList {
     const question = `Delete ${keysText(keyCount)} under ${keyText({ key: prefix })}, including all subfolders?`;
     if (!confirm(`${question}\n\nIf a lock is among them, its holder may not notice that it has lost the lock.`))
       return;
-    await deletePrefix(prefix);
+    const { deleted, revision } = await deletePrefix(prefix);
     this.#open();
+    // Asking again instead would never delete a folder that keeps growing.
+    if (deleted <= keyCount) return;
+    const undo = `To restore them, use quorate rewind with revision ${revision - 1}.`;
+    alert(`Deleted ${keysText(deleted)}, not ${count(keyCount)}, because keys were added in the meantime. ${undo}`);
   }
 
   /** Removes everything that describes the previous page. */

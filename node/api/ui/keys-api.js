@@ -72,9 +72,9 @@ export async function deleteKey(/** @type {KeyName} */ item, /** @type {number} 
   await call(urlOf(item), { method: 'DELETE', headers: { 'if-match': `"${revision}"` } });
 }
 
-/** @returns {Promise<number>} the number of deleted keys */
+/** @returns {Promise<import('../../../client/types.ts').ApiDeleteResponse>} */
 export async function deletePrefix(/** @type {string} */ prefix) {
-  return (await (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE' })).json()).deleted;
+  return (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE' })).json();
 }
 
 export async function revokeLease(/** @type {string} */ id) {
