@@ -18,14 +18,18 @@ const KEY = rangeOf({ key: Buffer.from('k'), rangeEnd: null });
 const LEARNER = { kind: 'AddLearner', name: 'm4', peerAddress: 'm4:2380', incarnation: '4'.repeat(32) } as const;
 const REVOKE_ROOT = { kind: 'RevokeRole', name: 'ann', role: 'root' } as const;
 
-function callerOf(member: Member, user: string | null): AuthorizedMember {
+function requestTo({ admission }: Member) {
+  return admission.begin(testClient(admission), 'Test');
+}
+
+function callerOf(member: Member, user: string | null, request = requestTo(member)): AuthorizedMember {
   const credentials = {
     token: () => undefined,
     certificateName: () => user,
     nowMs: () => 0,
     tokens: new SimpleTokens(),
   };
-  return new AuthorizedMember(member, credentials, member.admission.begin(testClient(member.admission), 'Test'));
+  return new AuthorizedMember(member, credentials, request);
 }
 
 /** Starts three members. The follower receives no more entries after `lag`, until `heal`. */
@@ -48,6 +52,26 @@ test('a restarting member gives no snapshot to an anonymous client once it learn
   const opening = callerOf(follower.member, null).openSnapshot();
   heal();
   await assert.rejects(opening, { code: 'unauthenticated' });
+});
+
+test('a caller is recognized as a user, and its writes carry its name', async (t) => {
+  const { leader } = await startWithUsers(t);
+  await changeAuth(leader, ENABLE);
+  assert.deepEqual([callerOf(leader, 'ann').isUser, callerOf(leader, null).isUser], [true, false]);
+  const propose = t.mock.method(leader, 'propose');
+  await callerOf(leader, 'ann').propose(put('k', 'v'), PATIENT);
+  assert.equal(propose.mock.calls[0]!.arguments[1].user, 'ann');
+});
+
+test('a request records its range for diagnostics, unless it has several watches', async (t) => {
+  const { leader } = await startWithUsers(t);
+  const request = requestTo(leader);
+  const caller = callerOf(leader, null, request);
+  const watched = { key: Buffer.from('k'), rangeEnd: null, startRevision: 0, returnPrevious: false };
+  (await caller.watch(watched)).close();
+  assert.equal(request.range?.key.toString(), 'k');
+  (await caller.watch(watched)).close();
+  assert.equal(request.range, null);
 });
 
 test('a lagging member neither compacts nor changes the membership for an anonymous client', async (t) => {

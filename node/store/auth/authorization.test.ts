@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
+import { del, put } from '../testing/store-under-test.ts';
 import { type Need, needsOf, permits } from './authorization.ts';
 import type { AuthState, Permission } from './state.ts';
 
@@ -89,4 +90,16 @@ test('a transaction needs the permissions of all nested operations in both branc
     ['Read c', 'Write deep', 'Read deep', 'Write d'],
   );
   assert.deepEqual([needs.rank, needs.leases], ['User', [7n]]);
+});
+
+test('a write needs read permission only if it returns previous values', () => {
+  for (const write of [put('k', 'v'), del('k')]) {
+    const rights = (returnPrevious: boolean) => needsOf({ ...write, returnPrevious }).keys.map(({ right }) => right);
+    assert.deepEqual([rights(false), rights(true)], [['Write'], ['Write', 'Read']]);
+  }
+});
+
+test('a user without permissions may read only an empty range', () => {
+  const mayReadTo = (end: string): boolean => permits(stateWith(), 'u', need('Read', 'b', end));
+  assert.deepEqual(['b', 'c', '\0'].map(mayReadTo), [true, false, false]);
 });

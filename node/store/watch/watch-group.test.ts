@@ -9,7 +9,14 @@ import { WatchGroup } from './watch-group.ts';
 import { type WatchedStore, Watcher } from './watcher.ts';
 
 function eventAt(sub: number): StoredEvent {
-  const item = { key: Buffer.from(`k${sub}`), value: Buffer.of(), createRevision: 2, modRevision: 2, version: 1, lease: 0n };
+  const item = {
+    key: Buffer.from(`k${sub}`),
+    value: Buffer.of(),
+    createRevision: 2,
+    modRevision: 2,
+    version: 1,
+    lease: 0n,
+  };
   return { kind: 'Put', item, sub, previous: null };
 }
 
@@ -17,7 +24,10 @@ test('a group does not complete a revision for a watch that has left it for lack
   const admission = testAdmission();
   const account = admission.watches.newAccount(testClient(admission));
   const options = { ...span('k', 'l'), startRevision: 2, returnPrevious: false, account };
-  const watcher = new Watcher({ revision: 2 } as WatchedStore, options, { ...THRESHOLDS, maxQueuedBytesPerWatch: 1 << 20 });
+  const watcher = new Watcher({ revision: 2 } as WatchedStore, options, {
+    ...THRESHOLDS,
+    maxQueuedBytesPerWatch: 1 << 20,
+  });
   const [left, joined] = [new WatchGroup(startOf(2)), new WatchGroup(startOf(2))];
   left.add(watcher);
   t.mock.method(account, 'tryReserve', () => false, { times: 1 });
