@@ -184,7 +184,7 @@ export const ruleCases: readonly RuleCase[] = [
       rejected: { tls: { [use]: { mode: 'OperatorManaged', secretName: 'mine' } } },
     },
     {
-      rule: `tls.${use}.mode cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one`,
+      rule: `tls.${use}.mode cannot change: restore a snapshot into a new RaftCluster instead`,
       before: { tls: { [use]: secretTls } },
       accepted: { tls: { [use]: { mode: 'Secret', secretName: 'another' } } },
       rejected: { tls: { [use]: { mode: 'OperatorManaged' } } },

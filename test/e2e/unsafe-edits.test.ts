@@ -21,13 +21,12 @@ test('a scale-down does not resume a halted rollout, and reverting the spec repa
   const cluster = await useNamespace(t);
   const resources = (cpu: string) => ({ resources: { requests: { cpu } } });
   await createCluster(cluster, { replicas: 3, ...resources('100m') });
+  const traffic = await startTraffic(cluster);
   await changeSpec(cluster, resources('1000'));
   const { status } = await untilCluster(cluster, 'the rollout to halt', (object) => object.status.failedTemplate);
-  const broken = status.members.findIndex(({ ready }: { ready: boolean }) => !ready);
-  // If db-2 was the leader, the rollout began with db-1, and a scale-down to two voters would have to wait for that pod.
-  const replicas = broken;
+  // The rollout begins with db-2, or with db-1 if db-2 is the leader. Scale down just far enough to remove that pod.
+  const replicas = status.members.findIndex(({ ready }: { ready: boolean }) => !ready);
   const serving = (await podUids(cluster)).slice(0, replicas);
-  const traffic = await startTraffic(cluster, { members: replicas });
 
   await changeSpec(cluster, { replicas });
   const halted = await untilCluster(
