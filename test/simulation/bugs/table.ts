@@ -62,7 +62,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 11,
+    lastFoundBy: 33,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -71,7 +71,7 @@ export const bugs: readonly Bug[] = [
     find: 'return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));',
     replace: 'return current;',
     seeds: 200,
-    lastFoundBy: 31,
+    lastFoundBy: 51,
   },
   {
     name: 'acknowledges entries before they are durable',
@@ -98,7 +98,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (tornEnd > end) {',
     replace: 'if (tornEnd < end) {',
     seeds: 400,
-    lastFoundBy: 225,
+    lastFoundBy: 119,
   },
   {
     name: 'reads the truncation index after the flush',
@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 18,
+    lastFoundBy: 38,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -153,7 +153,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (theirs.incarnation === known) return null;\n',
     replace: '  if (theirs.incarnation !== "") return null;\n',
     seeds: 300,
-    lastFoundBy: 30,
+    lastFoundBy: 14,
   },
   {
     name: 'lets a read join a ReadIndex round that has already started',
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,
-    lastFoundBy: 20,
+    lastFoundBy: 86,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -171,7 +171,7 @@ export const bugs: readonly Bug[] = [
     find: ' || !hasCommittedInTerm(core, leader)',
     replace: '',
     seeds: 400,
-    lastFoundBy: 6,
+    lastFoundBy: 229,
   },
   {
     name: 'serves linearizable reads without confirming its leadership',
@@ -198,7 +198,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 2,
+    lastFoundBy: 7,
   },
   {
     name: 'renews a lease without confirming its leadership',
@@ -207,7 +207,7 @@ export const bugs: readonly Bug[] = [
     find: '    await replica.reads.barrier({ timeoutMs: electionTimeoutMs, mayForward: false }, APPLY_GRACE_MS);\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 25,
+    lastFoundBy: 126,
   },
   {
     name: 'sends followers a commit index beyond their match index',
@@ -316,7 +316,7 @@ export const bugs: readonly Bug[] = [
     find: 'return !hasQuorum(next, (voter) => !informed.has(voter));',
     replace: 'return next !== null;',
     seeds: 400,
-    lastFoundBy: 38,
+    lastFoundBy: 53,
   },
   {
     name: 'skips the first revision of a resumed watch',
@@ -343,7 +343,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 113,
+    lastFoundBy: 28,
   },
   {
     name: 'does not time existing leases after an election',
@@ -493,7 +493,7 @@ export const bugs: readonly Bug[] = [
     find: '      else this.#checkUntilEnd(invocation.name, check);\n',
     replace: '',
     seeds: 200,
-    lastFoundBy: 1,
+    lastFoundBy: 23,
   },
   {
     name: 'leaves a new watch out of a pending progress request',
