@@ -103,3 +103,8 @@ test('a user without permissions may read only an empty range', () => {
   const mayReadTo = (end: string): boolean => permits(stateWith(), 'u', need('Read', 'b', end));
   assert.deepEqual(['b', 'c', '\0'].map(mayReadTo), [true, false, false]);
 });
+
+test('a put needs permissions for a lease only if it names one', () => {
+  const leasesOf = (lease: bigint | 'Keep') => needsOf(put('k', 'v', { lease })).leases;
+  assert.deepEqual([leasesOf(0n), leasesOf('Keep'), leasesOf(7n)], [[], [], [7n]]);
+});

@@ -69,7 +69,7 @@ function openStream(t: TestContext) {
   const requests = new TransformStream<WatchRequest, WatchRequest>();
   const writer = requests.writable.getWriter();
   const request = (message: WatchRequest): Promise<void> => writer.write(message).then(() => turn());
-  void new WatchStream(etcd as unknown as EtcdContext, call as unknown as Call, (response) => {
+  const serving = new WatchStream(etcd as unknown as EtcdContext, call as unknown as Call, (response) => {
     if (response.created !== true) sent.push(describe(response));
     return undefined;
   }).serve(requests.readable);
@@ -80,7 +80,7 @@ function openStream(t: TestContext) {
     await request({ kind: 'Create', ...range, ...flags, filters: [], watchId: watches.length });
     return watches.at(-1)!;
   }
-  return { store, sent, create, request, askProgress: () => request({ kind: 'Progress' }) };
+  return { serving, store, sent, create, request, askProgress: () => request({ kind: 'Progress' }) };
 }
 
 test('a progress response waits for a watch that was created after the request', async (t) => {
@@ -149,6 +149,14 @@ test('the client learns that a watch is compacted before a progress response can
   await synced.mark(10);
   await lagging.deliver(new RequestError('compacted', 'compacted', { compacted_revision: 5 }));
   assert.deepEqual(sent, ['canceled 2', 'progress 10']);
+});
+
+test('a watch that fails for another reason ends the stream, and is not reported as compacted', async (t) => {
+  const { serving, sent, create } = openStream(t);
+  const ended = assert.rejects(serving, { code: 'no_leader' });
+  await (await create()).deliver(new RequestError('no_leader', 'no leader'));
+  await ended;
+  assert.deepEqual(sent, []);
 });
 
 test('a progress request ends with the last watch', async (t) => {
