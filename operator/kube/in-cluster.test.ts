@@ -25,7 +25,7 @@ test('a pod finds its API server, and uses a rotated token and CA immediately', 
 
   await Promise.all([write('token', 'two'), write('ca.crt', 'second')]);
   assert.deepEqual(await server.credentials(false), { authorization: 'Bearer two' });
-  assert.deepEqual(await server.tls(), { ca: Buffer.from('second') });
+  assert.deepEqual(await server.tls(), { ca: Buffer.from('second'), allowPartialTrustChain: true });
   const headers = {};
   await plain.applyToHTTPSOptions({ headers });
   assert.deepEqual(headers, { Authorization: 'Bearer one\n' }, 'a KubeConfig that is reused keeps the old token');

@@ -23,6 +23,7 @@ function setUp(autoCompaction: CompactionPolicy = { kind: 'Off' }) {
   const core = {
     role: 'Leader',
     term: 0,
+    status: () => ({ commit: 0 }),
     propose: (data: readonly Uint8Array[]) => {
       for (const entry of data) proposed.push(decodeProposal(Buffer.from(entry)).command.kind);
       return { accepted: true, term: core.term, firstIndex: proposed.length };
