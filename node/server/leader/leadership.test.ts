@@ -59,7 +59,11 @@ function setUp(autoCompaction: CompactionPolicy = { kind: 'Off' }) {
     writes,
     clock,
     scrubber: { isDue: () => false },
-    state: { store, servingStore: () => store as unknown as Store, membership: { leaving: null } },
+    state: {
+      store,
+      servingStore: () => store as unknown as Store,
+      membership: { leaving: null, members: [], voters: [] },
+    },
     peers: { commonFormat: () => null },
     observer: silentObserver,
     options: { autoCompaction, timing: { electionTimeoutMs: 1000 } },
