@@ -1,8 +1,9 @@
 /** Finds the peer address that the cluster has registered for a member that has not started yet. */
 
-import { openLogOf } from '../storage/data-directory.ts';
+import { logOptionsOf } from '../storage/data-directory.ts';
 import { readDirectoryRecord } from '../storage/directory-record.ts';
 import { DataDamaged, NewerFormat } from '../storage/errors.ts';
+import { openLog } from '../storage/log/open-log.ts';
 import type { StorageLog } from '../storage/log/segment-file.ts';
 import { systemDisk } from '../storage/system-disk.ts';
 import { resultRecord } from './etcd-import/records.ts';
@@ -18,7 +19,7 @@ export async function registeredPeerAddress(
     if (record === null || record.identity.grant.kind === 'None') return null;
     const { grant } = record.identity;
     const ownId = grant.kind === 'Joiner' ? grant.record.memberId : grant.memberId;
-    const opened = await openLogOf({ disk: systemDisk, directory, maxLogArchiveBytes, log }, record);
+    const opened = await openLog(logOptionsOf({ disk: systemDisk, directory, maxLogArchiveBytes, log }, record));
     await opened.log.close();
     // A member that has joined an import has no membership until it receives a snapshot.
     const listed = opened.restored.configuration?.membership ?? (await resultRecord(directory).read());

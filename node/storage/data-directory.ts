@@ -33,7 +33,7 @@ import { clusterIdOf, grantBootstrap, grantJoin, grantRecovery } from './grants.
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { localRecord } from './local-record.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
-import type { StorageLog } from './log/segment-file.ts';
+import type { LogOptions, StorageLog } from './log/segment-file.ts';
 import type { SegmentLog } from './log/segment-log.ts';
 import { type FilesPlace, hasSpaceToPinFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
@@ -125,7 +125,7 @@ async function openRecorded(
   found: { readonly stateDirectories: readonly string[]; readonly hasLog: boolean },
 ): Promise<DataDirectory> {
   const { directory } = options;
-  const opened = await openLogOf(options, record);
+  const opened = await openLog(logOptionsOf(options, record));
   const open = new OpenDataDirectory(options, record, opened, found.stateDirectories);
   try {
     const plan = planStart({ record, ...found, base: opened.restored.base });
@@ -139,12 +139,12 @@ async function openRecorded(
 }
 
 /** Opens only the log of a data directory. @throws DataDamaged */
-export function openLogOf(
+export function logOptionsOf(
   options: Pick<DataDirectoryOptions, 'disk' | 'directory' | 'maxLogSegmentBytes' | 'maxLogArchiveBytes' | 'log'>,
   record: DirectoryRecord,
-): Promise<OpenedLog> {
+): LogOptions {
   const { disk, directory, maxLogSegmentBytes = DEFAULT_SEGMENT_BYTES, maxLogArchiveBytes } = options;
-  return openLog({
+  return {
     disk,
     directory: join(directory, LOG_DIRECTORY),
     incarnation: record.identity.incarnation,
@@ -152,7 +152,7 @@ export function openLogOf(
     maxArchiveBytes: maxLogArchiveBytes,
     beganAfter: record.current?.position.index ?? 0,
     log: options.log,
-  });
+  };
 }
 
 const LOG_DIRECTORY = 'log';

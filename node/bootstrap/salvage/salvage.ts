@@ -8,10 +8,11 @@ import type { Entry } from '../../raft/types.ts';
 import { applyTail, snapshotHeaderOf } from '../../server/stored-state.ts';
 import { allRows } from '../../storage/all-rows.ts';
 import { checkApplied } from '../../storage/crash-recovery.ts';
-import { openLogOf } from '../../storage/data-directory.ts';
+import { logOptionsOf } from '../../storage/data-directory.ts';
 import { lockDataDirectory } from '../../storage/directory-lock.ts';
 import { type DirectoryRecord, readDirectoryRecord } from '../../storage/directory-record.ts';
 import { DataDamaged, NewerFormat } from '../../storage/errors.ts';
+import { openLog, readLogUntilDamage } from '../../storage/log/open-log.ts';
 import { openRocksDbEngine, reasonOf } from '../../storage/rocksdb-engine.ts';
 import { rocksDbFiles } from '../../storage/rocksdb-files.ts';
 import { chunksOf } from '../../storage/snapshot-source.ts';
@@ -56,9 +57,9 @@ export async function salvage({ dataDirectory, file, scratchDirectory, onLoss }:
     .catch(unreadable);
   const { applied, cluster } = await readMeta(target);
   if (cluster.format > NEWEST_FORMAT) throw new NewerFormat(directory, cluster.format, NEWEST_FORMAT);
-  const tail = await entriesAfter(applied, directory, record);
-  if (tail === null) onLoss({ kind: 'Log', revision: applied.revision });
-  else await applyTail(target, tail);
+  const { entries, isComplete } = await entriesAfter(applied, directory, record);
+  await applyTail(target, entries);
+  if (!isComplete) onLoss({ kind: 'Log', revision: (await readMeta(target)).applied.revision });
   return await save(target, file);
 }
 
@@ -69,15 +70,20 @@ function unreadable(error: Error): never {
   });
 }
 
-/** Null if the log is damaged. */
-async function entriesAfter(applied: LogPosition, directory: string, record: DirectoryRecord): Promise<Entry[] | null> {
+/** The entries that the store lacks, as far as the log is readable. */
+async function entriesAfter(
+  applied: LogPosition,
+  directory: string,
+  record: DirectoryRecord,
+): Promise<{ readonly entries: Entry[]; readonly isComplete: boolean }> {
   // The log still belongs to the previous state (storage/crash-recovery.ts).
-  if (record.current?.isLogRestarted === false) return [];
-  const options = { disk: systemDisk, directory, maxLogArchiveBytes: Number.POSITIVE_INFINITY };
-  const opened = await unlessDamaged(openLogOf(options, record));
+  if (record.current?.isLogRestarted === false) return { entries: [], isComplete: true };
+  const options = logOptionsOf({ disk: systemDisk, directory, maxLogArchiveBytes: Number.POSITIVE_INFINITY }, record);
+  const opened = await unlessDamaged(openLog(options));
   await opened?.log.close();
-  if (opened === null || checkApplied(applied, opened.restored) !== null) return null;
-  return opened.restored.entries.filter(({ index }) => index > applied.index);
+  const restored = opened?.restored ?? (await unlessDamaged(readLogUntilDamage(options)));
+  if (restored === null || checkApplied(applied, restored) !== null) return { entries: [], isComplete: false };
+  return { entries: restored.entries.filter(({ index }) => index > applied.index), isComplete: opened !== null };
 }
 
 async function save(state: Engine, file: string): Promise<Applied> {

@@ -8,7 +8,7 @@ import { DataDamaged, LogFailed } from '../errors.ts';
 import { afterStep, FRESH_LOG, lastIndexOf, randomStep, runStep } from '../testing/model-log.ts';
 import type { RestoredLog } from '../types.ts';
 import { batchBytes } from './batch-codec.ts';
-import { openLog } from './open-log.ts';
+import { openLog, readLogUntilDamage } from './open-log.ts';
 import { type LogOptions, prepareSegment, segmentPath } from './segment-file.ts';
 
 const DIRECTORY = '/data/log';
@@ -154,6 +154,26 @@ test('a flipped bit in any batch is corruption, and in free space it loses nothi
     }
   }
   assert.ok(damaged > 1000);
+});
+
+test('a salvage reads all batches before a damaged one, and leaves the damage in place', async () => {
+  const disk = new FaultyDisk(1);
+  const { log } = await open(disk.boot().disk);
+  const random = randomFrom(1);
+  let [before, after] = [FRESH_LOG, FRESH_LOG];
+  for (let count = 0; count < 30 || lastIndexOf(after) <= lastIndexOf(before) || after.entries.length === 0; count++) {
+    const step = randomStep(after, random);
+    await runStep(log, step);
+    [before, after] = [after, afterStep(after, step)];
+  }
+  await log.close();
+  const file = disk.files().findLast((name) => disk.content(name).includes('QBAT'))!;
+  const flipped = Buffer.from(disk.content(file));
+  const start = flipped.lastIndexOf('QBAT');
+  flipped[start + batchBytes(flipped, start)! - 1]! ^= 0x10;
+  disk.setContent(file, flipped);
+  assert.deepEqual(await readLogUntilDamage(optionsFor(disk.boot().disk)), before);
+  await assert.rejects(reopened(disk), DataDamaged);
 });
 
 test('a torn batch is logged, and erased once', async () => {

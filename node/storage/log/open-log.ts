@@ -6,7 +6,7 @@ import { DataDamaged, NewerFormat } from '../errors.ts';
 import type { RestoredLog } from '../types.ts';
 import { LOG_FORMAT } from './batch-codec.ts';
 import { Replay } from './replay.ts';
-import { lastNonZero, type SegmentScan, scanSegment } from './scan-segment.ts';
+import { lastNonZero, type SegmentScan, scanSegment, validBatches } from './scan-segment.ts';
 import { type LogOptions, type OpenSegment, segmentNumber, segmentPath } from './segment-file.ts';
 import { batchSeed, decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header.ts';
 import { Inventory } from './segment-inventory.ts';
@@ -47,6 +47,27 @@ export async function openLog(options: LogOptions): Promise<OpenedLog> {
   await removeSpares(options, numbers, (last?.number ?? 0) + 2);
   const found = { state: replay.state, inventory, lastSequence: lastSequence ?? 0, active };
   return { log: new SegmentLog(options, found), restored };
+}
+
+/**
+ * Reads a damaged log up to its first invalid batch, and changes no file. Later batches may have been acknowledged, so
+ * only a salvage may use the result.
+ *
+ * @throws DataDamaged if even that part is unreadable
+ */
+export async function readLogUntilDamage(options: LogOptions): Promise<RestoredLog> {
+  const replay = new Replay();
+  let previousSequence: number | null = null;
+  for (const number of await listSegments(options)) {
+    const file = segmentPath(options.directory, number);
+    const bytes = await readWhole(options, file);
+    checkHeader(options, file, number, bytes);
+    const { batches, lastSequence, end } = validBatches({ file, bytes, seed: batchSeed(bytes), previousSequence });
+    for (const { batch, offset } of batches) orDamaged(file, offset, () => replay.add(batch));
+    if (lastNonZero(bytes, end) > end) break;
+    previousSequence = lastSequence;
+  }
+  return orDamaged(options.directory, 0, () => replay.finish());
 }
 
 type ScannedSegment = {

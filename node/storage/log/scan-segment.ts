@@ -34,19 +34,9 @@ export type SegmentToScan = {
  * @throws DataDamaged unless the segment holds valid batches followed only by zeros or by one torn batch
  * @throws NewerFormat
  */
-export function scanSegment({ file, bytes, seed, previousSequence, isNewest }: SegmentToScan): SegmentScan {
-  const batches: SegmentScan['batches'][number][] = [];
-  let lastSequence = previousSequence;
-  let end = SEGMENT_HEADER_BYTES;
-  for (let frame = readFrame(bytes, end, seed); frame !== null; frame = readFrame(bytes, end, seed)) {
-    if (frame.format > LOG_FORMAT) throw new NewerFormat(file, frame.format, LOG_FORMAT);
-    if (lastSequence !== null && frame.sequence !== lastSequence + 1) {
-      throw new DataDamaged(file, end, `batch ${frame.sequence} follows batch ${lastSequence}`);
-    }
-    batches.push({ batch: decode(file, bytes, frame), offset: frame.offset, end: frame.end });
-    lastSequence = frame.sequence;
-    end = frame.end;
-  }
+export function scanSegment(segment: SegmentToScan): SegmentScan {
+  const { file, bytes, seed, isNewest } = segment;
+  const { batches, lastSequence, end } = validBatches(segment);
   const tornEnd = lastNonZero(bytes, end);
   if (tornEnd > end) {
     if (!isNewest) throw new DataDamaged(file, end, 'a batch is corrupt, and later segments follow it');
@@ -62,6 +52,28 @@ export function scanSegment({ file, bytes, seed, previousSequence, isNewest }: S
   if (lastSequence === null)
     throw new DataDamaged(file, end, 'the oldest segment does not start with a complete batch');
   return { batches, lastSequence, end, tornEnd };
+}
+
+/** The batches up to the first invalid one. */
+export function validBatches({
+  file,
+  bytes,
+  seed,
+  previousSequence,
+}: Omit<SegmentToScan, 'isNewest'>): Pick<SegmentScan, 'batches' | 'end'> & { readonly lastSequence: number | null } {
+  const batches: SegmentScan['batches'][number][] = [];
+  let lastSequence = previousSequence;
+  let end = SEGMENT_HEADER_BYTES;
+  for (let frame = readFrame(bytes, end, seed); frame !== null; frame = readFrame(bytes, end, seed)) {
+    if (frame.format > LOG_FORMAT) throw new NewerFormat(file, frame.format, LOG_FORMAT);
+    if (lastSequence !== null && frame.sequence !== lastSequence + 1) {
+      throw new DataDamaged(file, end, `batch ${frame.sequence} follows batch ${lastSequence}`);
+    }
+    batches.push({ batch: decode(file, bytes, frame), offset: frame.offset, end: frame.end });
+    lastSequence = frame.sequence;
+    end = frame.end;
+  }
+  return { batches, lastSequence, end };
 }
 
 const ZEROS = Buffer.alloc(64 * 1024);
