@@ -71,7 +71,7 @@ const CASES: readonly Case[] = [
   {
     cache: 'count-cache',
     load: 'list of 2,000 keys at a past revision, in pages of 100',
-    operations: 1,
+    operations: 4,
     disable: () => override(CountCache.prototype, 'get', { value: () => null }),
     run: async (store, n) => {
       const revision = store.revision - 1 - (n % 100);
