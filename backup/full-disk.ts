@@ -1,4 +1,4 @@
-import { isDiskFull } from '../node/storage/errors.ts';
+import { isDiskFull } from '../node/data-directory/errors.ts';
 import { BackupError } from './error.ts';
 
 /**

@@ -5,16 +5,16 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openRocksDbEngine } from '../node/storage/rocksdb-engine.ts';
+import { openRocksDbEngine } from '../node/data-directory/rocksdb-engine.ts';
+import { AbsentRows } from '../node/store/caches/absent-rows.ts';
+import { CountCache } from '../node/store/caches/count-cache.ts';
+import { RangeCache } from '../node/store/caches/range-cache.ts';
+import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
+import { VersionCache } from '../node/store/caches/version-cache.ts';
+import { BlockCounts } from '../node/store/counts/block-counts.ts';
 import { FORMAT } from '../node/store/formats.ts';
 import { bootstrapRows } from '../node/store/initial-state.ts';
 import { type KnownKeys, LeaseKeys } from '../node/store/leases/lease-keys.ts';
-import { CountCache } from '../node/store/reads/count-cache.ts';
-import { RangeCache } from '../node/store/reads/range-cache.ts';
-import { AbsentRows } from '../node/store/rows/absent-rows.ts';
-import { BlockCounts } from '../node/store/rows/block-counts.ts';
-import { RecentDeletes } from '../node/store/rows/recent-deletes.ts';
-import { VersionCache } from '../node/store/rows/version-cache.ts';
 import { Store } from '../node/store/store.ts';
 import {
   applyAll,

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { startTestApi } from '../node/api/testing/start-test-api.ts';
+import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { formCluster } from './bootstrap.ts';
 import { Client, createClient } from './client.ts';
 import { campaign } from './election.ts';

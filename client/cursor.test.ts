@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startTestApi, type TestApi } from '../node/api/testing/start-test-api.ts';
+import { startTestApi, type TestApi } from '../node/http-api/testing/start-test-api.ts';
 import { PRIMARY } from '../node/store/replication/state.ts';
 import { type Client, createClient } from './client.ts';
 import { relationOf } from './cursor.ts';

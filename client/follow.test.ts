@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { startTestApi } from '../node/api/testing/start-test-api.ts';
+import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { type Client, createClient } from './client.ts';
 import type { KeyValue } from './key-value.ts';
 

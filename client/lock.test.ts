@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
-import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
+import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { until } from '../test/harness/until.ts';
 import { type Client, createClient } from './client.ts';
 import { campaign } from './election.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
-import { startTestApi } from '../node/api/testing/start-test-api.ts';
+import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
 import { ReloadingTls } from '../node/transport/tls.ts';
 import { createClient } from './client.ts';

@@ -8,12 +8,9 @@ import { hostname, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { watchMemoryPressure } from './admission/memory-pressure.ts';
-import { Drain } from './api/drain.ts';
-import { type HealthServer, startHealthServer } from './api/health-server.ts';
-import type { HttpServer } from './api/http-server.ts';
 import { untilRemoved } from './bootstrap/member-exit.ts';
+import { openDirectory } from './bootstrap/open-data-directory.ts';
 import { publishMember } from './bootstrap/publish-member.ts';
-import { registeredPeerAddress } from './bootstrap/registered-address.ts';
 import type { Config } from './config/config.ts';
 import { memberDirectoryIn } from './config/etcd/data-layout.ts';
 import { ignoredEtcdVariables } from './config/etcd/node-advice.ts';
@@ -21,18 +18,22 @@ import { ConfigError, type Environment, type Flags, parseConfig } from './config
 import { readRootPassword } from './config/root-password.ts';
 import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
+import { localRecord } from './data-directory/local-record.ts';
+import { systemDisk } from './data-directory/system-disk.ts';
 import { withSlowApplyLog } from './diagnostics/slow-log.ts';
+import { type HealthServer, startHealthServer } from './http-api/health-server.ts';
+import { Drain } from './http-api/server/drain.ts';
+import type { HttpServer } from './http-api/server/http-server.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
 import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
-import { assertCanListen } from './process/port-check.ts';
 import { processMemory } from './process/process-memory.ts';
 import { processResources } from './process/resources.ts';
 import { clientCredentials, loadTls, type MemberTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
-import { systemClock } from './server/clock.ts';
+import { systemClock } from './runtime/clock.ts';
 import { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
 import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
@@ -42,10 +43,9 @@ import { startClientPort } from './startup/client-port.ts';
 import { ImportProbes } from './startup/import-probes.ts';
 import { lockOwnDirectory } from './startup/lock-own-directory.ts';
 import { memberOptions, RECONNECT } from './startup/member-options.ts';
-import { openDirectory } from './startup/open-data-directory.ts';
 import { peerEndpoints } from './startup/peer-endpoints.ts';
-import { localRecord } from './storage/local-record.ts';
-import { systemDisk } from './storage/system-disk.ts';
+import { assertCanListen } from './startup/port-check.ts';
+import { registeredPeerAddress } from './startup/registered-address.ts';
 import { BY_MEMBER } from './store/auth/proposer.ts';
 import { documentText } from './text/utf8.ts';
 import { createTcpNetwork } from './transport/network.ts';
@@ -169,7 +169,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const inquiries =
     config.etcdImport === null
       ? peerBootstrapper
-      : (await import('./bootstrap/etcd-import/late-members.ts')).lateMemberInquiries(
+      : (await import('./migration/import/late-members.ts')).lateMemberInquiries(
           dataDirectory,
           () => member,
           peerBootstrapper,
@@ -293,7 +293,7 @@ async function importEtcd(
   if (config.etcdImport === null) return;
   const { dataDirectory, walDirectory, peers } = config.etcdImport;
   const clientCertificates = config.clientTls?.requireClientCert ? 'Require' : 'None';
-  const { importEtcdData } = await import('./bootstrap/import-etcd.ts');
+  const { importEtcdData } = await import('./migration/import-etcd.ts');
   return importEtcdData({
     peers,
     network: networkOptions(config, addresses, peerTls, log),
@@ -332,7 +332,7 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
       seenClientUrls: await SeenClientUrls.open(localRecord(systemDisk, directory, 'client-urls')),
     },
     initialSnapshot: async (source, signal) => {
-      const { initialSnapshot } = await import('./bootstrap/initial-snapshot.ts');
+      const { initialSnapshot } = await import('./restore/initial-snapshot.ts');
       return initialSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
     },
     openDirectory: () =>

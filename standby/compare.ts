@@ -2,7 +2,7 @@
  * Verifies that a standby cluster and its source cluster hold the same keys, with the same values, revisions, versions
  * and leases.
  */
-import { KeysDigest } from '../node/store/rows/state-hash.ts';
+import { KeysDigest } from '../node/store/history/state-hash.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';
 import { type KeyPair, keyPairs, quoted } from './key-pairs.ts';

@@ -1,10 +1,10 @@
 /** Reads a snapshot of the source from a file in etcd's format. */
 import { randomBytes } from 'node:crypto';
-import { decodeEtcdEvent } from '../node/etcd/snapshot-file/etcd-events.ts';
-import { readCompacted } from '../node/etcd/snapshot-file/etcd-header.ts';
-import { decodeEtcdLease } from '../node/etcd/snapshot-file/etcd-leases.ts';
-import { withEtcdSnapshot } from '../node/etcd/snapshot-file/etcd-snapshot.ts';
-import { readUsers } from '../node/etcd/snapshot-file/etcd-users.ts';
+import { decodeEtcdEvent } from '../node/migration/snapshot-file/etcd-events.ts';
+import { readCompacted } from '../node/migration/snapshot-file/etcd-header.ts';
+import { decodeEtcdLease } from '../node/migration/snapshot-file/etcd-leases.ts';
+import { withEtcdSnapshot } from '../node/migration/snapshot-file/etcd-snapshot.ts';
+import { readUsers } from '../node/migration/snapshot-file/etcd-users.ts';
 import { randomTokenKey } from '../node/store/auth/token-key.ts';
 import type { SourceSnapshot } from './source.ts';
 

@@ -40,8 +40,11 @@ test('an import in a comment is ignored', () => {
 });
 
 test('storage may import the types of the Raft core, but not its code', () => {
-  assert.deepEqual(forbiddenImports('node/storage/log.ts', `import type { Entry } from '../raft/types.ts';`), []);
-  assert.equal(forbiddenImports('node/storage/log.ts', `import { Raft } from '../raft/raft.ts';`).length, 1);
+  assert.deepEqual(
+    forbiddenImports('node/data-directory/log.ts', `import type { Entry } from '../raft/types.ts';`),
+    [],
+  );
+  assert.equal(forbiddenImports('node/data-directory/log.ts', `import { Raft } from '../raft/raft.ts';`).length, 1);
 });
 
 test('a test may import anything', () => {

@@ -17,45 +17,42 @@ const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:cryp
 
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
-  'node/pacing/': { allowed: [], packages: [] },
+  'node/runtime/': { allowed: ['client/types.ts'] },
   'node/raft/': { allowed: [], packages: [] },
   'node/admission/': {
-    allowed: ['node/server/clock.ts', 'node/server/request-error.ts', 'node/store/types.ts'],
+    allowed: ['node/runtime/', 'node/store/types.ts'],
     packages: [],
   },
   'node/store/': { allowed: ['node/admission/'], packages: pureNode },
-  'node/storage/': { allowed: ['node/store/', 'node/raft/types.ts'] },
+  'node/data-directory/': { allowed: ['node/store/', 'node/raft/types.ts'] },
   'node/transport/': {
-    allowed: [
-      'node/pacing/',
-      'node/raft/types.ts',
-      'node/server/rate-limited-log.ts',
-      'node/storage/types.ts',
-      'node/text/',
-    ],
+    allowed: ['node/runtime/', 'node/raft/types.ts', 'node/data-directory/types.ts', 'node/text/'],
   },
   'node/server/': {
     allowed: [
-      'node/pacing/',
+      'node/runtime/',
       'node/admission/',
       'node/raft/',
       'node/store/',
-      'node/storage/',
+      'node/data-directory/',
       'node/transport/',
       'client/types.ts',
     ],
   },
   // This module implements only the protocol. The APIs import it, and it imports none of them.
-  'node/http2/': { allowed: ['node/pacing/', 'node/admission/'] },
-  'node/diagnostics/': { allowed: ['node/admission/', 'node/server/', 'node/store/', 'client/types.ts'] },
-  'node/api/': {
+  'node/http2/': { allowed: ['node/runtime/', 'node/admission/'] },
+  'node/diagnostics/': {
+    allowed: ['node/runtime/', 'node/admission/', 'node/server/', 'node/store/', 'client/types.ts'],
+  },
+  'node/http-api/': {
     allowed: [
+      'node/runtime/',
       'node/admission/',
       'node/diagnostics/',
       'node/http2/',
       'node/server/',
       'node/store/',
-      'node/storage/types.ts',
+      'node/data-directory/types.ts',
       'node/text/',
       'client/types.ts',
     ],
@@ -65,12 +62,10 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/admission/',
       'node/http2/',
       'node/etcd/proto/',
-      'node/etcd/snapshot-file/to-etcd.ts',
-      'node/server/clock.ts',
+      'node/migration/snapshot-file/to-etcd.ts',
+      'node/runtime/',
       'node/server/types.ts',
-      'node/server/request-error.ts',
       'node/server/member-status.ts',
-      'node/server/rate-limited-log.ts',
       'node/server/auth/authorized-member.ts',
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
@@ -81,21 +76,22 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'client/types.ts',
     ],
   },
-  'node/etcd/data-directory/': {
+  'node/migration/etcd-directory/': {
     allowed: [
       'node/etcd/proto/',
-      'node/etcd/snapshot-file/',
+      'node/migration/snapshot-file/',
       'node/etcd/services/kv-commands.ts',
       'node/etcd/grpc/status.ts',
-      'node/storage/',
+      'node/data-directory/',
       'node/store/',
     ],
   },
   'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts'] },
-  'node/etcd/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/storage/', 'node/store/'] },
+  'node/migration/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/data-directory/', 'node/store/'] },
   'node/config/': { allowed: ['node/store/txn-size.ts', 'node/text/'] },
   'node/metrics/': {
     allowed: [
+      'node/runtime/',
       'node/admission/',
       'node/store/engine.ts',
       'node/store/etcd-ids.ts',
@@ -116,7 +112,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   // The rest of node/ assembles the parts.
   'node/': { allowed: ['node/', 'client/'] },
   'operator/api/': { allowed: [] },
-  'operator/kube/': { allowed: ['node/pacing/'] },
+  'operator/kube/': { allowed: ['node/runtime/'] },
   'operator/certificates/': { allowed: [] },
   'operator/resources/': {
     allowed: [
@@ -184,7 +180,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   // The rest of operator/ assembles the parts.
   'operator/': {
     allowed: [
-      'node/pacing/',
+      'node/runtime/',
       'operator/',
       'client/',
       'node/config/',
@@ -194,29 +190,29 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   // This module may access a running member only through the client.
-  'backup/': { allowed: ['node/pacing/', 'client/', 'node/raft/types.ts', 'node/storage/', 'node/store/'] },
+  'backup/': { allowed: ['node/runtime/', 'client/', 'node/raft/types.ts', 'node/data-directory/', 'node/store/'] },
   'standby/': {
-    allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/etcd/snapshot-file/', 'node/store/'],
+    allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/migration/snapshot-file/', 'node/store/'],
   },
   'cli/': {
     allowed: [
-      'node/pacing/',
+      'node/runtime/',
       'backup/',
       'client/',
       'standby/',
       'node/config/',
-      'node/etcd/snapshot-file/',
+      'node/migration/snapshot-file/',
       'node/process/container-memory.ts',
       'node/process/systemd.ts',
       'node/startup/check-start.ts',
       'node/main.ts',
-      'node/bootstrap/restore-snapshot.ts',
-      'node/bootstrap/salvage/salvage.ts',
+      'node/restore/restore-snapshot.ts',
+      'node/restore/salvage/salvage.ts',
       'node/text/',
       'node/process/version.ts',
-      'node/bootstrap/download-snapshot.ts',
-      'node/storage/directory-lock.ts',
-      'node/storage/sync-file.ts',
+      'node/restore/download-snapshot.ts',
+      'node/data-directory/directory-lock.ts',
+      'node/data-directory/sync-file.ts',
       'node/transport/pem-files.ts',
       'operator/config.ts',
       'operator/main.ts',
@@ -225,7 +221,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   // The plugin runs the operator's observation and decision logic on the user's machine.
   'kubectl/': {
     allowed: [
-      'node/pacing/',
+      'node/runtime/',
       'client/',
       'cli/atomic-files.ts',
       'cli/diagnostics/',
@@ -241,10 +237,10 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/config/user-error.ts',
       'cli/values.ts',
       'node/config/duration.ts',
-      'node/storage/errors.ts',
-      'node/storage/snapshot-chain.ts',
-      'node/storage/sync-file.ts',
-      'node/storage/verified-chunks.ts',
+      'node/data-directory/errors.ts',
+      'node/data-directory/snapshot-chain.ts',
+      'node/data-directory/sync-file.ts',
+      'node/data-directory/verified-chunks.ts',
       'node/process/version.ts',
       'node/store/formats.ts',
       'operator/actions/merge-patch.ts',

@@ -32,7 +32,7 @@ jobs:
       matrix:
         paths:
           - node/raft
-          - node/storage/log
+          - node/data-directory/log
           - node/server/auth node/store/auth
           - node/store/watch node/etcd/services/watch
           - node/store/leases node/store/execute/execute-lease.ts node/server/leader/lease-*.ts

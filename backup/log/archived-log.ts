@@ -5,8 +5,8 @@
  * Each object names the writer of the preceding entry, so a reader never joins entries of two histories.
  */
 
+import { encodeLogChunk, readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { encodeLogChunk, readLogChunks } from '../../node/storage/log/chunk-codec.ts';
 import { originOf } from '../../node/store/codec/codec.ts';
 import { writerOf } from '../../node/store/lineage.ts';
 import { pack, unpack } from '../archive/archive.ts';

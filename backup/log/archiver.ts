@@ -7,7 +7,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { QuorateError } from '../../client/errors.ts';
 import { isTransientError } from '../../client/retry.ts';
-import { NewerFormat } from '../../node/storage/errors.ts';
+import { NewerFormat } from '../../node/data-directory/errors.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import type { Destination } from '../destination/types.ts';

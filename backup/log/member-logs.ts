@@ -1,8 +1,8 @@
 /** Opens the Raft log of a cluster's members. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
+import { readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import type { Entry } from '../../node/raft/types.ts';
-import { readLogChunks } from '../../node/storage/log/chunk-codec.ts';
 import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { unknownLineage } from '../../node/store/lineage.ts';
 import type { ClusterState } from '../timelines/assign.ts';

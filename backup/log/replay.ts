@@ -3,8 +3,8 @@
  * timers, so only a log entry can expire a lease.
  */
 
+import { NewerFormat } from '../../node/data-directory/errors.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { NewerFormat } from '../../node/storage/errors.ts';
 import { decodeProposal } from '../../node/store/codec/codec.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { NEWEST_FORMAT } from '../../node/store/formats.ts';

@@ -1,11 +1,11 @@
 /** Point-in-time recovery: replays the archived log onto the preceding backup. */
 import { join } from 'node:path';
-import { EngineSnapshotSource } from '../../node/storage/snapshot-source.ts';
+import { EngineSnapshotSource } from '../../node/data-directory/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { raisedRevision } from '../../node/store/initial-state.ts';
+import { readMeta } from '../../node/store/layout/meta.ts';
+import { newestRecordedTime } from '../../node/store/layout/revision-times.ts';
 import { isIncomplete } from '../../node/store/replication/state.ts';
-import { readMeta } from '../../node/store/rows/meta.ts';
-import { newestRecordedTime } from '../../node/store/rows/revision-times.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { newestUpTo, takenBefore } from '../catalog/choose.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';

@@ -3,11 +3,11 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { verifySnapshot } from '../../node/bootstrap/restore-snapshot.ts';
+import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
 import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
 import { convertInPlace } from './snapshot-conversion.ts';
 
-const SNAPSHOT = new URL('../../node/etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url);
+const SNAPSHOT = new URL('../../node/migration/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url);
 
 test('converts a fetched etcd snapshot in place, once', async () => {
   await using directory = await temporaryDirectory();

@@ -2,11 +2,11 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifDiskIsFull } from '../../backup/full-disk.ts';
-import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import { compressionOf, decompress } from '../../node/etcd/snapshot-file/compressed.ts';
-import { isOfEtcd, withEtcdSnapshot } from '../../node/etcd/snapshot-file/etcd-snapshot.ts';
-import type { ConversionSummary } from '../../node/etcd/snapshot-file/load-database.ts';
+import { compressionOf, decompress } from '../../node/migration/snapshot-file/compressed.ts';
+import { isOfEtcd, withEtcdSnapshot } from '../../node/migration/snapshot-file/etcd-snapshot.ts';
+import type { ConversionSummary } from '../../node/migration/snapshot-file/load-database.ts';
+import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
 import { withTemporary } from '../atomic-files.ts';
 import { formatBytes } from '../table.ts';
 
@@ -59,7 +59,7 @@ export async function withConverted<T>(
     );
   }
   // Load the RocksDB binding only when a conversion needs it.
-  const { convertEtcdSnapshot } = await import('../../node/etcd/snapshot-file/from-etcd.ts');
+  const { convertEtcdSnapshot } = await import('../../node/migration/snapshot-file/from-etcd.ts');
   return withTemporary(join(directory, 'of-etcd'), (converted) =>
     withTemporary(`${converted}-scratch`, async (scratchDirectory) => {
       const moved = await convertEtcdSnapshot(file, converted, { keepsRevisions, scratchDirectory }).catch(
@@ -78,7 +78,7 @@ export async function withConverted<T>(
 export async function summaryOfEtcd(file: string): Promise<SnapshotSummary | null> {
   if (!(await isOfEtcd(file))) return null;
   // This module is slow to load, and other commands do not need it.
-  const { summarizeEtcdSnapshot } = await import('../../node/etcd/snapshot-file/etcd-summary.ts');
+  const { summarizeEtcdSnapshot } = await import('../../node/migration/snapshot-file/etcd-summary.ts');
   return summarizeEtcdSnapshot(file);
 }
 

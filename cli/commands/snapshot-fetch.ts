@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { chmod, copyFile } from 'node:fs/promises';
 import http from 'node:http';
 import { fileURLToPath } from 'node:url';
-import { downloadSnapshot } from '../../node/bootstrap/download-snapshot.ts';
 import { UserError } from '../../node/config/user-error.ts';
+import { downloadSnapshot } from '../../node/restore/download-snapshot.ts';
 import { createAtomically } from '../atomic-files.ts';
 
 /** Downloads a URL into a file that does not exist yet. */

@@ -1,8 +1,8 @@
 /** `quorate snapshot salvage` */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { CannotSalvage, type Loss, salvage } from '../../node/bootstrap/salvage/salvage.ts';
 import { UserError } from '../../node/config/user-error.ts';
+import { CannotSalvage, type Loss, salvage } from '../../node/restore/salvage/salvage.ts';
 import { createAtomically, withTemporary } from '../atomic-files.ts';
 import { printLines } from '../output.ts';
 

@@ -8,9 +8,9 @@ import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
 import type { SnapshotOptions } from '../../client/index.ts';
-import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import { syncFile } from '../../node/storage/sync-file.ts';
+import { syncFile } from '../../node/data-directory/sync-file.ts';
+import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
 import { createAtomically, withTemporary } from '../atomic-files.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
 import { flagAlias } from '../flag-alias.ts';
@@ -175,7 +175,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
       withConverted(given, unfinished, options.preserveRevisions ?? false, async (backup) => {
         progress.show(`checking ${file}`);
         const { header } = await verified(backup);
-        const { restoreSnapshot } = await import('../../node/bootstrap/restore-snapshot.ts');
+        const { restoreSnapshot } = await import('../../node/restore/restore-snapshot.ts');
         const directories = members.map((member) => ({ ...member, directory: join(unfinished, member.name) }));
         const id = await restoreSnapshot(resolve(backup), directories, ({ name }) => progress.show(`restored ${name}`));
         if (isForUp) await writeFile(join(unfinished, 'cluster.json'), recordOf(plan));
@@ -226,7 +226,7 @@ async function status(file: string, options: { json?: true }): Promise<void> {
 }
 
 async function verified(file: string): Promise<SnapshotSummary> {
-  const { verifySnapshot } = await import('../../node/bootstrap/restore-snapshot.ts');
+  const { verifySnapshot } = await import('../../node/restore/restore-snapshot.ts');
   try {
     return await verifySnapshot(file);
   } catch (error) {

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import type { DirectoryLock } from '../../node/storage/directory-lock.ts';
+import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { decidePlan, plannedMembers, recordOf } from './plan.ts';
 import { assertPortsFree } from './ports.ts';
@@ -52,7 +52,7 @@ function writeAtomically(file: string, text: string): void {
 }
 
 async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
-  const { lockDataDirectory } = await import('../../node/storage/directory-lock.ts');
+  const { lockDataDirectory } = await import('../../node/data-directory/directory-lock.ts');
   try {
     return await lockDataDirectory(dataDir);
   } catch (error) {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
-import { encodeHeaderChunk } from '../../node/storage/snapshot-format.ts';
-import type { SnapshotHeader } from '../../node/storage/types.ts';
+import { encodeHeaderChunk } from '../../node/data-directory/snapshot-format.ts';
+import type { SnapshotHeader } from '../../node/data-directory/types.ts';
 import { saveToFile, saveToOutput } from './save.ts';
 
 test('the download stops if the backup cannot be written', async () => {

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { createAtomically } from '../../cli/atomic-files.ts';
 import { UserError } from '../../node/config/user-error.ts';
-import type { SnapshotSummary } from '../../node/storage/snapshot-chain.ts';
-import { syncFile } from '../../node/storage/sync-file.ts';
-import { verifiedChunks } from '../../node/storage/verified-chunks.ts';
+import type { SnapshotSummary } from '../../node/data-directory/snapshot-chain.ts';
+import { syncFile } from '../../node/data-directory/sync-file.ts';
+import { verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
 
 type Received = AsyncIterable<Uint8Array>;
 type OnProgress = (sizeBytes: number) => void;

@@ -1,6 +1,6 @@
 /** One request or stream of a client: what it costs, and what it holds until it ends. */
-import type { Clock } from '../server/clock.ts';
-import { RequestError } from '../server/request-error.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import type { Keys } from '../store/types.ts';
 import type { Client } from './client.ts';
 import type { FairQueue } from './fair-queue.ts';

@@ -1,5 +1,5 @@
 /** The connected clients, and the limit on their number. */
-import type { Clock } from '../server/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import { Client, Host } from './client.ts';
 
 export type ClientSocket = {

@@ -2,7 +2,7 @@
  * Shares the event loop with connections that wait in a listener's queue. Node accepts only one in each iteration, which
  * on a busy member is 30 per second. So while every iteration accepts one, queued work yields every other slice of time.
  */
-import type { Clock } from '../server/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 /**
  * The kernel lowers this to `net.core.somaxconn`. With Node's default of 511, a burst of connections overflows the queue,

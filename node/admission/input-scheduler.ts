@@ -3,7 +3,7 @@
  * connection in each iteration, so hundreds of busy connections would hold up heartbeats for seconds. Once the time is
  * spent, clients continue in turns.
  */
-import type { Clock } from '../server/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { Client } from './client.ts';
 import { RoundRobin } from './round-robin.ts';
 

@@ -1,4 +1,4 @@
-import { RequestError } from '../server/request-error.ts';
+import { RequestError } from '../runtime/request-error.ts';
 
 /** A refusal whose message names a limit of this member. The etcd API passes the message on to the client. */
 export class LimitError extends RequestError {}

@@ -3,7 +3,7 @@
  * The rest run in later iterations, in turns by client. An expensive job also spends the allowance of later
  * iterations, because replication needs several iterations for each entry.
  */
-import type { Clock } from '../server/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { Client } from './client.ts';
 import { RoundRobin } from './round-robin.ts';
 

@@ -10,15 +10,15 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigError } from '../config/parse-config.ts';
+import { DataDamaged, GrantConflict, NewerFormat } from '../data-directory/errors.ts';
+import { writeRecordFile } from '../data-directory/record-file.ts';
+import { systemDisk } from '../data-directory/system-disk.ts';
+import type { DataDirectory } from '../data-directory/types.ts';
 import { EntryKind } from '../raft/types.ts';
 import { ancestryOf } from '../server/forks/ancestry.ts';
 import type { Observer } from '../server/observer.ts';
 import { newerOf } from '../server/state/state-at-start.ts';
 import { describeState } from '../server/stored-state.ts';
-import { DataDamaged, GrantConflict, NewerFormat } from '../storage/errors.ts';
-import { writeRecordFile } from '../storage/record-file.ts';
-import { systemDisk } from '../storage/system-disk.ts';
-import type { DataDirectory } from '../storage/types.ts';
 
 const MARKER = 'force-new-cluster.done';
 

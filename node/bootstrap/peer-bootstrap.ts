@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../config/parse-config.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
-import { RequestError } from '../server/request-error.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';

@@ -1,6 +1,6 @@
 /** The requests and responses with which members bootstrap and join through their peer ports (transport/inquiry.ts). */
 import * as z from 'zod';
-import type { InitialMember } from '../storage/types.ts';
+import type { InitialMember } from '../data-directory/types.ts';
 
 export type Question = { readonly kind: 'Status' } | JoinQuestion;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { PeerBootstrap } from '../config/membership.ts';
-import type { BootstrapRecord } from '../storage/types.ts';
+import type { BootstrapRecord } from '../data-directory/types.ts';
 import { initialEtcdId } from '../store/etcd-ids.ts';
 import {
   clusterStatus,

@@ -6,8 +6,8 @@
  */
 import { createHash } from 'node:crypto';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
+import type { BootstrapRecord, InitialMember, JoinRecord } from '../data-directory/types.ts';
 import { quorumOf } from '../server/leader/membership-guard.ts';
-import type { BootstrapRecord, InitialMember, JoinRecord } from '../storage/types.ts';
 import { etcdMemberId, initialEtcdId } from '../store/etcd-ids.ts';
 import { isUnclaimed } from '../store/execute/membership.ts';
 import { IDENTITY_FORMAT, NEWEST_FORMAT } from '../store/formats.ts';

@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
-import { RequestError } from '../server/request-error.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { IDENTITY_FORMAT } from '../store/formats.ts';
 import type { MemberRecord, MembershipChange } from '../store/types.ts';

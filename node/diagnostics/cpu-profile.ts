@@ -1,5 +1,5 @@
 /** Profiles the main thread through an in-process inspector session, which opens no debugger port. */
-import { RequestError } from '../server/request-error.ts';
+import { RequestError } from '../runtime/request-error.ts';
 
 const SAMPLING_INTERVAL_MICROSECONDS = 5000;
 

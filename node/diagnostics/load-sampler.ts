@@ -1,6 +1,6 @@
 /** Measures load only while an administrator asks for it, so that requests pay nothing at other times. */
 import type { Admission } from '../admission/admission.ts';
-import { RequestError } from '../server/request-error.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { LoadSample, type SampledLoad } from './load-sample.ts';
 
 const MAX_CONCURRENT_SAMPLES = 8;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClientRequest } from '../admission/client-request.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
-import { systemClock } from '../server/clock.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { type Observer, silentObserver } from '../server/observer.ts';
 import { ANONYMOUS } from '../store/auth/proposer.ts';
 import type { Command, Put } from '../store/types.ts';

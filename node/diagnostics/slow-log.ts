@@ -1,8 +1,8 @@
 /** Logs slow requests and slow batches of log entries. These are the only log lines that contain keys. */
 import type { Admission } from '../admission/admission.ts';
-import type { Clock } from '../server/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import type { Observer } from '../server/observer.ts';
-import { RateLimitedLog } from '../server/rate-limited-log.ts';
 import { mainRangeOf } from '../store/main-range.ts';
 import { describeRequest, isOpenEnded } from './describe-request.ts';
 import { displayRange, displayUser } from './display-text.ts';

@@ -1,8 +1,8 @@
 /** The context shared by all etcd services: the member, limits and common checks. */
 import type { ApiReadiness } from '../../client/types.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
-import { RequestError } from '../server/request-error.ts';
 import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';
 import { etcdError } from './errors.ts';

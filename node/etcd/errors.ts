@@ -2,7 +2,7 @@
 
 import type { ApiErrorCode } from '../../client/types.ts';
 import { LimitError } from '../admission/limit-error.ts';
-import { RequestError } from '../server/request-error.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
 import { Code, deadlineExceeded, GrpcError } from './grpc/status.ts';

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
-import { Drain } from '../api/drain.ts';
+import { Drain } from '../http-api/server/drain.ts';
 import { encodeHeaders } from '../http2/hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../http2/protocol.ts';
 import { frameOf, RawClient } from '../http2/testing/raw-client.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { startTestApi, type TestApi } from '../api/testing/start-test-api.ts';
+import { startTestApi, type TestApi } from '../http-api/testing/start-test-api.ts';
 import { serveProbe } from './probes.ts';
 
 test("etcd's readiness probe names a stalled disk, while its liveness probe passes", async (t) => {

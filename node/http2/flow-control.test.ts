@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
-import { systemClock } from '../server/clock.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import { ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
 import { encodeSettings } from './settings.ts';

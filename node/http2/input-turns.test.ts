@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testAdmission } from '../admission/testing/test-admission.ts';
-import { systemClock } from '../server/clock.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { RawClient, serve } from './testing/raw-client.ts';
 
 test('a flood of slow requests on many connections yields to the event loop, and none is lost', async (t) => {

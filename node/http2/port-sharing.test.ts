@@ -4,7 +4,7 @@ import { connect as connectHttp2, createServer as createHttp2Server, type Server
 import { connect, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { startTestApi, type TestApiOptions } from '../api/testing/start-test-api.ts';
+import { startTestApi, type TestApiOptions } from '../http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import type { Http2Acceptor } from './port-sharing.ts';

@@ -1,8 +1,8 @@
 /** Opens the snapshots that clients request. Snapshots between members do not pass through here. */
-import type { SnapshotSource } from '../storage/types.ts';
+import type { SnapshotSource } from '../data-directory/types.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { readReplication } from '../store/replication/rows.ts';
 import { isIncomplete } from '../store/replication/state.ts';
-import { RequestError } from './request-error.ts';
 import type { Member } from './types.ts';
 
 /**

@@ -4,14 +4,14 @@
  * components (raft-loop.ts).
  */
 
+import type { ClusterId, DataDirectory } from '../data-directory/types.ts';
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';
-import type { ClusterId, DataDirectory } from '../storage/types.ts';
+import type { Clock } from '../runtime/clock.ts';
 import { configurationOf } from '../store/execute/membership.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../transport/types.ts';
-import type { Clock } from './clock.ts';
 import { raftOptions, storeOptions } from './core-options.ts';
 import { LogTruncator } from './disk/log-truncation.ts';
 import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';

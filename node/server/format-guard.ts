@@ -2,10 +2,11 @@
  * Protects members from data that they would misread: a newer data format, and entries that older members do not
  * support.
  */
+
+import { RequestError } from '../runtime/request-error.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import type { Command } from '../store/types.ts';
-import { RequestError } from './request-error.ts';
 
 /**
  * Thrown when the cluster uses a newer format than this build supports. The member must stop before it misreads data.

@@ -5,10 +5,8 @@
  */
 
 import type { ParkedReason } from '../../client/types.ts';
-import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
-import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
-import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
-import { clusterIdOf } from '../storage/grants.ts';
+import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../data-directory/errors.ts';
+import { clusterIdOf } from '../data-directory/grants.ts';
 import type {
   BootstrapRecord,
   DataDirectory,
@@ -16,11 +14,14 @@ import type {
   JoinRecord,
   Parking,
   RecoveryRecord,
-} from '../storage/types.ts';
+} from '../data-directory/types.ts';
+import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
+import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { UnknownEntry } from '../store/errors.ts';
 import { Mutex } from '../store/mutex.ts';
 import type { Network } from '../transport/types.ts';
-import type { Clock } from './clock.ts';
 import { ancestryOf } from './forks/ancestry.ts';
 import { Superseded } from './forks/fork-guard.ts';
 import { FormatTooNew } from './format-guard.ts';
@@ -32,7 +33,6 @@ import { RefusedByPeers } from './peers/refused-by-peers.ts';
 import { type Phase, parked, parkedError } from './phase.ts';
 import { assertMayRecover } from './recovery-checks.ts';
 import { Replica } from './replica.ts';
-import { RequestError } from './request-error.ts';
 import { type FetchSnapshot, SnapshotBootstrap } from './snapshots/snapshot-bootstrap.ts';
 import { withoutSecrets } from './snapshots/snapshot-source-name.ts';
 import type { MemberEvent } from './types.ts';

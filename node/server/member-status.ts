@@ -1,7 +1,7 @@
 /** The types of a member's status and of the membership that callers see. The status uses only local information. */
 import type { ParkedReason } from '../../client/types.ts';
+import type { BootstrapRecord } from '../data-directory/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
-import type { BootstrapRecord } from '../storage/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
 import type { Replication } from '../store/replication/state.ts';
 import type { MemberRecord, Membership } from '../store/types.ts';

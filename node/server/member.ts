@@ -7,7 +7,14 @@
 import type { ApiReadiness } from '../../client/types.ts';
 import { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
-import type { BootstrapRecord, JoinRecord, RecoveryRecord, ScrubTimes, SnapshotSource } from '../storage/types.ts';
+import type {
+  BootstrapRecord,
+  JoinRecord,
+  RecoveryRecord,
+  ScrubTimes,
+  SnapshotSource,
+} from '../data-directory/types.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
@@ -47,7 +54,6 @@ import { assertValidName, assertValidPeerAddress } from './peers/member-validati
 import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
 import type { Replica } from './replica.ts';
-import { RequestError } from './request-error.ts';
 import { buildReadiness, buildStatus, showWithUrls } from './status.ts';
 import { asRequestErrors, toRequestError, withRequestErrors } from './store-errors.ts';
 import type {

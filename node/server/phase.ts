@@ -1,8 +1,8 @@
 /** The state of a member: parked (not participating in a cluster, with a reason), joining, or a full member. */
 import type { ParkedReason } from '../../client/types.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { closed } from './closed-errors.ts';
 import type { Replica } from './replica.ts';
-import { RequestError } from './request-error.ts';
 
 export type Parked = {
   readonly state: 'Parked';

@@ -2,8 +2,9 @@
  * A running member of a cluster, from start to stop. It exposes the components that serve client calls. The Raft loop
  * drives them (raft-loop.ts).
  */
+
+import type { ClusterId, PeerHint } from '../data-directory/types.ts';
 import { type Entry, type MemberId, NO_MEMBER, type RaftStatus } from '../raft/types.ts';
-import type { ClusterId, PeerHint } from '../storage/types.ts';
 import { Store } from '../store/store.ts';
 import type { RefusedHandshake } from '../transport/types.ts';
 import type { ClosedReason } from './closed-errors.ts';

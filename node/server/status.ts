@@ -1,7 +1,7 @@
 /** Builds a member's status and readiness from local information. */
 import type { ApiReadiness } from '../../client/types.ts';
+import type { Identity } from '../data-directory/types.ts';
 import type { RaftStatus } from '../raft/types.ts';
-import type { Identity } from '../storage/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import { isIncomplete, PRIMARY, type Replication } from '../store/replication/state.ts';

@@ -1,9 +1,9 @@
 /** Converts store errors to request errors. */
-import { DataDamaged } from '../storage/errors.ts';
+import { DataDamaged } from '../data-directory/errors.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import { StoreError } from '../store/errors.ts';
 import type { Failed } from '../store/types.ts';
 import { MappedWatch } from './mapped-watch.ts';
-import { RequestError } from './request-error.ts';
 import type { Watch } from './types.ts';
 
 export async function asRequestErrors<T>(action: () => Promise<T>): Promise<T> {

@@ -2,14 +2,15 @@
  * Initializes and inspects the state in a data directory, on behalf of the storage layer. That layer holds the rows
  * (RocksDB key-value pairs), but only the store can interpret them.
  */
+
+import type { StateOrigin } from '../data-directory/data-directory.ts';
+import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../data-directory/types.ts';
 import { type Entry, EntryKind } from '../raft/types.ts';
-import type { StateOrigin } from '../storage/data-directory.ts';
-import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import { FORMAT } from '../store/formats.ts';
 import { bootstrapRows, formatFor, recoveryOperations, restoredRows, standbyRows } from '../store/initial-state.ts';
-import { isDeleteInProgress, readMeta } from '../store/rows/meta.ts';
+import { isDeleteInProgress, readMeta } from '../store/layout/meta.ts';
 import { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 

@@ -1,5 +1,5 @@
 /** Slows down background reads, so that they leave most of the CPU time to requests. */
-import type { Clock } from './clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 /** Throttled work pauses for this multiple of each step's duration. */
 export const PAUSE_PER_WORK = 3;

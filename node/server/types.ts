@@ -3,7 +3,7 @@
 import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/types.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
-import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
+import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../data-directory/types.ts';
 import type { AuthState } from '../store/auth/state.ts';
 import type { Lineage } from '../store/lineage.ts';
 import type { EncodeItems, EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
@@ -204,7 +204,7 @@ interface AdminOperations<By> {
   /** Opens a consistent snapshot for a backup. The caller must close it. */
   openSnapshot(): Promise<SnapshotSource>;
   /**
-   * Streams the committed entries from an index on, encoded by storage/log/chunk-codec.ts. The stream follows the
+   * Streams the committed entries from an index on, encoded by data-directory/log/chunk-codec.ts. The stream follows the
    * reader's pace until this member stops or the signal is aborted. It fails with `entries_gone`, at the start or
    * later, if the next entry has been truncated.
    */

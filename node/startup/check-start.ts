@@ -1,18 +1,13 @@
 /** Runs those checks of a member's start that can run beside a live etcd. It writes, locks and binds nothing. */
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import {
-  IMPORT_BYTES_PER_SECOND,
-  importSpaceBytes,
-  importSpaceProblem,
-  mebibytes,
-} from '../bootstrap/etcd-import/cost.ts';
 import type { Config } from '../config/config.ts';
 import { nearestExisting, volumeOf } from '../config/etcd/machine.ts';
 import { ConfigError, type Environment } from '../config/parse-config.ts';
 import { readRootPassword } from '../config/root-password.ts';
-import { ImportRefused } from '../etcd/data-directory/import-refused.ts';
-import { completeDatabase, listEtcdFiles } from '../etcd/data-directory/source.ts';
+import { ImportRefused } from '../migration/etcd-directory/import-refused.ts';
+import { completeDatabase, listEtcdFiles } from '../migration/etcd-directory/source.ts';
+import { IMPORT_BYTES_PER_SECOND, importSpaceBytes, importSpaceProblem, mebibytes } from '../migration/import/cost.ts';
 import { loadTls } from '../process/tls-files.ts';
 import { documentText } from '../text/utf8.ts';
 import { authTokens } from './auth-tokens.ts';

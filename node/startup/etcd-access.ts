@@ -1,14 +1,14 @@
 /** etcd's access rules for HTTP requests. They also cover Quorate's own API, so that it is no more open than etcd's. */
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http';
 import { TLSSocket } from 'node:tls';
-import type { Exchange } from '../api/exchange.ts';
-import type { Authorize } from '../api/http-api.ts';
-import type { Route } from '../api/routes.ts';
-import { assertSameOrigin } from '../api/same-origin.ts';
 import type { EtcdAccess } from '../config/listeners.ts';
 import { sendText, serveProbe } from '../etcd/probes.ts';
+import type { Authorize } from '../http-api/http-api.ts';
+import type { Route } from '../http-api/routes.ts';
+import type { Exchange } from '../http-api/server/exchange.ts';
+import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
-import { RequestError } from '../server/request-error.ts';
+import { RequestError } from '../runtime/request-error.ts';
 import type { Member } from '../server/types.ts';
 
 export type EtcdRules = {

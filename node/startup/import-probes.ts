@@ -4,9 +4,9 @@
  * otherwise continue with the next member, and take the quorum from a running etcd.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type HttpServer, type ServerTls, startHttpServer } from '../api/http-server.ts';
 import type { Listeners } from '../config/listeners.ts';
 import { sendText } from '../etcd/probes.ts';
+import { type HttpServer, type ServerTls, startHttpServer } from '../http-api/server/http-server.ts';
 import type { Http2Acceptor } from '../http2/port-sharing.ts';
 import type { Observer } from '../server/observer.ts';
 import type { HostPort } from '../transport/address.ts';

@@ -2,8 +2,8 @@
 
 import type { RequestListener } from 'node:http';
 import type { Admission } from '../admission/admission.ts';
-import { type HttpServer, type ServerTls, startHttpServer } from '../api/http-server.ts';
 import type { Listener, Listeners } from '../config/listeners.ts';
+import { type HttpServer, type ServerTls, startHttpServer } from '../http-api/server/http-server.ts';
 import type { Http2Acceptor } from '../http2/port-sharing.ts';
 import type { Http2Service } from '../http2/server.ts';
 import type { HostPort } from '../transport/address.ts';

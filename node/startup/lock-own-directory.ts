@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Config } from '../config/config.ts';
 import { etcdDataProblem, FINGERPRINT_NAME, hasEtcdData } from '../config/etcd/data-layout.ts';
 import { ConfigError } from '../config/parse-config.ts';
-import { type DirectoryLock, lockDataDirectory } from '../storage/directory-lock.ts';
+import { type DirectoryLock, lockDataDirectory } from '../data-directory/directory-lock.ts';
 import { ownerHint } from '../text/file-owner-hint.ts';
 
 /** @throws DataDirectoryInUse, ConfigError */
@@ -20,7 +20,7 @@ export async function lockOwnDirectory(directory: string, { etcdImport }: Config
   const hasBegunImport =
     existsSync(join(directory, FINGERPRINT_NAME)) || (hasIdentity && etcdDataProblem(directory) !== null);
   if (etcdImport === null && hasBegunImport) {
-    await (await import('../bootstrap/import-etcd.ts')).assertImportFinished(directory);
+    await (await import('../migration/import-etcd.ts')).assertImportFinished(directory);
   }
   const hasDataToImport = etcdImport !== null && hasEtcdData(etcdImport.dataDirectory);
   // Skip the check if the directory already has a member's data, so that an existing member keeps working.

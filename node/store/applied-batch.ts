@@ -1,9 +1,9 @@
 /** What a batch of entries has changed, and the interface of the state that follows these changes. */
 import type { EngineOperation } from './engine.ts';
 import type { UnlistedChanges } from './execute/unlisted-changes.ts';
+import type { Meta } from './layout/meta.ts';
+import type { StoredEvent, Version } from './layout/row-values.ts';
 import type { LeaseChanges } from './leases/lease-changes.ts';
-import type { Meta } from './rows/meta.ts';
-import type { StoredEvent, Version } from './rows/row-values.ts';
 import type { CommittedEntry } from './types.ts';
 
 /** An event with additional fields that are kept only in memory. */

@@ -9,12 +9,12 @@
  * holds the changes that RocksDB does not have yet.
  */
 import type { AppliedBatch } from './applied-batch.ts';
+import type { AbsentRows } from './caches/absent-rows.ts';
+import { CountCache } from './caches/count-cache.ts';
+import { CurrentVersions } from './caches/current-versions.ts';
+import type { CacheLimits } from './caches/version-cache.ts';
 import { type KnownKeys, LeaseKeys } from './leases/lease-keys.ts';
-import { CountCache } from './reads/count-cache.ts';
 import type { ReadMemory } from './reads/range-read.ts';
-import type { AbsentRows } from './rows/absent-rows.ts';
-import { CurrentVersions } from './rows/current-versions.ts';
-import type { CacheLimits } from './rows/version-cache.ts';
 import type { LeaseId } from './types.ts';
 
 const RANGE_CACHE_BYTES = 4 << 20;

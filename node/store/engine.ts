@@ -1,10 +1,10 @@
 /**
  * The storage engine interface: an ordered map of byte strings with atomic batches. Each key-value pair in the engine
  * is called a row, to distinguish it from the keys that clients store. One client key takes several rows
- * (rows/row-keys.ts).
+ * (layout/row-keys.ts).
  *
  * After a crash, an engine holds a prefix of the batches in write order, which includes every batch before the last
- * completed `flush`. A partial batch is never visible. `storage/` implements the interface on RocksDB and the simulator
+ * completed `flush`. A partial batch is never visible. `data-directory/` implements the interface on RocksDB and the simulator
  * implements it with a model. One conformance suite tests both.
  */
 
@@ -80,7 +80,7 @@ export type EngineOperation =
   | { readonly kind: 'DeleteRange'; readonly from: Uint8Array; readonly to: Uint8Array };
 
 export type ReclaimOptions = {
-  /** The tables to work on (rows/row-keys.ts). Default: all rows. */
+  /** The tables to work on (layout/row-keys.ts). Default: all rows. */
   readonly tables?: readonly KeyRange[] | undefined;
   /** Returns the disk space that is currently available for the work. */
   readonly spareBytes: () => Promise<number>;

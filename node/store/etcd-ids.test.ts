@@ -4,7 +4,7 @@ import { etcdClusterId, etcdMemberId, etcdTerm, ownMemberId } from './etcd-ids.t
 import { applyMembershipChange } from './execute/membership.ts';
 import { IDENTITY_FORMAT } from './formats.ts';
 import { recoveryOperations, restoredRows } from './initial-state.ts';
-import { putCluster, readMeta } from './rows/meta.ts';
+import { putCluster, readMeta } from './layout/meta.ts';
 import { bootstrappedEngine, StoreUnderTest } from './testing/store-under-test.ts';
 import type { Membership, MembershipChange } from './types.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { MEMBER_DETAILS_FORMAT } from './formats.ts';
 import { REVISION_GAP, recoveryOperations, restoredRows } from './initial-state.ts';
-import { readMeta } from './rows/meta.ts';
+import { readMeta } from './layout/meta.ts';
 import { Store } from './store.ts';
 import {
   bootstrappedEngine,

@@ -9,14 +9,14 @@ import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
 import { hasDetails } from './execute/membership.ts';
 import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
+import { amongMembers, putAlarm } from './layout/alarms.ts';
+import { hasIdentity } from './layout/identity-row.ts';
+import { LINEAGE_ROW } from './layout/lineage-row.ts';
+import { type Applied, type Cluster, clusterRows, putApplied, readMeta } from './layout/meta.ts';
+import { metaKey, stagedTable } from './layout/row-keys.ts';
 import { renewAllLeases } from './leases/stored-leases.ts';
 import { putReplication } from './replication/rows.ts';
 import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
-import { amongMembers, putAlarm } from './rows/alarms.ts';
-import { hasIdentity } from './rows/identity-row.ts';
-import { LINEAGE_ROW } from './rows/lineage-row.ts';
-import { type Applied, type Cluster, clusterRows, putApplied, readMeta } from './rows/meta.ts';
-import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
 
 /**

@@ -3,7 +3,7 @@
  * memory knows about them in one step. Readers get a view of the last commit (store-view.ts), and never wait.
  */
 import type { Engine, EngineOperation, EngineSnapshot } from './engine.ts';
-import { putApplied } from './rows/meta.ts';
+import { putApplied } from './layout/meta.ts';
 import { type HeldView, type RowsState, StoreView } from './store-view.ts';
 
 /** No reader sees a transaction's writes before `commit`. It must end with `commit` or `fail`. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeLineage, encodeLineage } from './codec/lineage-codec.ts';
+import { lineageInRow, putLineage } from './layout/lineage-row.ts';
 import { continuity, type Lineage, LineageRecorder, lastWriter, unknownLineage } from './lineage.ts';
-import { lineageInRow, putLineage } from './rows/lineage-row.ts';
 
 /** @param origins one per entry; null for an entry without a proposal */
 function after(origins: readonly (number | null)[], start = 0): Lineage {

@@ -3,16 +3,17 @@
  * reader must know to interpret them. Entries, clients, watches and background work all read through views. Nothing
  * changes a view, so a result cannot depend on what ran between two of its reads.
  */
+
+import type { RecentDeletes } from './caches/recent-deletes.ts';
+import type { BlockCounts } from './counts/block-counts.ts';
 import type { EngineReader } from './engine.ts';
-import type { BlockCounts } from './rows/block-counts.ts';
-import { withoutRanges } from './rows/masked-source.ts';
-import type { Meta } from './rows/meta.ts';
-import type { PendingTombstones } from './rows/pending-tombstones.ts';
-import type { RecentDeletes } from './rows/recent-deletes.ts';
-import { RevisionSource } from './rows/revision-source.ts';
-import { currentKey } from './rows/row-keys.ts';
-import { type ChangedKey, CurrentSource, type RowSource } from './rows/row-source.ts';
-import { decodeCurrent, type StoredEvent, type Version } from './rows/row-values.ts';
+import type { PendingTombstones } from './large-deletes/pending-tombstones.ts';
+import type { Meta } from './layout/meta.ts';
+import { currentKey } from './layout/row-keys.ts';
+import { decodeCurrent, type StoredEvent, type Version } from './layout/row-values.ts';
+import { withoutRanges } from './sources/masked-source.ts';
+import { RevisionSource } from './sources/revision-source.ts';
+import { type ChangedKey, CurrentSource, type RowSource } from './sources/row-source.ts';
 
 /** What memory knows about the rows of one state. */
 export type RowsState = {

@@ -3,7 +3,7 @@
  * functions decide, and publishes the results to readers, watchers and callers. Rows are written later in larger
  * batches (write-buffer.ts), because the log already makes them durable. A "large delete" is one whose events do not
  * fit in memory. It usually leaves a range tombstone, which hides the keys until background steps have converted them
- * to delete events (rows/range-tombstones.ts). Every read of the engine goes through a view (store-view.ts).
+ * to delete events (large-deletes/range-tombstones.ts). Every read of the engine goes through a view (store-view.ts).
  *
  * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
  * stored index (etcd issue 13766 shows what happens otherwise).
@@ -11,6 +11,10 @@
 
 import type { AppliedBatch, DerivedState } from './applied-batch.ts';
 import type { AuthState } from './auth/state.ts';
+import { AbsentRows } from './caches/absent-rows.ts';
+import { RecentDeletes } from './caches/recent-deletes.ts';
+import { splitBlockStep } from './counts/block-splitter.ts';
+import { StoredBlocks } from './counts/stored-blocks.ts';
 import type { Engine } from './engine.ts';
 import { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
@@ -19,6 +23,7 @@ import { BatchView } from './execute/batch-view.ts';
 import { executeEntry } from './execute/execute.ts';
 import type { StoredResult } from './execute/idempotent-results.ts';
 import { isPlan, loadedBytes, type Plan, rangesOf } from './execute/planned-result.ts';
+import { prefetch, type RowSources } from './execute/prefetch.ts';
 import { mayScanLong, namesRange } from './execute/prescan.ts';
 import {
   NO_CLIENTS,
@@ -30,7 +35,21 @@ import {
 import { SizeBounds } from './execute/size-bounds.ts';
 import { MAX_HELD_BYTES, WriteBatch } from './execute/write-batch.ts';
 import { writesOf } from './execute/write-set.ts';
+import {
+  Compaction,
+  type CompactionChecksum,
+  type CompactionProgress,
+  readCompactionProgress,
+} from './history/compaction.ts';
+import { RECORD_BYTES, RetainedSize } from './history/retained-size.ts';
 import { IsolatedEngine } from './isolated-engine.ts';
+import type { PendingTombstones } from './large-deletes/pending-tombstones.ts';
+import { undoPrewrittenRows } from './large-deletes/prewritten-rows.ts';
+import { RangeTombstones } from './large-deletes/range-tombstones.ts';
+import { readRangeTombstones } from './large-deletes/tombstone-rows.ts';
+import { LINEAGE_ROW, lineageInRow, putLineage } from './layout/lineage-row.ts';
+import { type Meta, readMeta } from './layout/meta.ts';
+import type { Version } from './layout/row-values.ts';
 import { fewAttachedKeys } from './leases/lease-keys.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
@@ -38,26 +57,6 @@ import { PrefixUsage } from './quotas/prefix-usage.ts';
 import type { Recipient } from './reads/encoded-pages.ts';
 import { type StateHash, StoreReads } from './reads/store-reads.ts';
 import type { Replication } from './replication/state.ts';
-import { AbsentRows } from './rows/absent-rows.ts';
-import { splitBlockStep } from './rows/block-splitter.ts';
-import {
-  Compaction,
-  type CompactionChecksum,
-  type CompactionProgress,
-  readCompactionProgress,
-} from './rows/compaction.ts';
-import { LINEAGE_ROW, lineageInRow, putLineage } from './rows/lineage-row.ts';
-import { type Meta, readMeta } from './rows/meta.ts';
-import type { PendingTombstones } from './rows/pending-tombstones.ts';
-import { prefetch, type RowSources } from './rows/prefetch.ts';
-import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
-import { RangeTombstones } from './rows/range-tombstones.ts';
-import { RecentDeletes } from './rows/recent-deletes.ts';
-import { RECORD_BYTES, RetainedSize } from './rows/retained-size.ts';
-import type { Version } from './rows/row-values.ts';
-import { StoredBlocks } from './rows/stored-blocks.ts';
-import { readRangeTombstones } from './rows/tombstone-rows.ts';
-import { WriteBuffer } from './rows/write-buffer.ts';
 import { readAndRelease } from './store-view.ts';
 import { THRESHOLDS, type Thresholds } from './thresholds.ts';
 import type {
@@ -78,6 +77,7 @@ import type {
   WatchOptions,
 } from './types.ts';
 import { WatchHub } from './watch/watch-hub.ts';
+import { WriteBuffer } from './write-buffer.ts';
 
 /**
  * Values for metrics. They reset when a snapshot replaces this `Store` instance, which Prometheus treats as a restart.
@@ -258,7 +258,7 @@ export class Store {
     return this.#meta.overQuota;
   }
 
-  /** The size that counts toward the backend quota (rows/retained-size.ts), or 0 without `tracksSize`. */
+  /** The size that counts toward the backend quota (history/retained-size.ts), or 0 without `tracksSize`. */
   get retainedBytes(): number {
     return this.#size === null ? 0 : this.#size.bytes + RECORD_BYTES * this.#leases.size;
   }

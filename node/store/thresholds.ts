@@ -25,11 +25,11 @@ export type Thresholds = {
   readonly recentEvents: number;
   /** A watch that lags this far gets a separate reader, so that slightly lagging watches do not wait for it. */
   readonly farRevisions: number;
-  /** The deletes that rows/recent-deletes.ts records, at 24 bytes each. */
+  /** The deletes that caches/recent-deletes.ts records, at 24 bytes each. */
   readonly recentDeletes: number;
-  /** The limits of the cache of newest versions (rows/version-cache.ts). */
+  /** The limits of the cache of newest versions (caches/version-cache.ts). */
   readonly recentVersions: { readonly keysPerGeneration: number; readonly valueBytes: number };
-  /** The sizes of the blocks of consecutive keys for which the store keeps counts (rows/key-blocks.ts). */
+  /** The sizes of the blocks of consecutive keys for which the store keeps counts (counts/key-blocks.ts). */
   readonly blockSizes: { readonly split: number; readonly full: number; readonly max: number };
 };
 

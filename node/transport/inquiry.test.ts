@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { until } from '../../test/harness/until.ts';
-import { systemClock } from '../server/clock.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { parseAddress } from './address.ts';
 import { Connection } from './connection.ts';
 import { FrameType } from './frame-types.ts';

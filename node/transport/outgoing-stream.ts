@@ -1,6 +1,6 @@
 /** Maintains the outgoing stream to a peer, reconnecting with backoff. */
 
-import { backoffMs } from '../pacing/backoff.ts';
+import { backoffMs } from '../runtime/backoff.ts';
 import { addressRemedy } from './address.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { type DialAttempt, type DialHandler, dial } from './dial.ts';

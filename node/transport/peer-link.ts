@@ -1,5 +1,5 @@
 /** The link to one peer: the outgoing stream, the incoming stream, and their traffic counters. */
-import { RateLimitedLog } from '../server/rate-limited-log.ts';
+import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { readFrame, writeFrame } from './frames.ts';
 import type { Arrival } from './messages.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
-import { startHttpServer } from '../api/http-server.ts';
+import { startHttpServer } from '../http-api/server/http-server.ts';
 import { certificatesIn } from './pem-certificates.ts';
 import type { RevocationList } from './revocation-list.ts';
 import { invalidChains, issueChain, type Pems, unloadableChains, validChains } from './testing/certificate-cases.ts';

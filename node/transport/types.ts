@@ -2,8 +2,9 @@
  * The peer network's interface: one ordered stream of frames per peer and direction, separate streams for snapshots,
  * and a handshake that checks each member's identity.
  */
+
+import type { SnapshotHeader } from '../data-directory/types.ts';
 import type { MemberId, Message } from '../raft/types.ts';
-import type { SnapshotHeader } from '../storage/types.ts';
 
 /** The first message from each side. A mismatch closes the connection, with a reason that names both values. */
 export type Hello = {

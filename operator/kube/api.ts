@@ -1,6 +1,6 @@
 /** The Kubernetes API over HTTP. */
 
-import { type Rate, TokenBucket } from '../../node/pacing/token-bucket.ts';
+import { type Rate, TokenBucket } from '../../node/runtime/token-bucket.ts';
 import type { ApiServer } from './api-server.ts';
 import { isKubeError, KubeError } from './errors.ts';
 import { podKind } from './kinds.ts';

@@ -2,7 +2,7 @@
  * Caches all objects of one kind by listing and then watching, with unlimited retries. The informer in client-node
  * stops at the first error other than 410, and hangs on a connection whose peer died without closing it.
  */
-import { backoffMs } from '../../node/pacing/backoff.ts';
+import { backoffMs } from '../../node/runtime/backoff.ts';
 import { pause } from './clock.ts';
 import { isKubeError, KubeError } from './errors.ts';
 import { isOlder } from './resource-version.ts';

@@ -3,8 +3,8 @@
  * limited per subject, and memory is bounded. These limits keep a runaway loop from filling etcd or suppressing other
  * events.
  */
-import { type BackoffBounds, backoffMs } from '../../node/pacing/backoff.ts';
-import { TokenBucket } from '../../node/pacing/token-bucket.ts';
+import { type BackoffBounds, backoffMs } from '../../node/runtime/backoff.ts';
+import { TokenBucket } from '../../node/runtime/token-bucket.ts';
 import { microTime, pause } from './clock.ts';
 import { isKubeError, type KubeError } from './errors.ts';
 import { type Event, eventKind } from './kinds.ts';

@@ -4,7 +4,7 @@
  */
 import { addAbortListener } from 'node:events';
 import type { Middleware, ResponseContext } from '@kubernetes/client-node';
-import type { TokenBucket } from '../../node/pacing/token-bucket.ts';
+import type { TokenBucket } from '../../node/runtime/token-bucket.ts';
 import { pause } from './clock.ts';
 import { KubeError } from './errors.ts';
 import { errorFromRefusal } from './status.ts';

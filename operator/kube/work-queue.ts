@@ -2,7 +2,7 @@
  * A queue of keys and its workers, like client-go's rate-limiting queue. At most one worker processes a key at a time,
  * duplicate keys are coalesced, and failures are retried with exponential backoff.
  */
-import { type BackoffBounds, backoffMs } from '../../node/pacing/backoff.ts';
+import { type BackoffBounds, backoffMs } from '../../node/runtime/backoff.ts';
 import type { Clock, Random, Timer } from './types.ts';
 
 export interface Work {

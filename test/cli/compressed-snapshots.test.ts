@@ -5,11 +5,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { zipOf } from '../../node/etcd/snapshot-file/testing/zip.ts';
+import { zipOf } from '../../node/migration/snapshot-file/testing/zip.ts';
 import { run } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-const gzipped = await readFile(new URL('../../node/etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url));
+const gzipped = await readFile(
+  new URL('../../node/migration/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url),
+);
 
 async function revisionFrom(args: readonly string[], input: Buffer | string = ''): Promise<number> {
   const { code, stdout, stderr } = await run(['snapshot', ...args, '--json'], { input });

@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { operation } from '../../client/transaction.ts';
-import { startTestApi } from '../../node/api/testing/start-test-api.ts';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { assertPrints, linesOf, root } from '../docs/console-lines.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run } from './testing/program.ts';

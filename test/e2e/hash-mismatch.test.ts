@@ -109,8 +109,8 @@ async function valueIn({ kubectl }: RaftClusterUnderTest, pod: string): Promise<
 async function changeValue({ kubectl, environment }: RaftClusterUnderTest, pod: string): Promise<void> {
   const contents = `
     import { readdirSync } from 'node:fs';
-    import { openRocksDbEngine } from '../../node/storage/rocksdb-engine.ts';
-    import { currentKey } from '../../node/store/rows/row-keys.ts';
+    import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
+    import { currentKey } from '../../node/store/layout/row-keys.ts';
     const folder = readdirSync('/data').find((name) => name.startsWith('state'));
     const engine = await openRocksDbEngine('/data/' + folder);
     const key = currentKey(Buffer.from('key'));

@@ -8,7 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { withClient } from '../../kubectl/access/client.ts';
 import { openKubernetes } from '../../kubectl/access/kubernetes.ts';
 import { chooseCluster } from '../../kubectl/clusters.ts';
-import { verifySnapshot } from '../../node/bootstrap/restore-snapshot.ts';
+import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
 import { command, eventually } from './kubectl.ts';
 import { createCluster, useNamespace } from './raft-cluster.ts';
 

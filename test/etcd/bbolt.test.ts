@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { boltFile } from '../../node/etcd/snapshot-file/bolt-writer.ts';
-import { numberedBuckets } from '../../node/etcd/snapshot-file/testing/numbered-buckets.ts';
+import { boltFile } from '../../node/migration/snapshot-file/bolt-writer.ts';
+import { numberedBuckets } from '../../node/migration/snapshot-file/testing/numbered-buckets.ts';
 
 const SOURCE = fileURLToPath(new URL('bbolt', import.meta.url));
 const run = promisify(execFile);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { copyFile, readdir, rename } from 'node:fs/promises';
 import { test } from 'node:test';
-import { readBackend } from '../../node/etcd/data-directory/backend.ts';
-import { scanWal } from '../../node/etcd/data-directory/wal.ts';
-import { listSegments } from '../../node/etcd/data-directory/wal-records.ts';
+import { readBackend } from '../../node/migration/etcd-directory/backend.ts';
+import { scanWal } from '../../node/migration/etcd-directory/wal.ts';
+import { listSegments } from '../../node/migration/etcd-directory/wal-records.ts';
 import { seed } from '../seed.ts';
 import { Side } from './differential/side.ts';
 import { etcdctl } from './etcdctl.ts';

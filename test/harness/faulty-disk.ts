@@ -3,7 +3,7 @@
  * the operations of a crashed machine never complete.
  */
 import { posix } from 'node:path';
-import type { Disk } from '../../node/storage/disk.ts';
+import type { Disk } from '../../node/data-directory/disk.ts';
 import { SimulatedDisk } from '../simulation/machine/disk.ts';
 import type { SimulatedFile, Survival } from '../simulation/machine/file.ts';
 import { Life } from '../simulation/machine/life.ts';

@@ -1,5 +1,5 @@
 /** A clock that stands still until a test advances it. It implements the member's and the operator's `Clock`. */
-import type { Clock, Timer } from '../../node/server/clock.ts';
+import type { Clock, Timer } from '../../node/runtime/clock.ts';
 
 type PendingTimer = { readonly atMs: number; readonly callback: () => void };
 

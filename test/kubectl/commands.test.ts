@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { verifySnapshot } from '../../node/bootstrap/restore-snapshot.ts';
+import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
 import { type Finished, Program } from '../cli/testing/program.ts';
 import { type OneMember, planted, startOneMember } from './one-member.ts';
 

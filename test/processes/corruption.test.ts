@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { openRocksDbEngine } from '../../node/storage/rocksdb-engine.ts';
-import { currentKey, historyKey } from '../../node/store/rows/row-keys.ts';
+import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
+import { currentKey, historyKey } from '../../node/store/layout/row-keys.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 

@@ -5,7 +5,7 @@ import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Disk } from '../../node/storage/disk.ts';
+import type { Disk } from '../../node/data-directory/disk.ts';
 
 /** Writes until the sync thread has taken over from the only thread of libuv's pool. A child evaluates this source text. */
 async function writeOnBothThreads(disk: Disk, directory: string, traceFile: string): Promise<void> {
@@ -27,7 +27,7 @@ test('a durable write resolves only after fdatasync, in the thread pool and in t
   execFileSync('cc', ['-shared', '-fPIC', '-o', library, join(import.meta.dirname, 'traced-disk.c')]);
   await writeFile(traceFile, '');
   const script = `
-    import { systemDisk } from ${JSON.stringify(import.meta.resolve('../../node/storage/system-disk.ts'))};
+    import { systemDisk } from ${JSON.stringify(import.meta.resolve('../../node/data-directory/system-disk.ts'))};
     await (${writeOnBothThreads})(systemDisk, ...process.argv.slice(1));
     process.exit();`;
   execFileSync(process.execPath, ['--input-type=module', '--eval', script, directory.path, traceFile], {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { readLogChunks } from '../../node/storage/log/chunk-codec.ts';
+import { readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 
 const MIB = 1024 * 1024;

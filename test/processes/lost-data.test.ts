@@ -5,8 +5,8 @@ import { appendFile, mkdir, open, readdir, readFile, rm, stat, statfs } from 'no
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
-import { readDirectoryRecord } from '../../node/storage/directory-record.ts';
-import { systemDisk } from '../../node/storage/system-disk.ts';
+import { readDirectoryRecord } from '../../node/data-directory/directory-record.ts';
+import { systemDisk } from '../../node/data-directory/system-disk.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from './load.ts';

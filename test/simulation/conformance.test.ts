@@ -1,6 +1,6 @@
 /** Runs the conformance suites of the real disk and engine against the simulated disk and the model engine. */
-import { diskConformance } from '../../node/storage/testing/disk-conformance.ts';
-import { engineConformance } from '../../node/storage/testing/engine-conformance.ts';
+import { diskConformance } from '../../node/data-directory/testing/disk-conformance.ts';
+import { engineConformance } from '../../node/data-directory/testing/engine-conformance.ts';
 import { SimulatedDisk } from './machine/disk.ts';
 import { openModelEngine } from './machine/engine.ts';
 import { Life } from './machine/life.ts';

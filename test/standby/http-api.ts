@@ -1,8 +1,8 @@
-/** A site's HTTP API as a process sees it. It uses the production conversions of node/api. */
+/** A site's HTTP API as a process sees it. It uses the production conversions of node/http-api. */
 import { QuorateError } from '../../client/errors.ts';
 import { KeyValue } from '../../client/key-value.ts';
 import type { ApiFollowed } from '../../client/types.ts';
-import { followedToJson, replicateCommand } from '../../node/api/replication-json.ts';
+import { followedToJson, replicateCommand } from '../../node/http-api/json/replication-json.ts';
 import { decodeReplays } from '../../node/store/codec/replays-codec.ts';
 import { StoreError } from '../../node/store/errors.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';

@@ -1,7 +1,7 @@
 /** Scripted incidents on the simulated clusters, without random faults. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { followedToJson } from '../../node/api/replication-json.ts';
+import { followedToJson } from '../../node/http-api/json/replication-json.ts';
 import { del, put } from '../../node/store/testing/store-under-test.ts';
 import { drainMicrotasks, synchronously } from '../simulation/scheduler.ts';
 import { Commands, type Run } from './commands.ts';

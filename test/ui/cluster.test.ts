@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
-import { statusOverHttp } from '../../node/api/status-over-http.ts';
-import { startTestApi, type TestApi } from '../../node/api/testing/start-test-api.ts';
-import { WITH_LEARNER } from '../../node/api/testing/test-member.ts';
+import { statusOverHttp } from '../../node/http-api/server/status-over-http.ts';
+import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { WITH_LEARNER } from '../../node/http-api/testing/test-member.ts';
 import type { RunningStatus } from '../../node/server/member-status.ts';
 import { inBrowser, openPage } from './open-page.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import test, { type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
-import { startTestApi, type TestApi } from '../../node/api/testing/start-test-api.ts';
+import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 /** Starts a member with some keys, each under its path in the API. */

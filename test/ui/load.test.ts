@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
-import { startTestApi } from '../../node/api/testing/start-test-api.ts';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { inBrowser, openPage } from './open-page.ts';
 

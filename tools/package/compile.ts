@@ -12,7 +12,7 @@ const root = path.join(import.meta.dirname, '../..');
 
 /** The non-code files that the program reads at run time. */
 const assets = [
-  { directory: 'node/api/ui', isWanted: (name: string) => name !== 'tsconfig.json' },
+  { directory: 'node/console', isWanted: (name: string) => name !== 'tsconfig.json' },
   { directory: 'node/etcd/proto', isWanted: (name: string) => name.endsWith('.proto') },
 ];
 

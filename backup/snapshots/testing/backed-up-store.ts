@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { EngineSnapshotSource } from '../../../node/storage/snapshot-source.ts';
+import { EngineSnapshotSource } from '../../../node/data-directory/snapshot-source.ts';
 import { put, StoreUnderTest } from '../../../node/store/testing/store-under-test.ts';
 import { Catalog } from '../../catalog/catalog.ts';
 import type { BackupRecord } from '../../catalog/record.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { OutgoingHttpHeaders } from 'node:http2';
 import test, { type TestContext } from 'node:test';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
-import { startTestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
+import { startTestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import { Http2Server, http2Limits } from '../../http2/server.ts';
 import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../transport/tls.ts';

@@ -3,8 +3,8 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { systemClock, type Timer } from '../../runtime/clock.ts';
 import { certificateNameOf } from '../../server/auth/certificate-name.ts';
-import { systemClock, type Timer } from '../../server/clock.ts';
 import type { Encoding } from './message-reader.ts';
 import { Code, deadlineExceeded, GrpcError } from './status.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { RequestError } from '../../server/request-error.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 
 test('members are added by address only, and membership changes reach the member', async (t) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Drain } from '../../api/drain.ts';
+import { Drain } from '../../http-api/server/drain.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 
 const types = ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'] as const;

@@ -1,6 +1,7 @@
 /** `etcdserverpb.Lease`. */
+
+import { RequestError } from '../../runtime/request-error.ts';
 import { encodeLeases } from '../../server/reads/paced-encoding.ts';
-import { RequestError } from '../../server/request-error.ts';
 import { MAX_LEASE_TTL_SECONDS } from '../../store/execute/validate.ts';
 import type { EtcdContext } from '../context.ts';
 import { etcdError } from '../errors.ts';

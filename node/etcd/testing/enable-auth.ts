@@ -1,7 +1,7 @@
 /** Starts a member with authentication enabled, and makes calls as root. */
 import { readFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
-import type { TestApiOptions } from '../../api/testing/start-test-api.ts';
+import type { TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import { SimpleTokens, type Tokens } from '../../server/auth/user-tokens.ts';
 import type { EtcdPolicies } from '../context.ts';
 import type { Message, Outcome } from './grpc-client.ts';

@@ -1,9 +1,9 @@
 /** Starts the client port on a `TestMember`, and a client for it. */
 import type { TestContext } from 'node:test';
-import { adminCredentialsOf } from '../../api/admin-auth.ts';
-import { Drain } from '../../api/drain.ts';
-import { startTestApi, type TestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
-import type { TestMember } from '../../api/testing/test-member.ts';
+import { adminCredentialsOf } from '../../http-api/server/admin-auth.ts';
+import { Drain } from '../../http-api/server/drain.ts';
+import { startTestApi, type TestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
+import type { TestMember } from '../../http-api/testing/test-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { EtcdContext, type EtcdLimits, type EtcdOptions, type EtcdPolicies, fixedLimits } from '../context.ts';

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { ANONYMOUS, clientIn } from '../../store/auth/proposer.ts';
 import { NEWEST_FORMAT } from '../../store/formats.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { put } from '../../store/testing/store-under-test.ts';
-import { RequestError } from '../request-error.ts';
 import { PATIENT, startWithFollower } from '../testing/test-cluster.ts';
 import { changeAuth, ENABLE, proposeAsRoot, rootUser } from '../testing/test-users.ts';
 import type { Member } from '../types.ts';

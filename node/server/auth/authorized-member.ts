@@ -5,6 +5,7 @@
  */
 
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { ANY_USER, isRoot, type Need, type Needs, permits, toAccess } from '../../store/auth/authorization.ts';
 import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
@@ -12,7 +13,6 @@ import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
 import { sourceOf } from '../../store/replication/state.ts';
 import type { Keys, Lease, LeaseId, Proposer } from '../../store/types.ts';
 import { MappedWatch } from '../mapped-watch.ts';
-import { RequestError } from '../request-error.ts';
 import type { Member, Operations, ReadOptions, RequestOptions, Watch } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';

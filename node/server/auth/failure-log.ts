@@ -1,7 +1,7 @@
 /** Logs failed logins and rejected tokens. A line never contains a password or a token. */
 import type { Admission } from '../../admission/admission.ts';
+import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
 import type { Observer } from '../observer.ts';
-import { RateLimitedLog } from '../rate-limited-log.ts';
 
 const LINES_PER_HOST = 5;
 const MAX_NAME_CHARACTERS = 128;

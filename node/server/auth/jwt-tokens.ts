@@ -3,8 +3,8 @@
  * other holder of the private key. Each token carries the auth revision at which it was issued.
  */
 import type { KeyObject } from 'node:crypto';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
-import { RequestError } from '../request-error.ts';
 import { type JwtMethodName, jwtMethods } from './jwt-method.ts';
 import { type Claims, encodeJson, invalidToken, type Tokens } from './user-tokens.ts';
 import { VerifiedTokens } from './verified-tokens.ts';

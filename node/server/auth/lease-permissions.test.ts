@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
-import { startTestMember } from '../../api/testing/test-member.ts';
+import { startTestMember } from '../../http-api/testing/test-member.ts';
 import { clientIn } from '../../store/auth/proposer.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
 import { put } from '../../store/testing/store-under-test.ts';

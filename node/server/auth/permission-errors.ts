@@ -1,9 +1,10 @@
 /** The `permission_denied` errors, which name the user, the missing permission and the keys. */
+
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Need } from '../../store/auth/authorization.ts';
 import { coversAllKeys, isOpenEnded, prefixOf } from '../../store/key-range.ts';
 import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
 import type { Keys, LeaseId } from '../../store/types.ts';
-import { RequestError } from '../request-error.ts';
 
 /** A key can be as large as a request, so errors show only its start. */
 const MAX_SHOWN_CHARACTERS = 200;

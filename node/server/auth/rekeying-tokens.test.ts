@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import test from 'node:test';
-import { startTestMember } from '../../api/testing/test-member.ts';
+import { startTestMember } from '../../http-api/testing/test-member.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { certificatesNeedRoot, randomTokenKey, tokenKeyFrom } from '../../store/auth/token-key.ts';
 import { PATIENT } from '../testing/test-cluster.ts';

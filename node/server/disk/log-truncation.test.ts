@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LogPosition } from '../../data-directory/types.ts';
 import { type Entry, EntryKind, type PeerProgress, type RaftCore } from '../../raft/types.ts';
-import type { LogPosition } from '../../storage/types.ts';
 import { LogTruncator } from './log-truncation.ts';
 
 /** Including the overhead, an entry counts as 1,000 bytes. */

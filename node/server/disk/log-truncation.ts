@@ -6,8 +6,9 @@
  * - A follower is receiving a snapshot, and would otherwise need another one right after it.
  * - A follower restarts or stalls, and would otherwise be sent gigabytes because it missed a few seconds of writes.
  */
+
+import type { LogPosition } from '../../data-directory/types.ts';
 import type { Entry, RaftCore } from '../../raft/types.ts';
-import type { LogPosition } from '../../storage/types.ts';
 
 export type LogTruncatorDependencies = {
   readonly raft: RaftCore;

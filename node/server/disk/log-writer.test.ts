@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import type { LogBatch, LogPosition, RaftLog } from '../../data-directory/types.ts';
 import { type AppendToLog, type Entry, EntryKind, type HardState, type SnapshotMetadata } from '../../raft/types.ts';
-import type { LogBatch, LogPosition, RaftLog } from '../../storage/types.ts';
 import type { Membership } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
 import { LogWriter } from './log-writer.ts';

@@ -2,10 +2,11 @@
  * The only writer of the log. One durable write is in flight at a time, and everything that the core submits meanwhile
  * joins the next write (group commit). Batches therefore grow with the disk's latency.
  */
+
+import type { DurableConfiguration, LogPosition, RaftLog } from '../../data-directory/types.ts';
 import { assert } from '../../raft/invariant.ts';
 import type { AppendToken, AppendToLog, Entry, HardState, Message, SnapshotMetadata } from '../../raft/types.ts';
-import type { DurableConfiguration, LogPosition, RaftLog } from '../../storage/types.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Observer } from '../observer.ts';
 import { DiskStall } from './disk-stall.ts';
 

@@ -6,10 +6,10 @@
  *
  * Every member stores when each check last finished, so neither an election nor a restart postpones one.
  */
-import { allRows } from '../../storage/all-rows.ts';
-import type { DataDirectory, ScrubCheck, ScrubTimes } from '../../storage/types.ts';
+import { allRows } from '../../data-directory/all-rows.ts';
+import type { DataDirectory, ScrubCheck, ScrubTimes } from '../../data-directory/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Engine } from '../../store/engine.ts';
-import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import { throttle } from '../throttle.ts';
 
@@ -83,7 +83,7 @@ export class Scrubber {
       observer.log('info', 'blocks_verified', { rows, duration_ms: Math.round(clock.nowMs() - startedMs) });
       this.finished('blocks');
     } catch (error) {
-      // Damage has already stopped the member (storage/damage-reporting.ts).
+      // Damage has already stopped the member (data-directory/damage-reporting.ts).
       if (!this.#isStopped) observer.log('warn', 'scrub_interrupted', { error: String(error) });
     }
     this.#notBeforeMs = clock.nowMs() + Math.min(RETRY_MS, intervalMs);

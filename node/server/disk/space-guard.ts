@@ -3,7 +3,7 @@
  * must act earlier, for its own disk and for every voter that reports low space.
  */
 import type { MemberId } from '../../raft/types.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Observer } from '../observer.ts';
 
 const MEASURE_EVERY_MS = 500;

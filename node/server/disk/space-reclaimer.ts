@@ -7,12 +7,12 @@
  * deletes, whether or not history is compacted.
  */
 
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Engine, KeyRange } from '../../store/engine.ts';
 import { CompactionsStopped } from '../../store/errors.ts';
-import { attachmentTable, currentTable } from '../../store/rows/row-keys.ts';
-import type { Clock } from '../clock.ts';
+import { attachmentTable, currentTable } from '../../store/layout/row-keys.ts';
 import type { Observer } from '../observer.ts';
-import { RequestError } from '../request-error.ts';
 
 export type SpaceReclaimerDependencies = {
   readonly clock: Clock;

@@ -1,5 +1,5 @@
 /** Records which clusters a quorum recovery replaces, so that the survivor recognizes their members later. */
-import type { Ancestry, Identity } from '../../storage/types.ts';
+import type { Ancestry, Identity } from '../../data-directory/types.ts';
 import type { Membership } from '../../store/types.ts';
 
 /** Keeps the handshake small. */

@@ -1,6 +1,8 @@
 /** Applies the rules of resolve-fork.ts to a running member's handshakes, and stops the member if its side loses. */
+
+import type { Ancestry, DataDirectory, Identity } from '../../data-directory/types.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
-import type { Ancestry, DataDirectory, Identity } from '../../storage/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Membership } from '../../store/types.ts';
 import type {
   Claim,
@@ -11,7 +13,6 @@ import type {
   RefusedHandshake,
   Standing,
 } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 import { quorumOf } from '../leader/membership-guard.ts';
 import type { MemberOptions } from '../options.ts';
 import { type Called, resolveFork } from './resolve-fork.ts';

@@ -5,7 +5,7 @@
  * Only the called member decides, so one handshake never stops both sides. Test copies are harmless, because each rule
  * requires that the caller dialed an address from its own membership, and that this member advertises that address.
  */
-import type { Ancestry } from '../../storage/types.ts';
+import type { Ancestry } from '../../data-directory/types.ts';
 import type { Claim } from '../../transport/types.ts';
 
 export type Called = {

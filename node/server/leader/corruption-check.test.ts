@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { COMMANDS } from '../../store/commands.ts';
-import type { CompactionChecksum } from '../../store/rows/compaction.ts';
+import type { CompactionChecksum } from '../../store/history/compaction.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
 import { UnknownCall } from '../peers/calls.ts';
 import { NotConnected } from '../reads/state-hashes.ts';
-import { RequestError } from '../request-error.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 
 const DAY_MS = 86_400_000;

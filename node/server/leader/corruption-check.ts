@@ -4,18 +4,19 @@
  * is expensive, so the leader does that only if those comparisons are inconclusive, and in a periodic scrub that finds
  * damage to old keys.
  */
-import { backoffMs } from '../../pacing/backoff.ts';
+
 import type { MemberId, Position } from '../../raft/types.ts';
+import { backoffMs } from '../../runtime/backoff.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import { isUnclaimed } from '../../store/execute/membership.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Membership } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import { UnknownCall } from '../peers/calls.ts';
 import type { HashRequest } from '../peers/member-calls.ts';
 import { NotConnected, type StateHashes } from '../reads/state-hashes.ts';
-import { RequestError } from '../request-error.ts';
 import { divergedMembers, doChecksumsDiffer, UNKNOWN_MEMBER_ID } from './diverged-members.ts';
 
 export type CorruptionCheckDependencies = {

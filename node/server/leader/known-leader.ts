@@ -3,11 +3,11 @@
  * it.
  */
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Calls } from '../peers/calls.ts';
 import type { CallBody, CallName, CallResult } from '../peers/member-calls.ts';
 import type { Peers } from '../peers/peers.ts';
-import { RequestError } from '../request-error.ts';
 import type { RequestOptions } from '../types.ts';
 
 /**

@@ -4,18 +4,18 @@
  */
 
 import { NO_MEMBER } from '../../raft/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { refuseIfOutdated } from '../../store/auth/proposer.ts';
 import { acceptsWrites, whyReadOnly } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { LeaseId, Membership, MembershipChange, Proposer } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 import type { Conditions } from '../conditions.ts';
 import { notKnownToAll } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { LeaderCallHandlers } from '../peers/calls.ts';
 import type { CallBody, CallResult } from '../peers/member-calls.ts';
 import type { Replica } from '../replica.ts';
-import { RequestError } from '../request-error.ts';
 import { refusalOf } from '../store-errors.ts';
 import type { LeaderDuties } from './leader-duties.ts';
 import { rejectionOf } from './membership-guard.ts';

@@ -4,12 +4,12 @@
  * term, and with it all entries of earlier terms. They end with its leadership.
  */
 import type { Position } from '../../raft/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import { AUTHORS_FORMAT, FORMAT } from '../../store/formats.ts';
 import { acceptsWrites } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import type { StateHashes } from '../reads/state-hashes.ts';
 import type { AutoCompactor } from './auto-compaction.ts';

@@ -1,9 +1,9 @@
 /** Manages this member's leadership: the leader's duties and leadership transfers. */
 
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 import type { Scrubber } from '../disk/scrubber.ts';
 import type { Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Command, Lease, Result } from '../../store/types.ts';
-import { RequestError } from '../request-error.ts';
 import { LeaseManager } from './lease-manager.ts';
 
 const leases: readonly Lease[] = Array.from({ length: 2500 }, (_, index) => ({

@@ -2,6 +2,9 @@
  * Manages leases on the leader. Only the leader counts down TTLs, and its decisions go through the log. Each new leader
  * creates a manager from the remaining TTLs in the last checkpoints.
  */
+
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import {
   type Expiry,
   type LeaseCheckpoint,
@@ -9,8 +12,6 @@ import {
   MAX_CHECKPOINTS_PER_ENTRY,
 } from '../../store/leases/lease-clock.ts';
 import type { Command, Lease, LeaseId, Result } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
-import { RequestError } from '../request-error.ts';
 
 export class LeaseManager {
   readonly #leases = new LeaseClock();

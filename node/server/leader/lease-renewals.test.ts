@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { UnknownCall } from '../peers/calls.ts';
-import { RequestError } from '../request-error.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 
 type Asked = { readonly method: string; readonly body: unknown; readonly timeoutMs: number };

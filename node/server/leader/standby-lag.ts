@@ -2,9 +2,10 @@
  * Computes how long ago a standby cluster was last in sync with its source cluster, for
  * `quorate_follow_behind_seconds`.
  */
+
+import type { Clock } from '../../runtime/clock.ts';
 import { acceptsWrites, type Replication } from '../../store/replication/state.ts';
 import type { Replay } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 
 export class StandbyLag {
   readonly #clock: Pick<Clock, 'nowMs' | 'wallMs'>;

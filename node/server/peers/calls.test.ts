@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
-import { RequestError } from '../request-error.ts';
 import { type CallHandlers, Calls, UnknownCall } from './calls.ts';
 import { callSchemas } from './member-calls.ts';
 

@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import type { ApiErrorCode } from '../../../client/types.ts';
 import type { MemberId } from '../../raft/types.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
-import { RequestError } from '../request-error.ts';
 import { type CallBody, type CallName, type CallResult, callSchemas, type MemberCalls } from './member-calls.ts';
 
 /** The handler of each call. It resolves to a value or rejects with `RequestError`. */

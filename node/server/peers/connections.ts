@@ -1,14 +1,14 @@
 /** Manages the connections to peers: this member's handshake, and its reaction to broken or refused connections. */
 
+import type { ClusterId } from '../../data-directory/types.ts';
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import type { ClusterId } from '../../storage/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { etcdMemberId } from '../../store/etcd-ids.ts';
 import { NEWEST_FORMAT, OLDEST_FORMAT } from '../../store/formats.ts';
 import type { Membership } from '../../store/types.ts';
 import { addressRemedy } from '../../transport/address.ts';
 import { MESSAGE_FORMAT } from '../../transport/messages.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 import type { ForkGuard } from '../forks/fork-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';

@@ -9,7 +9,7 @@
 import * as z from 'zod';
 import type { MemberId, Position } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
-import type { CompactionChecksum } from '../../store/rows/compaction.ts';
+import type { CompactionChecksum } from '../../store/history/compaction.ts';
 import type { MembershipChange, Proposer } from '../../store/types.ts';
 
 type Call<Body, Reply> = { readonly body: Body; readonly response: Reply };

@@ -2,8 +2,9 @@
  * Validates names and peer addresses before they enter the membership, where every member would store and dial them
  * indefinitely.
  */
+
+import { RequestError } from '../../runtime/request-error.ts';
 import { parseAddress } from '../../transport/address.ts';
-import { RequestError } from '../request-error.ts';
 
 const NAME = /^[\w.-]{1,253}$/;
 const ETCD_NAME = /^\P{Cc}{1,253}$/u;

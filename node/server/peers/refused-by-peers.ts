@@ -4,8 +4,8 @@
  * learn of the commit. The member therefore stops only if no peer is connected.
  */
 import type { ParkedReason } from '../../../client/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 
 export type RefusedByPeersDependencies = {
   readonly clock: Clock;

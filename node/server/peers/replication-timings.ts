@@ -3,7 +3,7 @@
  * per-entry cost.
  */
 import type { Entry, MemberId } from '../../raft/types.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Observer } from '../observer.ts';
 
 type Sample = { readonly index: number; readonly startedMs: number };

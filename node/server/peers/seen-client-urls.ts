@@ -4,7 +4,7 @@
  * cluster that keeps an older data format for a rollback.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { LocalRecord } from '../../storage/types.ts';
+import type { LocalRecord } from '../../data-directory/types.ts';
 import type { PeerState } from '../../transport/types.ts';
 
 /** Member IDs are never reused, not even after a quorum recovery. */

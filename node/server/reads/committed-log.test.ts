@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { readLogChunks } from '../../data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
-import { readLogChunks } from '../../storage/log/chunk-codec.ts';
 import { CommittedLog } from './committed-log.ts';
 
 /** A partly applied log of 100 kB entries, which are on disk, in memory, or both. */

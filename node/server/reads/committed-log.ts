@@ -2,11 +2,12 @@
  * Streams committed entries for archiving, in order, from any index that this member still has. The reader sets the
  * pace: at most one batch is buffered per reader, and later entries stay in the log.
  */
+
+import { encodeLogChunk } from '../../data-directory/log/chunk-codec.ts';
+import type { RaftLog } from '../../data-directory/types.ts';
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import { encodeLogChunk } from '../../storage/log/chunk-codec.ts';
-import type { RaftLog } from '../../storage/types.ts';
-import type { Clock } from '../clock.ts';
-import { RequestError } from '../request-error.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 
 /** The target size of a batch. A single large entry can exceed it. */
 const CHUNK_BYTES = 256 * 1024;

@@ -3,9 +3,10 @@
  * Failing the readiness probe instead would not work: `quorate follow` writes the copy through the same Services, and
  * rollouts wait for ready members.
  */
+
+import { RequestError } from '../../runtime/request-error.ts';
 import { acceptsWrites, isIncomplete } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
-import { RequestError } from '../request-error.ts';
 
 /** Runs `read`, and rejects with a RequestError if the copy is incomplete. */
 export function readCompleteCopy<T>(store: Pick<Store, 'replication'>, read: () => Promise<T>): Promise<T> {

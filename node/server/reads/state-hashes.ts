@@ -4,12 +4,12 @@
  */
 
 import type { MemberId, Position } from '../../raft/types.ts';
-import type { CompactionChecksum } from '../../store/rows/compaction.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
+import type { CompactionChecksum } from '../../store/history/compaction.ts';
 import type { Calls } from '../peers/calls.ts';
 import type { CallBody, CallName, CallResult, HashRequest } from '../peers/member-calls.ts';
 import type { Peers } from '../peers/peers.ts';
-import { RequestError } from '../request-error.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 import { PAUSE_PER_WORK, throttle } from '../throttle.ts';
 import { agreedHash } from './quorum-hash.ts';

@@ -2,11 +2,12 @@
  * Receives a snapshot from the leader. The chunks are written to a staging directory, the core decides whether the
  * snapshot is still needed, and the log writer installs it in log order.
  */
+
+import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
 import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
-import type { DataDirectory, IncomingSnapshot } from '../../storage/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { configurationOf } from '../../store/execute/membership.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 export type SnapshotInstaller = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import type { SnapshotHeader, SnapshotToSend } from '../../storage/types.ts';
+import type { SnapshotHeader, SnapshotToSend } from '../../data-directory/types.ts';
 import { MESSAGE_FORMAT, SNAPSHOT_FILES_FORMAT } from '../../transport/messages.ts';
 import type { Network, SnapshotOffer } from '../../transport/types.ts';
 import { silentObserver } from '../observer.ts';

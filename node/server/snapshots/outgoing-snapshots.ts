@@ -2,11 +2,12 @@
  * Sends snapshots to followers that are too far behind for the log, with one stream per peer. It sends RocksDB's files
  * whenever possible, because that is much cheaper than sending rows (individual key-value pairs).
  */
+
+import type { SnapshotToSend } from '../../data-directory/types.ts';
 import type { MemberId } from '../../raft/types.ts';
-import type { SnapshotToSend } from '../../storage/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { SNAPSHOT_FILES_FORMAT } from '../../transport/messages.ts';
 import type { Network } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 export type OutgoingSnapshotsEvents = {

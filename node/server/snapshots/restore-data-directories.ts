@@ -1,5 +1,5 @@
 /** Creates the data directories of a new cluster from a snapshot, before any of its members runs. */
-import type { BootstrapRecord, ClusterId, DataDirectory } from '../../storage/types.ts';
+import type { BootstrapRecord, ClusterId, DataDirectory } from '../../data-directory/types.ts';
 
 export type NewMember = { readonly name: string; readonly peerAddress: string };
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BootstrapRecord } from '../../storage/types.ts';
+import type { BootstrapRecord } from '../../data-directory/types.ts';
 import type { InitialSnapshot } from '../types.ts';
 import { SnapshotBootstrap } from './snapshot-bootstrap.ts';
 

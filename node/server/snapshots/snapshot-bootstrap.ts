@@ -3,8 +3,8 @@
  * large snapshot takes longer than the timeout of a call, so a repeated request waits for the attempt in progress.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { BootstrapRecord } from '../../storage/types.ts';
-import { RequestError } from '../request-error.ts';
+import type { BootstrapRecord } from '../../data-directory/types.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { InitialSnapshot } from '../types.ts';
 import { withoutSecrets } from './snapshot-source-name.ts';
 

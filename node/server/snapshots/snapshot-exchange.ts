@@ -2,11 +2,12 @@
  * Coordinates snapshots in both directions: to followers that cannot catch up from the log, and from the leader to this
  * member.
  */
+
+import type { DataDirectory } from '../../data-directory/types.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
-import type { DataDirectory } from '../../storage/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { NEWEST_FORMAT } from '../../store/formats.ts';
 import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 import { FormatTooNew } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { AppliedState } from '../state/applied-state.ts';

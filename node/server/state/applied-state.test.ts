@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import type { DataDirectory, DurableConfiguration, RaftLog } from '../../data-directory/types.ts';
 import { type Entry, EntryKind } from '../../raft/types.ts';
-import type { DataDirectory, DurableConfiguration, RaftLog } from '../../storage/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { Engine } from '../../store/engine.ts';

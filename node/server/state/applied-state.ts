@@ -4,24 +4,24 @@
  */
 
 import type { Pacer } from '../../admission/pacer.ts';
-import type { Entry, HardState, MemberId, Position } from '../../raft/types.ts';
 import type {
   ClusterId,
   DataDirectory,
   DurableConfiguration,
   SnapshotSource,
   SnapshotToSend,
-} from '../../storage/types.ts';
+} from '../../data-directory/types.ts';
+import type { Entry, HardState, MemberId, Position } from '../../raft/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import { OLDEST_FORMAT } from '../../store/formats.ts';
 import type { StateHash } from '../../store/reads/store-reads.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 import { closed } from '../closed-errors.ts';
 import type { Observer } from '../observer.ts';
-import { RequestError } from '../request-error.ts';
 import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
 import { asRequestErrors } from '../store-errors.ts';
 import { snapshotHeaderOf } from '../stored-state.ts';
@@ -172,7 +172,7 @@ export class AppliedState {
     await this.servingStore().settle();
     const snapshot = await this.#applier.between(async () => {
       const store = this.servingStore();
-      // A large delete was applied in the meantime. Its keys are still in RocksDB (store/rows/range-tombstones.ts), and
+      // A large delete was applied in the meantime. Its keys are still in RocksDB (store/large-deletes/range-tombstones.ts), and
       // would reappear in a store restored from this snapshot.
       if (!store.isSettled) return null;
       const { directory, clusterId } = this.#deps;

@@ -5,11 +5,11 @@
 
 import { assert } from '../../raft/invariant.ts';
 import { type Entry, EntryKind, type Position } from '../../raft/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
-import type { Clock } from '../clock.ts';
 import { assertFormatEnabled } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { Engine } from '../../store/engine.ts';
-import { attachmentTable, currentTable } from '../../store/rows/row-keys.ts';
+import { attachmentTable, currentTable } from '../../store/layout/row-keys.ts';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';

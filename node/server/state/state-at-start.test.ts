@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RestoredLog } from '../../storage/types.ts';
+import type { RestoredLog } from '../../data-directory/types.ts';
 import type { Membership } from '../../store/types.ts';
 import { stateAtStart } from './state-at-start.ts';
 

@@ -2,8 +2,9 @@
  * Pure functions that compute a member's startup state from the log and the applied state, which may lag behind the
  * log.
  */
+
+import type { RestoredLog } from '../../data-directory/types.ts';
 import { NO_MEMBER, type RestoredState } from '../../raft/types.ts';
-import type { RestoredLog } from '../../storage/types.ts';
 import { configurationOf } from '../../store/execute/membership.ts';
 import type { Membership } from '../../store/types.ts';
 

@@ -1,8 +1,8 @@
 /** Connects members in one process. Frames arrive in order, in a later event loop iteration. */
 
 import type { Message } from '../../raft/types.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import type { Hello, Network, NetworkEvents, PeerFrame, PeerState } from '../../transport/types.ts';
-import { systemClock } from '../clock.ts';
 
 type Endpoint = { readonly hello: Hello; readonly events: NetworkEvents };
 

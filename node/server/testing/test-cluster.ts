@@ -1,11 +1,11 @@
 /** Real members in this process, with their disks, engines and network in memory. */
 import { clearInterval, setInterval } from 'node:timers';
 import { parseConfig } from '../../config/parse-config.ts';
-import { openDataDirectory } from '../../storage/data-directory.ts';
-import { MemoryDisk } from '../../storage/testing/memory-disk.ts';
-import type { DataDirectory } from '../../storage/types.ts';
+import { openDataDirectory } from '../../data-directory/data-directory.ts';
+import { MemoryDisk } from '../../data-directory/testing/memory-disk.ts';
+import type { DataDirectory } from '../../data-directory/types.ts';
+import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
-import { type Clock, systemClock } from '../clock.ts';
 import { LocalMember } from '../member.ts';
 import { silentObserver } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';

@@ -1,14 +1,15 @@
 /**
- * etcd's backend quota. The member that receives a write compares its own size (store/rows/retained-size.ts) with its
+ * etcd's backend quota. The member that receives a write compares its own size (store/history/retained-size.ts) with its
  * own quota. If the write does not fit, the member raises the replicated NOSPACE alarm, and from then on every member
  * rejects writes that grow the store until an administrator disarms it.
  */
+
+import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { COMMANDS, payloadBytes } from '../../store/commands.ts';
-import { RECORD_BYTES } from '../../store/rows/retained-size.ts';
+import { RECORD_BYTES } from '../../store/history/retained-size.ts';
 import type { Command } from '../../store/types.ts';
 import type { Observer } from '../observer.ts';
-import { RequestError } from '../request-error.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
 
 const REMEDY =

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import { firstFormatOf } from '../../store/commands.ts';
@@ -14,7 +15,6 @@ import type { Command, Proposal } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { silentObserver } from '../observer.ts';
-import { RequestError } from '../request-error.ts';
 import { WritePath } from './write-path.ts';
 
 const puts = Array.from({ length: 129 }, (_, n) => put(`k${n}`, ''));

@@ -6,9 +6,9 @@
  * That limits throughput, but adds no latency unless a queue is full.
  */
 import type { MemberId } from '../../raft/types.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
 import type { Observer } from '../observer.ts';
-import { RateLimitedLog } from '../rate-limited-log.ts';
 
 type LagBackpressureDependencies = {
   readonly clock: Clock;

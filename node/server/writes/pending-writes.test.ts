@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LimitError, overloaded } from '../../admission/limit-error.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
-import { RequestError } from '../request-error.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
 
 const ORIGIN = 7;

@@ -10,9 +10,9 @@
  */
 
 import { LimitError } from '../../admission/limit-error.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { UnreadResponse, WaitingClients } from '../../store/execute/responses.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
-import { RequestError } from '../request-error.ts';
 import type { WriteOptions } from '../types.ts';
 
 export type Pending = {

@@ -1,11 +1,11 @@
 /** Does a write's long scans in its client's turns, before the write enters the log (store/execute/prescan.ts). */
 
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { mayMeasureLong, prescanComparisons, prescanResult, previousValuesFit } from '../../store/execute/prescan.ts';
 import type { ReadSet } from '../../store/execute/read-set.ts';
 import type { Thresholds } from '../../store/thresholds.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
-import { RequestError } from '../request-error.ts';
 import type { WriteOptions } from '../types.ts';
 
 /** The cost (write-cost.ts) of scanning one slice while an entry is applied. */

@@ -5,13 +5,14 @@
  * - writes in flight on other members;
  * - writes that a member accepts after startup, while it is still counting the usage.
  */
+
+import { RequestError } from '../../runtime/request-error.ts';
 import { namesKeys } from '../../store/commands.ts';
+import type { Version } from '../../store/layout/row-values.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
 import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
 import type { PrefixUsage } from '../../store/quotas/prefix-usage.ts';
-import type { Version } from '../../store/rows/row-values.ts';
 import type { Command, PrefixLimit, Put, Result } from '../../store/types.ts';
-import { RequestError } from '../request-error.ts';
 
 export type GuardedStore = {
   readonly usage: PrefixUsage;

@@ -53,7 +53,7 @@ export function submitInTurn(
   });
 }
 
-/** A put into a large range that was just deleted first converts hundreds of its keys (rows/range-tombstones.ts). */
+/** A put into a large range that was just deleted first converts hundreds of its keys (large-deletes/range-tombstones.ts). */
 export function withSplitCost(options: ProposalOptions, command: Command, store: Store | null): ProposalOptions {
   const splits = store?.countSplits(command) ?? 0;
   return splits === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + splits * RANGE_COST };

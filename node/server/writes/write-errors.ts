@@ -1,7 +1,7 @@
 /** The errors that clients get when the Raft core refuses a write or a disk is nearly full. */
 import type { Refusal } from '../../raft/types.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { ProposalRefusal } from '../observer.ts';
-import { RequestError } from '../request-error.ts';
 
 /** The error for the client, or null for a transient refusal, after which the proposal is resubmitted. */
 export function errorFor(reason: ProposalRefusal): RequestError | null {

@@ -3,13 +3,13 @@
  */
 
 import type { MemberId, RaftCore, Refusal } from '../../raft/types.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { decodeProposal, encodeProposal, stampTime } from '../../store/codec/codec.ts';
 import { growsStore, isMemberCommand } from '../../store/commands.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import { AUTHORS_FORMAT, PRESCAN_FORMAT } from '../../store/formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
-import type { Clock } from '../clock.ts';
 import { type ClosedReason, closed, closedBeforeOutcome } from '../closed-errors.ts';
 import { assertKnownToAll } from '../format-guard.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';

@@ -1,6 +1,6 @@
 /**
  * Decides where a batch of entries must end because of a range tombstone. A tombstone marks a large range as deleted,
- * and its keys are removed later (rows/range-tombstones.ts).
+ * and its keys are removed later (large-deletes/range-tombstones.ts).
  */
 
 import type { CommittedEntry } from '../types.ts';

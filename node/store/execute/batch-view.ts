@@ -1,6 +1,7 @@
 /** The view that a batch of entries reads. It is opened on first use, and follows only the batch's own prewrites. */
-import type { WriteBuffer } from '../rows/write-buffer.ts';
+
 import type { HeldView, StoreView } from '../store-view.ts';
+import type { WriteBuffer } from '../write-buffer.ts';
 import type { Prewrite } from './write-batch.ts';
 
 export class BatchView {

@@ -1,5 +1,5 @@
 /** Evaluates one comparison of a transaction against one key. */
-import type { Version } from '../rows/row-values.ts';
+import type { Version } from '../layout/row-values.ts';
 import type { Compare } from '../types.ts';
 
 /** @param version null for an absent key, whose numeric fields compare as 0 and whose value fails every comparison */

@@ -5,9 +5,9 @@
  */
 
 import { failed } from '../errors.ts';
+import { keyOfStaged, stagedKey, stagedRange } from '../layout/row-keys.ts';
 import { sourceOf } from '../replication/state.ts';
 import { diverged, refuseSession, wrongState } from '../replication/transitions.ts';
-import { keyOfStaged, stagedKey, stagedRange } from '../rows/row-keys.ts';
 import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.ts';
 import { attachedKeys } from './execute-lease.ts';
 import { buffersOf, deleteMany, KEYS_PER_CHUNK } from './large-delete.ts';

@@ -1,9 +1,9 @@
 /** Validates and executes puts, deletes and reads, whether standalone or in a transaction. */
 
 import { failed, invariant } from '../errors.ts';
+import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../layout/row-values.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { pointResult, unreadable } from '../reads/range-read.ts';
-import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../rows/row-values.ts';
 import type { DeleteRange, DeleteRangeResult, Failed, Put, PutResult, Range, RangeResult } from '../types.ts';
 import { clear, isTooMany, MAX_DELETED_KEY_BYTES } from './large-delete.ts';
 import type { OperationResult, PlannedRead } from './planned-result.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { EngineOperation } from '../engine.ts';
-import { appliedRowKey } from '../rows/meta.ts';
+import { appliedRowKey } from '../layout/meta.ts';
 import { Store } from '../store.ts';
 import type { MemoryEngine } from '../testing/memory-engine.ts';
 import {

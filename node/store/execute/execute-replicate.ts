@@ -4,9 +4,9 @@ import { certificatesNeedRoot, withoutRootRequirement } from '../auth/token-key.
 import { failed } from '../errors.ts';
 import { etcdClusterId } from '../etcd-ids.ts';
 import { REVISION_GAP } from '../initial-state.ts';
+import { stagedKey, stagedTable } from '../layout/row-keys.ts';
 import { acceptsWrites, sourceOf } from '../replication/state.ts';
 import { transition } from '../replication/transitions.ts';
-import { stagedKey, stagedTable } from '../rows/row-keys.ts';
 import type { Failed, Follow, FollowResult, Replicate } from '../types.ts';
 import type { WriteBatch } from './write-batch.ts';
 

@@ -7,11 +7,11 @@ import { refuseIfOutdated } from '../auth/proposer.ts';
 import { failsIfCorrupt, failsIfFollowing, growsStore } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
+import { amongMembers, marked } from '../layout/alarms.ts';
+import { putRecordedTime } from '../layout/revision-times.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
 import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
-import { amongMembers, marked } from '../rows/alarms.ts';
-import { putRecordedTime } from '../rows/revision-times.ts';
 import { txnOperationsIn } from '../txn-size.ts';
 import type {
   Authorship,

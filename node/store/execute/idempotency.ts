@@ -4,7 +4,7 @@
  * kept. Each result therefore lives for at least one period and less than two. One range delete drops a whole period.
  * Results are never evicted early: at the limit, new idempotency keys are rejected.
  */
-import type { ResultCount } from '../rows/meta.ts';
+import type { ResultCount } from '../layout/meta.ts';
 import type { Failed } from '../types.ts';
 
 export const RESULT_PERIOD_MS: number = 10 * 60 * 1000;

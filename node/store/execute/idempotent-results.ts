@@ -6,7 +6,7 @@
 import { decodeResult, encodeResult, hasList } from '../codec/result-codec.ts';
 import type { EngineOperation } from '../engine.ts';
 import { failed } from '../errors.ts';
-import { storedResultKey, storedResultsBefore } from '../rows/row-keys.ts';
+import { storedResultKey, storedResultsBefore } from '../layout/row-keys.ts';
 import type { Failed, Proposal, Result } from '../types.ts';
 import {
   advanceWindow,

@@ -1,11 +1,12 @@
 /**
- * Deletes keys whose events would not fit in memory. A range gets a range tombstone (rows/range-tombstones.ts). The keys
+ * Deletes keys whose events would not fit in memory. A range gets a range tombstone (large-deletes/range-tombstones.ts). The keys
  * of ended leases, or of a revision that a standby copies, can be scattered, so their events may have to be written
  * ahead of the batch instead (prewritten-deletes.ts).
  */
+
+import { RemovalCounts } from '../counts/removal-counts.ts';
 import { keyAfter } from '../key-range.ts';
-import { RemovalCounts } from '../rows/removal-counts.ts';
-import { currentRange } from '../rows/row-keys.ts';
+import { currentRange } from '../layout/row-keys.ts';
 import type { Keys } from '../types.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 import { textOf } from './read-set.ts';

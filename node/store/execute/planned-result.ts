@@ -5,10 +5,10 @@
 
 import { includes } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
+import { type Position, type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
 import { resultBytes } from '../reads/result-bytes.ts';
-import { withoutRanges } from '../rows/masked-source.ts';
-import type { RowSource } from '../rows/row-source.ts';
-import { type Position, type StoredEvent, toVersion, type Version } from '../rows/row-values.ts';
+import { withoutRanges } from '../sources/masked-source.ts';
+import type { RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Keys, Range, Result, TxnResult } from '../types.ts';
 import { firstAtOrAfter } from './key-index.ts';

@@ -4,11 +4,11 @@
  * (prewritten-rows.ts). The keys themselves are deleted with the entry's batch, or just before it if there are too many.
  */
 
+import type { BlockCounts } from '../counts/block-counts.ts';
+import { RemovalCounts } from '../counts/removal-counts.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
-import type { BlockCounts } from '../rows/block-counts.ts';
-import { type PrewrittenRows, putPrewrittenRows, spanning } from '../rows/prewritten-rows.ts';
-import { RemovalCounts } from '../rows/removal-counts.ts';
+import { type PrewrittenRows, putPrewrittenRows, spanning } from '../large-deletes/prewritten-rows.ts';
 import {
   attachmentKey,
   currentKey,
@@ -17,7 +17,7 @@ import {
   historyKey,
   indexKey,
   keyOfCurrent,
-} from '../rows/row-keys.ts';
+} from '../layout/row-keys.ts';
 import {
   decodeCurrent,
   deleteEvent,
@@ -25,7 +25,7 @@ import {
   encodeIndex,
   type Position,
   type Version,
-} from '../rows/row-values.ts';
+} from '../layout/row-values.ts';
 import type { Authorship, Keys } from '../types.ts';
 
 const MAX_HELD_KEY_BYTES = 4 << 20;

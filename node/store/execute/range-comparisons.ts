@@ -1,9 +1,10 @@
 /** Evaluates a transaction's comparisons over key ranges, skipping the keys that a prescan has already checked. */
+
+import { historySlices } from '../history/history.ts';
 import { includes, keyAfter } from '../key-range.ts';
+import { type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
 import { pagesOf } from '../reads/encoded-pages.ts';
-import { historySlices } from '../rows/history.ts';
-import { firstPage, loadValues } from '../rows/row-source.ts';
-import { type StoredEvent, toVersion, type Version } from '../rows/row-values.ts';
+import { firstPage, loadValues } from '../sources/row-source.ts';
 import type { Command, Compare, Keys, Prescan } from '../types.ts';
 import { holdsForAnyKey, satisfies } from './compare.ts';
 import type { ReadSet } from './read-set.ts';

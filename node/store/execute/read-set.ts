@@ -3,18 +3,18 @@
  * prescan need nothing else. A batch of entries adds its changes (write-batch.ts).
  */
 import type { AppliedEvent } from '../applied-batch.ts';
+import type { LargestItem } from '../caches/largest-item.ts';
+import type { BlockCounts } from '../counts/block-counts.ts';
 import type { EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
+import type { Meta } from '../layout/meta.ts';
+import type { Version } from '../layout/row-values.ts';
 import { LeaseChanges } from '../leases/lease-changes.ts';
-import type { BlockCounts } from '../rows/block-counts.ts';
-import type { LargestItem } from '../rows/largest-item.ts';
-import type { Meta } from '../rows/meta.ts';
-import { loadValues, type RowSource } from '../rows/row-source.ts';
-import type { Version } from '../rows/row-values.ts';
-import { yieldTurn } from '../rows/yield-turn.ts';
+import { loadValues, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Keys, Lease, LeaseId, Prescan } from '../types.ts';
+import { yieldTurn } from '../yield-turn.ts';
 import { SizeBounds } from './size-bounds.ts';
 
 /** The state before the first command. */

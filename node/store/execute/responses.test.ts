@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { encodeResult } from '../codec/result-codec.ts';
-import { storedResultKey } from '../rows/row-keys.ts';
+import { storedResultKey } from '../layout/row-keys.ts';
 import { Store } from '../store.ts';
 import { copyOf, del, entry, pull, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Compare, Txn } from '../types.ts';

@@ -11,9 +11,9 @@ import { pacedRead, tryHoldResult } from '../reads/paced-read.ts';
 import { responseBytes } from '../reads/result-bytes.ts';
 import { ResultItems } from '../reads/result-items.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
-import { yieldTurn } from '../rows/yield-turn.ts';
 import { type HeldView, type ReadView, readAndRelease, type StoreView } from '../store-view.ts';
 import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../types.ts';
+import { yieldTurn } from '../yield-turn.ts';
 import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './idempotent-results.ts';
 import { type BatchChanges, isPlan, loadedBytes, type OperationResult, type Plan, sourceOf } from './planned-result.ts';
 

@@ -2,8 +2,9 @@
  * Upper bounds on the size of a range, computed without reading it. They differ between members, so they may decide
  * how a result is computed, but never what it is.
  */
-import type { BlockCounts } from '../rows/block-counts.ts';
-import type { LargestItem } from '../rows/largest-item.ts';
+
+import type { LargestItem } from '../caches/largest-item.ts';
+import type { BlockCounts } from '../counts/block-counts.ts';
 import type { Keys, Range } from '../types.ts';
 
 type Progress = { readonly revision: number; readonly events: readonly unknown[] };

@@ -4,10 +4,10 @@
  */
 
 import { encodeHead, encodeItems, encodeResult } from '../codec/result-codec.ts';
+import { toKeyValue } from '../layout/row-values.ts';
 import { pagesOf } from '../reads/encoded-pages.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
-import { loadValues } from '../rows/row-source.ts';
-import { toKeyValue } from '../rows/row-values.ts';
+import { loadValues } from '../sources/row-source.ts';
 import type { EncodedPlan } from './idempotent-results.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedRead, rangesOf, sourceOf } from './planned-result.ts';
 import type { WriteBatch } from './write-batch.ts';

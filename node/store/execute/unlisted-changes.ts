@@ -1,10 +1,11 @@
 /** The changes of an entry whose events do not fit in memory. Such an entry ends its batch. */
+
+import type { RemovalCounts } from '../counts/removal-counts.ts';
 import type { EngineOperation } from '../engine.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
-import { forgetPrewrittenRows } from '../rows/prewritten-rows.ts';
-import type { RemovalCounts } from '../rows/removal-counts.ts';
-import type { Position, Version } from '../rows/row-values.ts';
+import { forgetPrewrittenRows } from '../large-deletes/prewritten-rows.ts';
+import type { Position, Version } from '../layout/row-values.ts';
 import type { Authorship, Keys } from '../types.ts';
 import type { PrewrittenDeletes } from './prewritten-deletes.ts';
 
@@ -19,9 +20,9 @@ export type TombstonedRange = {
 };
 
 export class UnlistedChanges {
-  /** Their events are written after the batch (rows/range-tombstones.ts). */
+  /** Their events are written after the batch (large-deletes/range-tombstones.ts). */
   readonly tombstoned: TombstonedRange[] = [];
-  /** The events of these deletes and puts are written before the batch (rows/prewritten-rows.ts). */
+  /** The events of these deletes and puts are written before the batch (large-deletes/prewritten-rows.ts). */
   prewrittenDeletes: PrewrittenDeletes | null = null;
   readonly prewrittenPuts: Version[] = [];
 

@@ -7,13 +7,20 @@ import type { AppliedBatch, NewestVersion } from '../applied-batch.ts';
 import type { EngineOperation } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import { KeyRanges } from '../key-ranges.ts';
-import { isIndexed } from '../rows/indexed-events.ts';
-import { withoutRanges } from '../rows/masked-source.ts';
-import { type Applied, changedMetaRows, type Meta } from '../rows/meta.ts';
-import { putPrewrittenRows } from '../rows/prewritten-rows.ts';
-import { historyKey, indexKey } from '../rows/row-keys.ts';
-import { loadValues, type RowSource } from '../rows/row-source.ts';
-import { deleteEvent, encodeEvent, encodeIndex, putEvent, type StoredEvent, type Version } from '../rows/row-values.ts';
+import { putPrewrittenRows } from '../large-deletes/prewritten-rows.ts';
+import { isIndexed } from '../layout/indexed-events.ts';
+import { type Applied, changedMetaRows, type Meta } from '../layout/meta.ts';
+import { historyKey, indexKey } from '../layout/row-keys.ts';
+import {
+  deleteEvent,
+  encodeEvent,
+  encodeIndex,
+  putEvent,
+  type StoredEvent,
+  type Version,
+} from '../layout/row-values.ts';
+import { withoutRanges } from '../sources/masked-source.ts';
+import { loadValues, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Authorship, CommittedEntry, Keys, KeyValue, LeaseId } from '../types.ts';
 import { RESULT_LIMITS } from './idempotency.ts';
@@ -25,7 +32,7 @@ import { UnlistedChanges } from './unlisted-changes.ts';
 
 type Past = Pick<KeyValue, 'createRevision' | 'version'>;
 
-/** Writes rows of the batch before it is applied (rows/prewritten-rows.ts). The batch's view then includes them. */
+/** Writes rows of the batch before it is applied (large-deletes/prewritten-rows.ts). The batch's view then includes them. */
 export type Prewrite = (operations: readonly EngineOperation[]) => Promise<void>;
 
 /** A batch ends when its loaded values, new rows and stored results reach this size. */

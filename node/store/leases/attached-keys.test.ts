@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import type { EngineReader } from '../engine.ts';
-import { attachmentKey } from '../rows/row-keys.ts';
+import { attachmentKey } from '../layout/row-keys.ts';
 import { MemoryEngine } from '../testing/memory-engine.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import { visitAttachedKeys } from './attached-keys.ts';

@@ -7,7 +7,7 @@
 import type { EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
-import { attachmentKey, attachmentRange, keyOfAttachment, leaseOfKey } from '../rows/row-keys.ts';
+import { attachmentKey, attachmentRange, keyOfAttachment, leaseOfKey } from '../layout/row-keys.ts';
 import type { LeaseId } from '../types.ts';
 
 /** The number of leases that one sweep (a sequence of scans) reads. Sweeps run concurrently. */

@@ -3,8 +3,8 @@
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import type { KeyRanges } from '../key-ranges.ts';
-import { attachmentKey, leaseKey } from '../rows/row-keys.ts';
-import { encodeLease } from '../rows/row-values.ts';
+import { attachmentKey, leaseKey } from '../layout/row-keys.ts';
+import { encodeLease } from '../layout/row-values.ts';
 import type { Lease, LeaseId } from '../types.ts';
 import { attachedKeyGroups } from './attached-keys.ts';
 

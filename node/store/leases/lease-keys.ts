@@ -3,8 +3,8 @@
  * for these keys. They rarely change, and reading them from the engine would cost more than the renewal itself.
  */
 import type { KeyRange } from '../engine.ts';
+import { attachmentRange, keyOfAttachment } from '../layout/row-keys.ts';
 import type { EncodeKeys, Sized } from '../reads/encoded-pages.ts';
-import { attachmentRange, keyOfAttachment } from '../rows/row-keys.ts';
 import type { StoreView } from '../store-view.ts';
 import type { LeaseId } from '../types.ts';
 

@@ -2,8 +2,8 @@
  * The leases in the engine. They are loaded when a store opens, and reset to their full TTL when a new cluster starts.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
-import { leaseKey, leaseOfKey, leaseTable } from '../rows/row-keys.ts';
-import { decodeLease, encodeLease } from '../rows/row-values.ts';
+import { leaseKey, leaseOfKey, leaseTable } from '../layout/row-keys.ts';
+import { decodeLease, encodeLease } from '../layout/row-values.ts';
 import type { Lease, LeaseId } from '../types.ts';
 
 const LEASE_PAGE_ROWS = 1000;

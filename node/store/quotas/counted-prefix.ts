@@ -1,8 +1,8 @@
 /** The usage of a prefix that has a quota. It is not replicated: each member counts what it has applied. */
 import type { AppliedEvent } from '../applied-batch.ts';
+import { isInSpan, type TextSpan, textSpan } from '../caches/text-span.ts';
 import { keysWithPrefix } from '../key-range.ts';
-import { isInSpan, type TextSpan, textSpan } from '../reads/text-span.ts';
-import type { Version } from '../rows/row-values.ts';
+import type { Version } from '../layout/row-values.ts';
 import type { Keys, PrefixLimit } from '../types.ts';
 
 export type Usage = {

@@ -8,7 +8,7 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { readLimit, writeLimit } from '../codec/quota-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { failed } from '../errors.ts';
-import { metaKey } from '../rows/row-keys.ts';
+import { metaKey } from '../layout/row-keys.ts';
 import type { Failed, PrefixLimit } from '../types.ts';
 
 /** Limited because each quota adds several metric series on every member. */

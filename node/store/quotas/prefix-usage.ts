@@ -4,7 +4,7 @@
  */
 import type { AppliedBatch } from '../applied-batch.ts';
 import { keyAfter } from '../key-range.ts';
-import { firstPage } from '../rows/row-source.ts';
+import { firstPage } from '../sources/row-source.ts';
 import type { ReadView } from '../store-view.ts';
 import type { PrefixLimit } from '../types.ts';
 import { CountedPrefix } from './counted-prefix.ts';

@@ -1,16 +1,16 @@
 /** Serves reads of the newest state synchronously from the caches. A null result means that the engine must be read. */
 
+import type { CountCache } from '../caches/count-cache.ts';
+import type { CurrentVersions } from '../caches/current-versions.ts';
+import { textSpan } from '../caches/text-span.ts';
 import { satisfies } from '../execute/compare.ts';
 import { coversAllKeys } from '../key-range.ts';
-import type { CurrentVersions } from '../rows/current-versions.ts';
-import type { Applied } from '../rows/meta.ts';
-import { toKeyValue } from '../rows/row-values.ts';
+import type { Applied } from '../layout/meta.ts';
+import { toKeyValue } from '../layout/row-values.ts';
 import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
-import type { CountCache } from './count-cache.ts';
 import { PageBudget } from './page-budget.ts';
 import { isStreamable, pointResult } from './range-read.ts';
 import { ITEM_OVERHEAD_BYTES, responseBytes } from './result-bytes.ts';
-import { textSpan } from './text-span.ts';
 
 /** The cached state, consistent as of one point in time. */
 export type Recent = {

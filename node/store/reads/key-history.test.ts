@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { restoredRows } from '../initial-state.ts';
-import { historyKey } from '../rows/row-keys.ts';
+import { historyKey } from '../layout/row-keys.ts';
 import { Store } from '../store.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, INITIAL_MEMBERS, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';

@@ -1,8 +1,8 @@
 /** Reads the changes to a key with their authors and times: newest first, paginated, as far back as history goes. */
 import type { EngineReader } from '../engine.ts';
-import type { Applied } from '../rows/meta.ts';
-import { firstRecordedSince, newestRecordedTime } from '../rows/revision-times.ts';
-import { currentKey, historyKey, indexRangeOfKey, revisionOfIndex } from '../rows/row-keys.ts';
+import type { Applied } from '../layout/meta.ts';
+import { firstRecordedSince, newestRecordedTime } from '../layout/revision-times.ts';
+import { currentKey, historyKey, indexRangeOfKey, revisionOfIndex } from '../layout/row-keys.ts';
 import {
   decodeAuthorship,
   decodeCurrent,
@@ -10,7 +10,7 @@ import {
   decodeIndex,
   type Position,
   type StoredEvent,
-} from '../rows/row-values.ts';
+} from '../layout/row-values.ts';
 import type { Authorship, KeyEvent } from '../types.ts';
 
 export type HistoryPage = {

@@ -1,4 +1,4 @@
-import type { Version } from '../rows/row-values.ts';
+import type { Version } from '../layout/row-values.ts';
 import type { Range } from '../types.ts';
 
 /** The number of items and bytes that still fit in a page. */

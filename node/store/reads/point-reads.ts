@@ -2,8 +2,8 @@
  * Batches single-key reads at the newest revision. All reads that arrive while the engine is busy share one round trip.
  */
 
-import { loadValues } from '../rows/row-source.ts';
-import type { Version } from '../rows/row-values.ts';
+import type { Version } from '../layout/row-values.ts';
+import { loadValues } from '../sources/row-source.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Range, RangeResult } from '../types.ts';
 import type { Recipient } from './encoded-pages.ts';

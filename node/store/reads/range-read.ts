@@ -1,18 +1,18 @@
 /** Reads a range from any `RowSource`, in the same order of steps as etcd: count, filter, sort, limit. */
 
+import type { CountCache } from '../caches/count-cache.ts';
+import { type Filling, type RangeCache, sizeOf } from '../caches/range-cache.ts';
+import { textSpan } from '../caches/text-span.ts';
 import { StoreError } from '../errors.ts';
 import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
-import type { Applied } from '../rows/meta.ts';
-import { type RowSource, withSmallValues } from '../rows/row-source.ts';
-import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../rows/row-values.ts';
+import type { Applied } from '../layout/meta.ts';
+import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../layout/row-values.ts';
+import { type RowSource, withSmallValues } from '../sources/row-source.ts';
 import type { Range, RangeResult } from '../types.ts';
-import type { CountCache } from './count-cache.ts';
 import type { EncodeItems } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
-import { type Filling, type RangeCache, sizeOf } from './range-cache.ts';
 import { ResultItems } from './result-items.ts';
 import { isWithinBounds, selectAndCount } from './sorted-selection.ts';
-import { textSpan } from './text-span.ts';
 
 const PAGE_ROWS = 1000;
 /** Until a version is cached, it keeps the engine's two native buffers for its row alive. */

@@ -1,7 +1,7 @@
 /** Builds the items of a range result from the selected versions, loading their values a page at a time. */
 import type { EngineReader } from '../engine.ts';
-import { loadValues } from '../rows/row-source.ts';
-import { toKeyValue, type Version } from '../rows/row-values.ts';
+import { toKeyValue, type Version } from '../layout/row-values.ts';
+import { loadValues } from '../sources/row-source.ts';
 import type { EncodedPage, KeyValue, RangeResult } from '../types.ts';
 import { type EncodeItems, encodePage, pagesOf } from './encoded-pages.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the store's revision at a given time on the leader's wall clock. */
-import type { RecordedTime } from '../rows/revision-times.ts';
+import type { RecordedTime } from '../layout/revision-times.ts';
 
 export type RevisionAt =
   | {

@@ -4,11 +4,11 @@
  */
 
 import type { EngineReader } from '../engine.ts';
-import { appliedRowKey, decodeApplied } from '../rows/meta.ts';
-import { loadValues } from '../rows/row-source.ts';
-import { MAX_KEPT_VALUE_BYTES, type Version } from '../rows/row-values.ts';
-import { yieldTurn } from '../rows/yield-turn.ts';
+import { appliedRowKey, decodeApplied } from '../layout/meta.ts';
+import { MAX_KEPT_VALUE_BYTES, type Version } from '../layout/row-values.ts';
+import { loadValues } from '../sources/row-source.ts';
 import type { Range, SortTarget } from '../types.ts';
+import { yieldTurn } from '../yield-turn.ts';
 import { pagesOf } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
 import { SortedRun } from './sorted-run.ts';

@@ -1,7 +1,7 @@
 /** A sequence of versions, packed outside the heap. As an object, a version with a short key is 30 times as large. */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import type { Version } from '../rows/row-values.ts';
+import type { Version } from '../layout/row-values.ts';
 
 const PAGE_VERSIONS = 1000;
 /** Includes the values that a page omits, because its reader may load them. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { CurrentSource } from '../rows/row-source.ts';
+import { CurrentSource } from '../sources/row-source.ts';
 import { put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { KeyValue, Range, SortTarget, Txn } from '../types.ts';
 import { visitSelected } from './sorted-selection.ts';

@@ -1,6 +1,7 @@
 /** Selects the versions of any read, including one that has revision filters or is not in key order. */
-import type { RowSource } from '../rows/row-source.ts';
-import type { Version } from '../rows/row-values.ts';
+
+import type { Version } from '../layout/row-values.ts';
+import type { RowSource } from '../sources/row-source.ts';
 import type { Range, RangeResult } from '../types.ts';
 import { PageBudget } from './page-budget.ts';
 import { SortCandidates } from './sort-candidates.ts';

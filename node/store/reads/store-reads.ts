@@ -1,23 +1,23 @@
 /** The store's reads. Each one is served from memory if possible, and otherwise paced on a view. */
 
+import { LargestItem } from '../caches/largest-item.ts';
 import type { EngineCache } from '../engine-cache.ts';
 import { invariant } from '../errors.ts';
 import { readTxn } from '../execute/execute-txn.ts';
+import { prefetchCommand } from '../execute/prefetch.ts';
 import { ReadSet } from '../execute/read-set.ts';
+import { hashKeys } from '../history/state-hash.ts';
 import { keyAfter } from '../key-range.ts';
+import type { RangeTombstones } from '../large-deletes/range-tombstones.ts';
+import type { Meta } from '../layout/meta.ts';
+import { type RecordedTime, recordedTimes } from '../layout/revision-times.ts';
+import { attachmentRange, attachmentTable } from '../layout/row-keys.ts';
+import type { Version } from '../layout/row-values.ts';
 import { attachedKeyPages } from '../leases/lease-keys.ts';
-import { LargestItem } from '../rows/largest-item.ts';
-import type { Meta } from '../rows/meta.ts';
-import { prefetchCommand } from '../rows/prefetch.ts';
-import type { RangeTombstones } from '../rows/range-tombstones.ts';
-import { type RecordedTime, recordedTimes } from '../rows/revision-times.ts';
-import { attachmentRange, attachmentTable } from '../rows/row-keys.ts';
-import type { Version } from '../rows/row-values.ts';
-import { hashKeys } from '../rows/state-hash.ts';
-import type { WriteBuffer } from '../rows/write-buffer.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Txn, TxnResult } from '../types.ts';
+import type { WriteBuffer } from '../write-buffer.ts';
 import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
 import { type EncodeKeys, type Recipient, type Sized, totalBytes } from './encoded-pages.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';

@@ -3,7 +3,7 @@
  * so that earlier releases can read it.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
-import { metaKey } from '../rows/row-keys.ts';
+import { metaKey } from '../layout/row-keys.ts';
 import { NO_FOLLOWER, PRIMARY, type Replication } from './state.ts';
 
 /** Format 5: the ID of the source cluster. */

@@ -1,18 +1,18 @@
 /** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
 
 import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
+import { RecentDeletes } from '../caches/recent-deletes.ts';
 import { isMemberCommand } from '../commands.ts';
+import { BlockCounts } from '../counts/block-counts.ts';
 import type { Row } from '../engine.ts';
 import type { UnreadResponse } from '../execute/responses.ts';
 import { FORMAT } from '../formats.ts';
 import { bootstrapRows } from '../initial-state.ts';
 import { IsolatedEngine } from '../isolated-engine.ts';
+import { PendingTombstones } from '../large-deletes/pending-tombstones.ts';
+import { readMeta } from '../layout/meta.ts';
 import type { Recipient } from '../reads/encoded-pages.ts';
 import { rangeOf } from '../reads/range-of.ts';
-import { BlockCounts } from '../rows/block-counts.ts';
-import { readMeta } from '../rows/meta.ts';
-import { PendingTombstones } from '../rows/pending-tombstones.ts';
-import { RecentDeletes } from '../rows/recent-deletes.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
 import { MemoryEngine } from './memory-engine.ts';

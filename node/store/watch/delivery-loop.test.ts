@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { systemClock } from '../../server/clock.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import type { Watch } from '../types.ts';
 import { DeliveryLoop } from './delivery-loop.ts';
 

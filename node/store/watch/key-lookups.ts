@@ -4,7 +4,7 @@
  */
 
 import { RoundRobin } from '../../admission/round-robin.ts';
-import { eventsOfKeys } from '../rows/key-events.ts';
+import { eventsOfKeys } from '../history/key-events.ts';
 import { keepServable, type ReadStore } from './history-reader.ts';
 import { startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';

@@ -1,5 +1,5 @@
 /** Looks up the previous versions for a batch of events. The versions can be large even if the events are small. */
-import { versionsAt } from '../rows/history.ts';
+import { versionsAt } from '../history/history.ts';
 import type { ReadView } from '../store-view.ts';
 import type { KeyValue, WatchBatch } from '../types.ts';
 import { dataBytesOf, QueuedBatch, type QueuedEvent } from './queued-batch.ts';

@@ -2,7 +2,7 @@
  * Batches queued for the consumer of a watch. An event that many watches need is built once and shared by their queues.
  */
 import type { AppliedEvent } from '../applied-batch.ts';
-import { type Position, toKeyValue } from '../rows/row-values.ts';
+import { type Position, toKeyValue } from '../layout/row-values.ts';
 import type { KeyValue, WatchBatch, WatchedEvent } from '../types.ts';
 import { positionOf, startOf } from './position.ts';
 

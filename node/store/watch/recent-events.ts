@@ -3,7 +3,7 @@
  * a watch that read only from the engine would never catch up, because new events arrive during each read.
  */
 import type { AppliedEvent } from '../applied-batch.ts';
-import type { Position } from '../rows/row-values.ts';
+import type { Position } from '../layout/row-values.ts';
 import { EventsByKey } from './events-by-key.ts';
 import type { Bounds } from './watch-index.ts';
 

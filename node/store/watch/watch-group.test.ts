@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import type { StoredEvent } from '../rows/row-values.ts';
+import type { StoredEvent } from '../layout/row-values.ts';
 import { span } from '../testing/store-under-test.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import { startOf } from './position.ts';

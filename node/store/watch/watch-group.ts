@@ -4,7 +4,7 @@
  */
 import type { Client } from '../../admission/client.ts';
 import type { AppliedEvent } from '../applied-batch.ts';
-import type { Position, StoredEvent } from '../rows/row-values.ts';
+import type { Position, StoredEvent } from '../layout/row-values.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
 import { SharedBatch } from './queued-batch.ts';
 import { WatchIndex } from './watch-index.ts';

@@ -6,7 +6,7 @@
 import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
 import { StoreError } from '../errors.ts';
 import type { KeyRanges } from '../key-ranges.ts';
-import type { RangeTombstones } from '../rows/range-tombstones.ts';
+import type { RangeTombstones } from '../large-deletes/range-tombstones.ts';
 import type { ReadView } from '../store-view.ts';
 import type { LaggingWatch, Watch, WatchOptions } from '../types.ts';
 import { HistoryReader, type ReadStore } from './history-reader.ts';
@@ -125,7 +125,7 @@ export class WatchHub implements WatchedStore, ReadStore {
 
   /**
    * Resumes waiting watches whose keys were put again after a large delete. Such a put first creates the key's delete
-   * event (rows/range-tombstones.ts), so history has all events of that key.
+   * event (large-deletes/range-tombstones.ts), so history has all events of that key.
    */
   #resumeWaiting(events: readonly AppliedEvent[]): void {
     for (const watcher of this.#waiting.watchersOf(events)) {

@@ -7,7 +7,7 @@ import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import { until } from '../../../test/harness/until.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { type Clock, systemClock } from '../../server/clock.ts';
+import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { del, pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Command, Watch, WatchOptions } from '../types.ts';
 

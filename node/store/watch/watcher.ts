@@ -6,7 +6,7 @@
  */
 import { Client, Host } from '../../admission/client.ts';
 import type { AccountedWatch, WatchAccount } from '../../admission/watch-account.ts';
-import type { Position, StoredEvent } from '../rows/row-values.ts';
+import type { Position, StoredEvent } from '../layout/row-values.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Keys, Watch, WatchBatch, WatchOptions } from '../types.ts';
 import { isBefore, positionOf, startOf } from './position.ts';

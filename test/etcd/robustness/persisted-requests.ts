@@ -3,7 +3,7 @@
  * historical reads with them.
  */
 import { writeFile } from 'node:fs/promises';
-import { readLogChunks } from '../../../node/storage/log/chunk-codec.ts';
+import { readLogChunks } from '../../../node/data-directory/log/chunk-codec.ts';
 import { decodeProposal } from '../../../node/store/codec/codec.ts';
 import type { Command, Compare, LeaseId, TxnOperation } from '../../../node/store/types.ts';
 

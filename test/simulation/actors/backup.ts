@@ -1,5 +1,5 @@
 /** Takes a backup under load: one complete stream, as from `GET /v1/snapshot`. */
-import type { SnapshotHeader } from '../../../node/storage/types.ts';
+import type { SnapshotHeader } from '../../../node/data-directory/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';

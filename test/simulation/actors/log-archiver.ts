@@ -1,7 +1,8 @@
 /** Reads the log like an archiver: it resumes after its last entry on any member, and is sometimes slow. */
+
+import { readLogChunks } from '../../../node/data-directory/log/chunk-codec.ts';
 import type { Entry } from '../../../node/raft/types.ts';
-import { RequestError } from '../../../node/server/request-error.ts';
-import { readLogChunks } from '../../../node/storage/log/chunk-codec.ts';
+import { RequestError } from '../../../node/runtime/request-error.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { call, type Reply, sleep } from './calls.ts';

@@ -3,8 +3,9 @@
  * request against the permissions. A member that has just started gets every kind of request, because its users may be
  * outdated.
  */
+
+import { readLogChunks } from '../../../node/data-directory/log/chunk-codec.ts';
 import type { AuthorizedMember } from '../../../node/server/auth/authorized-member.ts';
-import { readLogChunks } from '../../../node/storage/log/chunk-codec.ts';
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type { Caller, Permissions } from '../checkers/permissions.ts';
 import type { Cluster } from '../cluster.ts';

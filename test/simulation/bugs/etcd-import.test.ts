@@ -1,7 +1,7 @@
 /** Shows that the simulation of the import from etcd notices when one of the election's rules is missing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Effect, nextStep, type Participant, type Step } from '../../../node/bootstrap/etcd-import/election.ts';
+import { type Effect, nextStep, type Participant, type Step } from '../../../node/migration/import/election.ts';
 import { type Decide, simulateImport } from '../etcd-import/simulate-import.ts';
 
 const UNSAFE = /write was lost|two members imported/;

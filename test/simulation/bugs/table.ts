@@ -85,7 +85,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'does not sync the log',
     finds: /parks as damaged|was durable/,
-    file: 'node/storage/log/segment-log.ts',
+    file: 'node/data-directory/log/segment-log.ts',
     find: 'await segment.file.writeDurably(',
     replace: 'await segment.file.write(',
     seeds: 50,
@@ -94,7 +94,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'treats any bad checksum as the end of the log',
     finds: /was durable/,
-    file: 'node/storage/log/scan-segment.ts',
+    file: 'node/data-directory/log/scan-segment.ts',
     find: 'if (tornEnd > end) {',
     replace: 'if (tornEnd < end) {',
     seeds: 400,
@@ -131,7 +131,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'does not flush a received snapshot',
     finds: /parks as damaged/,
-    file: 'node/storage/incoming-snapshot.ts',
+    file: 'node/data-directory/incoming-snapshot.ts',
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
@@ -140,7 +140,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'reports its incarnation before it is durable',
     finds: /parks as damaged|reported incarnation/,
-    file: 'node/storage/record-file.ts',
+    file: 'node/data-directory/record-file.ts',
     find: '    await file.sync();\n',
     replace: '',
     seeds: 200,
@@ -230,7 +230,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'recovers a lost quorum under the old cluster ID',
     finds: /begins a second cluster/,
-    file: 'node/storage/grants.ts',
+    file: 'node/data-directory/grants.ts',
     find: 'if (clusterIdOf(grant) === record.clusterId) {',
     replace: "if (record.clusterId === '') {",
     seeds: 250,
@@ -357,7 +357,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'counts keys at a different index than it reads them',
     finds: /a read at revision \d+ gave|an acknowledged deletion of|has a different result/,
-    file: 'node/store/rows/write-buffer.ts',
+    file: 'node/store/write-buffer.ts',
     find: '{ meta, counts, tombstones:',
     replace: '{ meta, tombstones:',
     seeds: 200,
@@ -366,7 +366,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'restarts the event numbering of a large delete after a crash',
     finds: /a watch (skipped|reported)/,
-    file: 'node/store/rows/tombstone-rows.ts',
+    file: 'node/store/large-deletes/tombstone-rows.ts',
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
@@ -384,7 +384,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'numbers the events of a large delete in processing order instead of key order',
     finds: /a watch (skipped|reported)/,
-    file: 'node/store/rows/range-tombstones.ts',
+    file: 'node/store/large-deletes/range-tombstones.ts',
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
@@ -447,7 +447,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'ignores the damage that a scrub finds',
     finds: /parks as Damaged/,
-    file: 'node/storage/damage-reporting.ts',
+    file: 'node/data-directory/damage-reporting.ts',
     find: 'if (error instanceof DataDamaged) report(error);',
     replace: '',
     seeds: 200,

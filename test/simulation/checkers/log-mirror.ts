@@ -3,8 +3,8 @@
  * process, so it can be compared with the log that the next process finds.
  */
 import { createHash } from 'node:crypto';
+import type { DurableConfiguration, LogBatch, LogPosition, RestoredLog } from '../../../node/data-directory/types.ts';
 import type { Entry, HardState } from '../../../node/raft/types.ts';
-import type { DurableConfiguration, LogBatch, LogPosition, RestoredLog } from '../../../node/storage/types.ts';
 import type { Membership } from '../../../node/store/types.ts';
 
 /** An entry's position and digest. `entry` is kept for entries that the oracle has yet to read. */

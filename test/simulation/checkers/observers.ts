@@ -1,11 +1,11 @@
 /** Reports machine activity to the checkers: the Raft invariants and the oracle for client responses. */
 
+import type { DataDirectory, Identity } from '../../../node/data-directory/types.ts';
 import type { Entry } from '../../../node/raft/types.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
 import { type Observer, silentObserver } from '../../../node/server/observer.ts';
-import type { DataDirectory, Identity } from '../../../node/storage/types.ts';
-import { appliedRowKey, decodeApplied, putApplied } from '../../../node/store/rows/meta.ts';
-import { metaKey } from '../../../node/store/rows/row-keys.ts';
+import { appliedRowKey, decodeApplied, putApplied } from '../../../node/store/layout/meta.ts';
+import { metaKey } from '../../../node/store/layout/row-keys.ts';
 import type { Store } from '../../../node/store/store.ts';
 import { isDiskError } from '../actors/calls.ts';
 import type { Machine, MachineObserver, ProcessState } from '../machine/machine.ts';
@@ -224,7 +224,7 @@ export class Observers implements MachineObserver {
 
 /**
  * Whether the engine holds a partially written large delete. The store's applied row also marks this
- * (rows/range-tombstones.ts).
+ * (large-deletes/range-tombstones.ts).
  */
 function isDeleting({ current }: ModelRows): boolean {
   const row = current.get(APPLIED);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nextStep } from '../../../node/bootstrap/etcd-import/election.ts';
+import { nextStep } from '../../../node/migration/import/election.ts';
 import { simulateImport } from './simulate-import.ts';
 
 const SEEDS = Number(process.env['IMPORT_SEEDS'] ?? 500);

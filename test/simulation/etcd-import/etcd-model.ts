@@ -1,6 +1,7 @@
 /** A small model of etcd's Raft. It produces lagging and conflicting logs, late commit indexes and membership changes. */
-import { comparePositions } from '../../../node/etcd/data-directory/position.ts';
-import type { LogPosition } from '../../../node/storage/types.ts';
+
+import type { LogPosition } from '../../../node/data-directory/types.ts';
+import { comparePositions } from '../../../node/migration/etcd-directory/position.ts';
 import type { Random } from '../random.ts';
 
 /** Entries are compared by identity. `voters` is the configuration after the entry. */

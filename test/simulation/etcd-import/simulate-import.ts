@@ -3,7 +3,7 @@
  * lost or outdated, conversions fail, and an administrator starts etcd again wherever the fence allows it.
  */
 import assert from 'node:assert/strict';
-import type { Effect, nextStep, Participant, Vote } from '../../../node/bootstrap/etcd-import/election.ts';
+import type { Effect, nextStep, Participant, Vote } from '../../../node/migration/import/election.ts';
 import { Random } from '../random.ts';
 import { type EtcdMember, EtcdModel } from './etcd-model.ts';
 

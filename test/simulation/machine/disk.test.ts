@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Disk } from '../../../node/storage/disk.ts';
+import type { Disk } from '../../../node/data-directory/disk.ts';
 import { Random } from '../random.ts';
 import { Scheduler, synchronously } from '../scheduler.ts';
 import { SimulatedDisk } from './disk.ts';

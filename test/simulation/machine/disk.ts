@@ -3,7 +3,7 @@
  * `DiskFile.sync`, and directory entries only after `syncDirectory`. Power loss keeps an arbitrary part of the unsynced
  * data. The disk can be slow, stall, fill up, fail an fsync, and flip bits.
  */
-import type { Disk, DiskFile } from '../../../node/storage/disk.ts';
+import type { Disk, DiskFile } from '../../../node/data-directory/disk.ts';
 import type { Random } from '../random.ts';
 import type { Scheduler } from '../scheduler.ts';
 import { SimulatedFile, type Survival } from './file.ts';

@@ -1,7 +1,12 @@
 /** Stores the model engine's rows as one file, so that simulated members send snapshots as files, like real members. */
 import { join } from 'node:path';
-import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../../../node/storage/record-file.ts';
-import type { EngineFiles } from '../../../node/storage/types.ts';
+import {
+  decodeRecord,
+  encodeRecord,
+  readWholeFile,
+  writeRecordFile,
+} from '../../../node/data-directory/record-file.ts';
+import type { EngineFiles } from '../../../node/data-directory/types.ts';
 import type { Engine } from '../../../node/store/engine.ts';
 import type { SimulatedDisk } from './disk.ts';
 import { snapshotOf } from './engine.ts';

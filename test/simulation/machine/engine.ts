@@ -1,5 +1,5 @@
 /** A model of the store's `Engine` on a simulated disk. It passes the same conformance suite as RocksDB. */
-import { DataDamaged } from '../../../node/storage/errors.ts';
+import { DataDamaged } from '../../../node/data-directory/errors.ts';
 import type {
   Engine,
   EngineOperation,

@@ -3,13 +3,13 @@
  * the driver down; only its environment is simulated.
  */
 
+import { openDataDirectory } from '../../../node/data-directory/data-directory.ts';
+import { DIRECTORY_FORMAT, type DirectoryRecord, RECORD_NAME } from '../../../node/data-directory/directory-record.ts';
+import { decodeRecord } from '../../../node/data-directory/record-file.ts';
+import type { DataDirectory } from '../../../node/data-directory/types.ts';
 import { LocalMember } from '../../../node/server/member.ts';
 import type { Observer } from '../../../node/server/observer.ts';
 import { describeState, initializeState } from '../../../node/server/stored-state.ts';
-import { openDataDirectory } from '../../../node/storage/data-directory.ts';
-import { DIRECTORY_FORMAT, type DirectoryRecord, RECORD_NAME } from '../../../node/storage/directory-record.ts';
-import { decodeRecord } from '../../../node/storage/record-file.ts';
-import type { DataDirectory } from '../../../node/storage/types.ts';
 import type { Engine } from '../../../node/store/engine.ts';
 import type { Store } from '../../../node/store/store.ts';
 import { type InheritedLog, LogMirror, type MirroredEntry, type ReceivedState } from '../checkers/log-mirror.ts';

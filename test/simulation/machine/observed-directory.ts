@@ -1,6 +1,5 @@
 /** Wraps a member's production data directory to observe its operations. */
 
-import type { Entry, HardState } from '../../../node/raft/types.ts';
 import type {
   DataDirectory,
   Identity,
@@ -9,7 +8,8 @@ import type {
   RaftLog,
   RecoveryRecord,
   RestoredLog,
-} from '../../../node/storage/types.ts';
+} from '../../../node/data-directory/types.ts';
+import type { Entry, HardState } from '../../../node/raft/types.ts';
 import type { Engine } from '../../../node/store/engine.ts';
 import type { LogMirror, MirroredEntry, ReceivedState } from '../checkers/log-mirror.ts';
 

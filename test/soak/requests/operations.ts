@@ -1,7 +1,7 @@
 /** Everything that a client can call, derived from the .proto files and the route tables. */
 import type protobuf from 'protobufjs';
-import { routes } from '../../../node/api/routes.ts';
 import { gatewayRoutes } from '../../../node/etcd/gateway/routes.ts';
+import { routes } from '../../../node/http-api/routes.ts';
 import type { Draw } from './draw.ts';
 import { drawHttpRequest, type Request } from './http-request.ts';
 import { drawMessage, fieldsOf } from './proto-message.ts';

@@ -21,6 +21,7 @@ export async function discoverParameters(
     const accepted = /this call accepts (?!none)([\w, ]+)/.exec(await response.text())?.[1];
     if (accepted !== undefined) found.set(name, accepted.split(', '));
   }
-  if (found.size === 0) throw new Error('no route listed its parameters: has the error in node/api/query.ts changed?');
+  if (found.size === 0)
+    throw new Error('no route listed its parameters: has the error in node/http-api/server/query.ts changed?');
   return found;
 }

@@ -28,7 +28,8 @@ async function settingsOf(tree: string): Promise<readonly string[]> {
 }
 
 async function callsOf(tree: string): Promise<readonly string[]> {
-  const { routes } = await load<{ routes: readonly { path: string; methods: object }[] }>(tree, 'node/api/routes.ts');
+  const file = ['node/http-api/routes.ts', 'node/api/routes.ts'].find((name) => existsSync(join(tree, name)));
+  const { routes } = await load<{ routes: readonly { path: string; methods: object }[] }>(tree, file!);
   return routes.flatMap(({ path, methods }) => Object.keys(methods).map((method) => `${method} ${path}`));
 }
 

@@ -1,7 +1,7 @@
 /** `etcdserverpb.Auth`: users, roles and tokens. */
 import { randomBytes } from 'node:crypto';
+import { RequestError } from '../../../runtime/request-error.ts';
 import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
-import { RequestError } from '../../../server/request-error.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
 import { randomTokenKey } from '../../../store/auth/token-key.ts';
 import { ENABLED_AT_FORMAT } from '../../../store/formats.ts';

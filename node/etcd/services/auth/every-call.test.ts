@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
-import { routes } from '../../../api/routes.ts';
+import { routes } from '../../../http-api/routes.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { PATIENT } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { until } from '../../../../test/harness/until.ts';
-import { testMemberOn } from '../../../api/testing/test-member.ts';
+import { testMemberOn } from '../../../http-api/testing/test-member.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import type { LocalMember } from '../../../server/member.ts';
 import { PATIENT, startWithFollower } from '../../../server/testing/test-cluster.ts';

@@ -1,7 +1,7 @@
 /**
  * Password hashing. The member that receives the request computes the hash, so log entries never contain a password.
  * Each password has two concatenated hashes: scrypt (RFC 7914), which members verify, and bcrypt, for export to etcd
- * (`../../snapshot-file/`). Users imported from etcd have only the bcrypt hash until their password changes.
+ * (`../../../migration/snapshot-file/`). Users imported from etcd have only the bcrypt hash until their password changes.
  *
  * Callers must hold a turn of `Admission.logins`, which limits the threads in use.
  */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import test from 'node:test';
-import { WITH_LEARNER } from '../../../api/testing/test-member.ts';
-import { RequestError } from '../../../server/request-error.ts';
+import { WITH_LEARNER } from '../../../http-api/testing/test-member.ts';
+import { RequestError } from '../../../runtime/request-error.ts';
 import { PATIENT } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import { NEWEST_FORMAT } from '../../../store/formats.ts';

@@ -1,8 +1,9 @@
 /**
  * `Maintenance.Snapshot`: streams a snapshot in etcd's format, for use with etcd's tools
- * (../../snapshot-file/to-etcd.ts).
+ * (node/migration/snapshot-file/to-etcd.ts).
  */
 
+import { etcdSnapshotOf } from '../../../migration/snapshot-file/to-etcd.ts';
 import { openBackupSnapshot } from '../../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../../server/reads/paced-encoding.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -11,7 +12,6 @@ import type { Send } from '../../grpc/method.ts';
 import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
-import { etcdSnapshotOf } from '../../snapshot-file/to-etcd.ts';
 
 export const snapshotResponse = reflected<SnapshotResponse>('etcdserverpb.SnapshotResponse');
 

@@ -3,7 +3,7 @@
  */
 
 import type { WatchAccount } from '../../../admission/watch-account.ts';
-import { RequestError } from '../../../server/request-error.ts';
+import { RequestError } from '../../../runtime/request-error.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult, Watch } from '../../../store/types.ts';
 import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
 import type { EtcdContext } from '../../context.ts';

@@ -1,8 +1,8 @@
 /** One `Watch` call, which multiplexes many store watches on one stream. */
 import type { WatchAccount } from '../../../admission/watch-account.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import { RequestError } from '../../../runtime/request-error.ts';
 import { type AuthorizedMember, isRefusal } from '../../../server/auth/authorized-member.ts';
-import type { Timer } from '../../../server/clock.ts';
-import { RequestError } from '../../../server/request-error.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
 import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
 import type { EtcdContext } from '../../context.ts';

@@ -1,0 +1,115 @@
+/** The console's key-value API calls. Keys that cannot appear in a path are sent in the query, as base64. */
+import { logInAgain, userHeaders } from './user.js';
+
+/** @typedef {import('../../client/types.ts').ApiKeyValue} KeyValue */
+/** @typedef {import('./key-text.js').KeyName} KeyName */
+/** @typedef {{ bytes: Uint8Array<ArrayBuffer>, revision: number, version: number, lease: string | null }} Value */
+
+/** @returns {Promise<import('../../client/types.ts').ApiRangeResponse>} */
+export async function readRange(/** @type {Record<string, string>} */ query, /** @type {AbortSignal} */ signal) {
+  return (await call(`v1/kv?${given(query)}`, { signal })).json();
+}
+
+/**
+ * Fetches the values for keys-only items. If the values are too large in total, returns the items unchanged.
+ * @returns {Promise<KeyValue[]>}
+ */
+export async function readValues(/** @type {KeyValue[]} */ items, /** @type {AbortSignal} */ signal) {
+  if (items.length === 0) return items;
+  const gets = items.map(({ key, key_base64 }) => ({ get: key === undefined ? { key_base64 } : { key } }));
+  try {
+    const response = await call('v1/txn', { method: 'POST', body: JSON.stringify({ then: gets }), signal });
+    /** @type {import('../../client/types.ts').ApiTxnResponse} */
+    const { results } = await response.json();
+    return results.flatMap((result) => ('get' in result ? result.get.items : []));
+  } catch (error) {
+    if (error instanceof Refusal && error.code === 'too_large') return items;
+    throw error;
+  }
+}
+
+/** @returns {Promise<Value | null>} null if the key does not exist */
+export async function readKey(/** @type {KeyName} */ item) {
+  try {
+    const response = await call(urlOf(item), {});
+    return {
+      bytes: new Uint8Array(await response.arrayBuffer()),
+      revision: Number(response.headers.get('etag')?.replaceAll('"', '')),
+      version: Number(response.headers.get('x-quorate-version')),
+      lease: response.headers.get('x-quorate-lease'),
+    };
+  } catch (error) {
+    if (error instanceof Refusal && error.code === 'key_not_found') return null;
+    throw error;
+  }
+}
+
+/**
+ * Reads a page of a key's history, newest first, continuing from the previous response's cursor.
+ * @returns {Promise<import('../../client/types.ts').ApiHistory>}
+ */
+export async function readHistory(
+  /** @type {KeyName} */ { key, key_base64 },
+  /** @type {number} */ limit,
+  /** @type {string | undefined} */ cursor,
+) {
+  const query = { key: key ?? '', key_base64: key_base64 ?? '', limit: String(limit), cursor: cursor ?? '' };
+  return (await call(`v1/history?${given(query)}`, {})).json();
+}
+
+/** @param {number | null} revision the expected current revision, or null if the key must not exist */
+export async function writeKey(
+  /** @type {KeyName} */ item,
+  /** @type {string | Uint8Array<ArrayBuffer>} */ value,
+  revision,
+  /** @type {string | null} */ lease,
+) {
+  const headers = revision === null ? { 'if-none-match': '*' } : { 'if-match': `"${revision}"` };
+  await call(urlOf(item, lease === null ? {} : { lease }), { method: 'PUT', headers, body: value });
+}
+
+export async function deleteKey(/** @type {KeyName} */ item, /** @type {number} */ revision) {
+  await call(urlOf(item), { method: 'DELETE', headers: { 'if-match': `"${revision}"` } });
+}
+
+/** @returns {Promise<import('../../client/types.ts').ApiDeleteResponse>} */
+export async function deletePrefix(/** @type {string} */ prefix) {
+  return (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE' })).json();
+}
+
+export async function revokeLease(/** @type {string} */ id) {
+  await call(`v1/leases/${id}`, { method: 'DELETE' });
+}
+
+function urlOf(/** @type {KeyName} */ { key, key_base64 }, /** @type {Record<string, string>} */ more = {}) {
+  // Keep the key out of the path, where URL parsing collapses dot segments and some proxies collapse slashes.
+  const name = key === undefined ? { key_base64: key_base64 ?? '' } : { key };
+  return `v1/kv?${new URLSearchParams({ ...name, ...more })}`;
+}
+
+/** Builds a query without the empty parameters. */
+function given(/** @type {Record<string, string>} */ query) {
+  return new URLSearchParams(Object.entries(query).filter(([, value]) => value !== ''));
+}
+
+/** An error response from the member, with its error code. */
+export class Refusal extends Error {
+  code;
+
+  constructor(/** @type {Partial<import('../../client/types.ts').ApiErrorBody['error']>} */ error, status = 0) {
+    super(error.message ?? `the member returned HTTP ${status}`);
+    this.code = error.code;
+  }
+}
+
+/** @returns {Promise<Response>} */
+export async function call(/** @type {string} */ url, /** @type {RequestInit} */ init, mayLogIn = true) {
+  const headers = { ...userHeaders(), .../** @type {Record<string, string>} */ (init.headers) };
+  const response = await fetch(url, { cache: 'no-store', ...init, headers });
+  if (response.ok) return response;
+  const error = (await response.json().catch(() => null))?.error ?? {};
+  // A token can expire, and is invalidated when users change. In both cases the request had no effect.
+  const isTokenVoid = error.code === 'unauthenticated' || error.code === 'auth_outdated';
+  if (isTokenVoid && mayLogIn && (await logInAgain())) return call(url, init, false);
+  throw new Refusal(error, response.status);
+}

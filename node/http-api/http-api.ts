@@ -1,0 +1,151 @@
+/** The HTTP API of a member: Express with the routes of routes.ts, plus a fast path for single keys. */
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
+import { LoadSampler } from '../diagnostics/load-sampler.ts';
+import { AuthorizedMember } from '../server/auth/authorized-member.ts';
+import { keyPathPrefix, serveKeyInPath } from './routes/kv-key.ts';
+import { type Method, type Route, routes } from './routes.ts';
+import { adminCredentialsOf, bearerToken, hasAdminToken } from './server/admin-auth.ts';
+import { ClusterView } from './server/cluster-view.ts';
+import type { ApiContext, HttpApiOptions } from './server/context.ts';
+import { invalid } from './server/errors.ts';
+import { Exchange } from './server/exchange.ts';
+import { MemberEvents } from './server/member-events.ts';
+import { OpenStreams } from './server/open-streams.ts';
+import { RequestCounts } from './server/request-counts.ts';
+
+export type HttpApi = {
+  /** The listener for `http.createServer`. */
+  readonly listener: (request: IncomingMessage, response: ServerResponse) => void;
+  /** Ends watches and event streams, and makes all later responses close their connections. */
+  endStreams(): void;
+};
+
+/** An additional access check before each route. @throws RequestError */
+export type Authorize = (exchange: Exchange, route: Route) => void;
+
+export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): HttpApi {
+  const { limits, member, statusOf } = options;
+  const api: ApiContext = {
+    ...options,
+    authorize: (credentials, request) => new AuthorizedMember(member, credentials, request),
+    counts: new RequestCounts(limits),
+    streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
+    clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
+    memberEvents: new MemberEvents(member),
+    loadSampler: new LoadSampler(member.admission),
+  };
+  const app = express();
+  app.disable('x-powered-by');
+  app.disable('etag');
+  app.enable('case sensitive routing');
+  app.enable('strict routing');
+  for (const route of routes) {
+    // `app.all` would register the handler separately for each HTTP method, which slows down startup.
+    app.route(route.path).all((request, response) => {
+      const exchange = new Exchange(api, request, response, route.path);
+      return serve(exchange, route, request.params as Readonly<Record<string, string>>, authorize);
+    });
+  }
+  app.use((request, response) => {
+    const exchange = new Exchange(api, request, response, unknownRoute);
+    exchange.refuse('not_found', `unknown path ${exchange.path}; docs/reference/http-api.md lists the API`);
+  });
+  const onError: ErrorRequestHandler = (error: unknown, request, response, _next) => {
+    const exchange = new Exchange(api, request, response, unknownRoute);
+    exchange.fail(isBadPath(error) ? invalid('the path is not valid percent-encoded UTF-8') : error);
+  };
+  app.use(onError);
+  return {
+    listener: (request, response) => {
+      // Like etcd, accept OPTIONS on every path. Load balancers use it as a health check, and HAProxy does so by
+      // default.
+      if (request.method === 'OPTIONS') return new Exchange(api, request, response, unknownRoute).send(200, [], '');
+      // Single-key requests bypass Express, which would raise their CPU time from 40 us to 58 us.
+      if (request.url!.startsWith(keyPathPrefix)) void serveKeyInPath(new Exchange(api, request, response, keyRoute));
+      else
+        app(request as Request, response as Response, () =>
+          refuseTarget(new Exchange(api, request, response, unknownRoute)),
+        );
+    },
+    endStreams: () => api.streams.close(),
+  };
+}
+
+const keyRoute = '/v1/kv/:key';
+/** All unknown paths share one metrics label, to bound cardinality. */
+const unknownRoute = 'unknown';
+
+async function serve(
+  exchange: Exchange,
+  route: Route,
+  parameters: Readonly<Record<string, string>>,
+  authorize: Authorize | undefined,
+): Promise<void> {
+  const { request } = exchange;
+  try {
+    const method = request.method === 'HEAD' ? 'GET' : request.method;
+    const handler = Object.hasOwn(route.methods, method!) ? route.methods[method as Method] : undefined;
+    if (handler === undefined) {
+      const allowed = Object.keys(route.methods)
+        .flatMap((one) => (one === 'GET' ? ['GET', 'HEAD'] : [one]))
+        .join(', ');
+      return exchange.refuse('method_not_allowed', `${route.path} supports the methods ${allowed}`, {}, [
+        'Allow',
+        allowed,
+      ]);
+    }
+    if (route.access === 'Administrator') await assertAdministrator(exchange);
+    else if (route.access === 'Open' && method === 'GET') await recognizeAdministrator(exchange);
+    authorize?.(exchange, route);
+    if (route.access !== 'Probe' && !route.isDiagnostic) exchange.admit();
+    await handler(exchange, parameters);
+  } catch (error) {
+    await exchange.failExplained(error);
+  }
+}
+
+/**
+ * Accepts administrator credentials or, if authentication is enabled, the token of a user with the root role, as gRPC
+ * does.
+ * @throws RequestError
+ */
+async function assertAdministrator(exchange: Exchange): Promise<void> {
+  const { api, request } = exchange;
+  const { check } = await adminCredentialsOf(api.adminAuth, request, api.logger);
+  const hasBearer = bearerToken(request.headers.authorization) !== null;
+  exchange.member.recognizeAdministrator((users) => {
+    try {
+      return check(users);
+    } catch (error) {
+      if (users.isEnabled && hasBearer) return false;
+      throw error;
+    }
+  });
+  if (api.adminAuth.tokenFile !== null || api.adminAuth.certificateNames !== null)
+    exchange.member.require('administer');
+}
+
+/**
+ * Treats a caller with the admin token as an administrator. `quorate follow` needs this to list keys and leases. It
+ * exposes nothing new, because such a caller can already take a snapshot. Requests with a valid user token return
+ * early, so they never read the token file.
+ */
+async function recognizeAdministrator(exchange: Exchange): Promise<void> {
+  const { api, request } = exchange;
+  const { authorization } = request.headers;
+  if (authorization === undefined || exchange.member.isUser) return;
+  if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.logger))
+    exchange.member.recognizeAdministrator(() => true);
+}
+
+/** Rejects a malformed request target such as `http://[::1`. Express finds no path in it and calls no route. */
+function refuseTarget(exchange: Exchange): void {
+  exchange.fail(invalid('the request target is not a valid path or URL'));
+}
+
+/** Whether Express threw this error because it could not decode a path parameter. */
+function isBadPath(error: unknown): boolean {
+  return error instanceof URIError || (error instanceof Error && 'status' in error && error.status === 400);
+}

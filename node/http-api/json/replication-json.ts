@@ -1,0 +1,55 @@
+/** Pure functions that convert between the store's replication types and their JSON in the HTTP API. */
+import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/types.ts';
+import { isIncomplete, type Replication, sourceOf } from '../../store/replication/state.ts';
+import type { Store } from '../../store/store.ts';
+import type { Replicate } from '../../store/types.ts';
+
+export function replicateCommand(body: ApiReplicationChange, wallMs: number): Replicate {
+  if (body.kind !== 'Synced') return { kind: 'Replicate', change: body, wallMs };
+  // `quorate follow` sends an age instead of a timestamp, so that clock skew does not matter.
+  const { age_ms: ageMs, ...change } = body;
+  return { kind: 'Replicate', change, wallMs: Math.max(0, wallMs - ageMs) };
+}
+
+export function followedToJson(
+  store: Pick<Store, 'revision' | 'compactedRevision' | 'auth' | 'replication'>,
+): ApiFollowed {
+  return {
+    source: sourceOf(store.replication),
+    revision: store.revision,
+    compacted_revision: store.compactedRevision,
+    auth_revision: store.auth.revision,
+    ...(store.auth.isEnabled ? { auth_enabled: true } : {}),
+    ...replicationField(store.replication),
+  };
+}
+
+/**
+ * Returns the `replication` field of a response. Omits it for the simple states that already existed in data format 5.
+ */
+export function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
+  const { role, follower } = replication;
+  const { epoch, activeMs, problem, sourceProcess, mayRecopy } = follower;
+  if ((role.state === 'Primary' || role.state === 'Unverified') && epoch === 0 && problem === null && !mayRecopy)
+    return {};
+  const json: ApiReplication = { state: role.state, complete: !isIncomplete(replication), epoch };
+  if (activeMs !== null) json.active_at = new Date(activeMs).toISOString();
+  if (problem !== null) json.problem = problem;
+  if (sourceProcess !== undefined) json.source_process = sourceProcess;
+  if (mayRecopy) json.may_recopy = true;
+  if ('synced' in role && role.synced !== null) {
+    json.synced = { revision: role.synced.revision, time: new Date(role.synced.wallMs).toISOString() };
+  }
+  if (role.state === 'Diverged') json.reason = role.reason;
+  if ('promotion' in role && role.promotion !== null) {
+    const { source, lastRevision, authRevision, isForced } = role.promotion;
+    json.promotion = {
+      source,
+      last_revision: lastRevision,
+      auth_revision: authRevision,
+      forced: isForced,
+      epoch: role.promotion.epoch,
+    };
+  }
+  return { replication: json };
+}

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'node:test';
+import { encodeReplays } from '../../store/codec/replays-codec.ts';
+import { replayOf } from '../../store/testing/replays.ts';
+import { errorOf, startTestApi } from '../testing/start-test-api.ts';
+
+const SOURCE = 'e4a5b8fdabe08aa6';
+
+test('a cluster becomes a standby, replays revisions, and becomes independent again', async (t) => {
+  const { request, post, put } = await startTestApi(t);
+  const begun = await (await post('/v1/follow', { source: SOURCE, revision: 1 })).json();
+  assert.deepEqual(begun, { source: SOURCE, revision: 1, compacted_revision: 0, auth_revision: 1 });
+  const refused = await errorOf(await put('/v1/kv/a', '1'));
+  assert.deepEqual([refused.status, refused.code], [409, 'follower']);
+
+  const replays = [replayOf(SOURCE, 1, 4), replayOf(SOURCE, 4, 7)];
+  const replay = (body: Buffer): Promise<Response> =>
+    request('/v1/replay', { method: 'POST', body: new Uint8Array(body) });
+  assert.deepEqual(await (await replay(encodeReplays(replays))).json(), { revision: 7 });
+  assert.equal((await errorOf(await replay(encodeReplays([replayOf(SOURCE, 9, 10)])))).code, 'revision_mismatch');
+  for (const body of [Buffer.alloc(0), encodeReplays([]), Buffer.from('{"revision":8}'), Buffer.alloc(50, 0xff)]) {
+    assert.equal((await errorOf(await replay(body))).code, 'invalid_request', body.toString());
+  }
+
+  assert.equal((await errorOf(await post('/v1/follow', { source: null, revision: 6 }))).code, 'revision_mismatch');
+  const alone = { source: null, revision: 7, compacted_revision: 0, auth_revision: 1 };
+  assert.deepEqual(await (await post('/v1/follow', { source: null, revision: 7 })).json(), alone);
+  assert.deepEqual(await (await request('/v1/follow')).json(), alone);
+  assert.equal((await put('/v1/kv/a', '1')).status, 200);
+  const again = await (await post('/v1/follow', { source: null, revision: 7 })).json();
+  assert.deepEqual(again, { ...alone, revision: 8 });
+});
+
+test('a follow request with an invalid source, revision or users is rejected', async (t) => {
+  const { post } = await startTestApi(t);
+  const follow = { source: SOURCE, revision: 1 };
+  for (const body of [
+    {},
+    { ...follow, source: 'etcd' },
+    { ...follow, source: '00000000000000c1' },
+    { ...follow, revision: -1 },
+    { ...follow, may_lac: true },
+    { ...follow, auth: { isEnabled: true } },
+  ]) {
+    assert.equal((await errorOf(await post('/v1/follow', body))).code, 'invalid_request', JSON.stringify(body));
+  }
+});
+
+test('the admin token keeps working after users are replicated from the source', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-follow-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const tokenFile = join(directory, 'token');
+  writeFileSync(tokenFile, 'right');
+  const { request, post, put } = await startTestApi(t, { adminAuth: { tokenFile, certificateNames: null } });
+  const headers = { authorization: 'Bearer right' };
+  const root = { name: 'root', passwordHash: null, roles: ['root'], changedAt: 1 };
+  const auth = {
+    isEnabled: true,
+    revision: 9,
+    tokenKey: '',
+    users: [root],
+    roles: [{ name: 'root', permissions: [] }],
+  };
+  assert.equal((await post('/v1/follow', { source: SOURCE, revision: 1, auth }, headers)).status, 200);
+  const body = new Uint8Array(encodeReplays([replayOf(SOURCE, 1, 4)]));
+  const replayed = await request('/v1/replay', { method: 'POST', body, headers });
+  assert.deepEqual(await replayed.json(), { revision: 4 });
+  for (const path of ['/v1/leases', '/v1/kv?prefix=&keys_only=true']) {
+    assert.equal((await request(path, { headers })).status, 200, path);
+    assert.equal((await request(path, { headers: { authorization: 'Bearer wrong' } })).status, 401, path);
+  }
+  assert.equal((await post('/v1/follow', { source: null, revision: 4 }, headers)).status, 200);
+  const limited = await request('/v1/limits?prefix=a', { method: 'PUT', body: '{"keys":1}', headers });
+  assert.equal(limited.status, 200, 'limits are set by administrators');
+  assert.equal((await put('/v1/kv/a', '1', headers)).status, 401, 'keys are written by users');
+});

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import type { ApiHistory } from '../../../client/types.ts';
+import { PATIENT } from '../../server/testing/test-cluster.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import { AUTHORS_FORMAT } from '../../store/formats.ts';
+import { put } from '../../store/testing/store-under-test.ts';
+import { errorOf, startTestApi } from '../testing/start-test-api.ts';
+
+const OPTIONS = { ...PATIENT, proposer: BY_MEMBER };
+
+test('key history is paginated and includes the user and time of each change', async (t) => {
+  const { request, member } = await startTestApi(t);
+  const wallMs = Date.UTC(2026, 11, 24, 14, 5);
+  await member.raiseFormat(AUTHORS_FORMAT, OPTIONS);
+  await member.propose({ kind: 'NoteTime', timeMs: member.store.timeMs, wallMs }, OPTIONS);
+  await member.propose(put('a', 'first'), { ...OPTIONS, user: 'ann' });
+  await member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 }, OPTIONS);
+  await member.propose(put('a', 'second', { lease: 7n }), { ...OPTIONS, user: 'deploy' });
+  await request('/v1/kv/a', { method: 'DELETE' });
+
+  const page = async (query: string) => (await (await request(`/v1/history?key=a${query}`)).json()) as ApiHistory;
+  const newest = await page('&limit=2');
+  assert.deepEqual(
+    newest.changes.map(({ type, user }) => [type, user]),
+    [
+      ['delete', undefined],
+      ['put', 'deploy'],
+    ],
+  );
+  assert.match(newest.changes[1]!.time!, /^2026-12-24T14:05:/);
+  const { changes, cursor } = await page(`&cursor=${newest.cursor}`);
+  assert.deepEqual([changes[0]!.item.value, changes[0]!.user, changes.length, cursor], ['first', 'ann', 1, undefined]);
+  assert.deepEqual((await page('b')).changes, []);
+});
+
+test('invalid history requests are rejected', async (t) => {
+  const { request } = await startTestApi(t);
+  for (const query of ['', 'key=', 'key=a&cursor=x', 'key=a&limit=0', 'key=a&limit=1001', 'prefix=a']) {
+    assert.equal((await errorOf(await request(`/v1/history?${query}`))).code, 'invalid_request', query);
+  }
+});

@@ -1,0 +1,156 @@
+/**
+ * `/v1/kv/KEY`: a single key, with its value as raw bytes and its modification revision as the ETag. This is the API's
+ * hottest path.
+ */
+import { apiHeaders } from '../../../client/types.ts';
+import { RequestError } from '../../runtime/request-error.ts';
+import { rangeOf } from '../../store/reads/range-of.ts';
+import type { DeleteRange, DeleteRangeResult, Keys, Put, PutResult } from '../../store/types.ts';
+import { deleteToJson, parseLeaseId, putToJson } from '../json/json.ts';
+import { readBody } from '../server/body.ts';
+import type { Exchange } from '../server/exchange.ts';
+import { decodePercent } from '../server/percent-encoding.ts';
+import type { Query } from '../server/query.ts';
+import { readOptions, readParameters, requestParameters } from '../server/request-options.ts';
+import {
+  conditionalWrite,
+  evaluateReadPreconditions,
+  outcomeOf,
+  type Preconditions,
+  preconditions,
+} from './preconditions.ts';
+import { propose } from './propose.ts';
+import { keysParameters, oneKey } from './requested-keys.ts';
+
+export const keyPathPrefix = '/v1/kv/';
+const keyMethods = 'GET, HEAD, PUT, DELETE';
+
+const getParameters = ['revision', ...readParameters];
+const putParameters = ['lease', 'prev', ...requestParameters];
+const deleteParameters = ['prev', ...requestParameters];
+
+type Verb = 'get' | 'put' | 'delete';
+
+const inPath: Readonly<Record<Verb, ReadonlySet<string>>> = {
+  get: new Set(getParameters),
+  put: new Set(putParameters),
+  delete: new Set(deleteParameters),
+};
+
+/** Parameters of `/v1/kv?key=KEY`. This form exists for keys such as `..` that cannot appear in a path. */
+export const inQuery: Readonly<Record<Verb, ReadonlySet<string>>> = {
+  get: new Set([...getParameters, ...keysParameters]),
+  put: new Set([...putParameters, ...keysParameters]),
+  delete: new Set([...deleteParameters, ...keysParameters]),
+};
+
+export async function serveKeyInPath(exchange: Exchange): Promise<void> {
+  try {
+    exchange.admit();
+    const keys = oneKey(decodePercent(exchange.path.slice(keyPathPrefix.length), 'the key in the path'));
+    switch (exchange.request.method) {
+      case 'GET':
+      case 'HEAD':
+        await getKey(exchange, keys, exchange.query(inPath.get));
+        break;
+      case 'PUT':
+        await putKey(exchange, keys, exchange.query(inPath.put));
+        break;
+      case 'DELETE':
+        await deleteKey(exchange, keys, exchange.query(inPath.delete));
+        break;
+      default:
+        exchange.refuse('method_not_allowed', `a key supports the methods ${keyMethods}`, {}, ['Allow', keyMethods]);
+    }
+  } catch (error) {
+    await exchange.failExplained(error);
+  }
+}
+
+/** @param query the request's query, which may contain the parameters in `inQuery` */
+export async function getKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
+  const revision = query.integer('revision', 1) ?? 0;
+  const conditions = preconditions(exchange.request.headers);
+  const { items, revision: storeRevision } = await exchange.member.range(
+    rangeOf(keys, revision),
+    readOptions(query, exchange),
+  );
+  const item = items[0];
+  // Check for a missing key first: preconditions are ignored if the request would fail without them (RFC 9110, section
+  // 13.2.1).
+  if (item === undefined) {
+    const when = revision === 0 ? '' : ` at revision ${revision}`;
+    return exchange.refuse('key_not_found', `the key does not exist${when}`, { revision: storeRevision });
+  }
+  const verdict = conditions === null ? 'Send' : evaluateReadPreconditions(conditions, item.modRevision);
+  if (verdict === 'Failed') return refusePrecondition(exchange, item.modRevision);
+  const headers = [
+    'ETag',
+    `"${item.modRevision}"`,
+    apiHeaders.revision,
+    String(storeRevision),
+    apiHeaders.createRevision,
+    String(item.createRevision),
+    apiHeaders.version,
+    String(item.version),
+  ];
+  if (item.lease !== 0n) headers.push(apiHeaders.lease, String(item.lease));
+  if (verdict === 'NotModified') return exchange.sendEmpty(304, headers);
+  headers.push('Content-Type', 'application/octet-stream');
+  exchange.send(200, headers, item.value);
+}
+
+export async function putKey(exchange: Exchange, { key }: Keys, query: Query): Promise<void> {
+  const lease = query.has('lease') ? parseLeaseId(query.text('lease'), "the parameter 'lease'") : 0n;
+  const returnPrevious = query.flag('prev', false);
+  const conditions = preconditions(exchange.request.headers);
+  const value = await readBody(exchange, exchange.api.limits.maxRequestBytes);
+  const put: Put = { kind: 'Put', key, value, lease, returnPrevious };
+  const result = await write(exchange, put, conditions, query, value);
+  if (result === null) return;
+  if (result.kind !== 'Put') throw new Error(`unexpected result ${result.kind} for a put`);
+  const headers = ['ETag', `"${result.revision}"`, 'Content-Type', 'application/json'];
+  exchange.send(
+    200,
+    headers,
+    result.previous === null ? `{"revision":${result.revision}}` : JSON.stringify(putToJson(result)),
+  );
+}
+
+export async function deleteKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
+  const command: DeleteRange = { kind: 'DeleteRange', ...keys, returnPrevious: query.flag('prev', false) };
+  const result = await write(exchange, command, preconditions(exchange.request.headers), query, null);
+  if (result === null) return;
+  if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
+  exchange.pagedJson(deleteToJson(result, command.returnPrevious));
+}
+
+/** @returns null if a precondition failed, in which case the response has been sent */
+async function write(
+  exchange: Exchange,
+  command: Put | DeleteRange,
+  conditions: Preconditions | null,
+  query: Query,
+  body: Buffer | null,
+): Promise<PutResult | DeleteRangeResult | null> {
+  if (conditions === null) {
+    const result = await propose(exchange, command, query, body);
+    if (result.kind === 'Put' || result.kind === 'DeleteRange') return result;
+    throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
+  }
+  const result = await propose(exchange, conditionalWrite(conditions, command), query, body);
+  if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
+  const outcome = outcomeOf(result);
+  if (typeof outcome !== 'number') return outcome;
+  // The response includes the current revision, for the caller's next attempt.
+  refusePrecondition(exchange, outcome);
+  return null;
+}
+
+function refusePrecondition(exchange: Exchange, revision: number): void {
+  const present = revision === 0 ? 'the key does not exist' : `the key is at revision ${revision}`;
+  const { code, message, detail } = new RequestError('precondition_failed', `the condition is not met: ${present}`, {
+    revision,
+  });
+  exchange.refuse(code, message, detail, revision === 0 ? [] : ['ETag', `"${revision}"`]);
+}

@@ -1,0 +1,214 @@
+/** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
+
+import { decodedTxnBytes } from '../../admission/request-memory.ts';
+import { RequestError } from '../../runtime/request-error.ts';
+import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
+import { refusalOf } from '../../server/store-errors.ts';
+import { validate } from '../../store/execute/validate.ts';
+import { keysWithPrefix } from '../../store/key-range.ts';
+import { rangeOf } from '../../store/reads/range-of.ts';
+import { isReadOnly } from '../../store/reads/read-only.ts';
+import { DEFAULT_TXN_OPERATIONS } from '../../store/txn-size.ts';
+import type { Compare, Failed, Keys, Result, Txn, TxnOperation } from '../../store/types.ts';
+import { itemsToJson, parseLeaseId, txnToJson } from '../json/json.ts';
+import { type JsonObject, objectOf } from '../json/json-object.ts';
+import { readJson } from '../server/body.ts';
+import { invalid } from '../server/errors.ts';
+import type { Exchange } from '../server/exchange.ts';
+import type { ApiLimits } from '../server/limits.ts';
+import type { Query } from '../server/query.ts';
+import { requestOptions, requestParameters } from '../server/request-options.ts';
+import { propose } from './propose.ts';
+import { oneKey } from './requested-keys.ts';
+
+const maxNesting = 8;
+
+const txnParameters: ReadonlySet<string> = new Set(requestParameters);
+
+export async function txn(exchange: Exchange): Promise<void> {
+  const query = exchange.query(txnParameters);
+  const { body, json } = await readJson(exchange);
+  const command = decodeTxn(objectOf(json, 'body'), exchange.api.limits);
+  exchange.clientRequest.hold(decodedTxnBytes(command));
+  const result = await proposeOrRead(exchange, command, query, body);
+  if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
+  exchange.pagedJson(txnToJson(result, command));
+}
+
+/** Executes a transaction. A read-only transaction needs no log entry unless it has an idempotency key. */
+async function proposeOrRead(
+  exchange: Exchange,
+  command: Txn,
+  query: Query,
+  body: Buffer,
+): Promise<Exclude<Result, Failed>> {
+  const { api, request } = exchange;
+  // `decodeTxn` has already enforced the configured limit. `validate` counts operations differently, as etcd does, so a
+  // low limit could make it reject a transaction that `decodeTxn` accepted. Give it at least the default limit.
+  const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
+  if (refusal !== null) throw refusalOf(refusal);
+  if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {
+    const written = await propose(exchange, command, query, body, itemsToJson);
+    return written.kind === 'Txn' ? encodeWriteResult(written, command, exchange.clientRequest, itemsToJson) : written;
+  }
+  const result = await exchange.member.read(command, {
+    ...requestOptions(query, exchange),
+    consistency: 'linearizable',
+    encode: itemsToJson,
+  });
+  if (result.kind === 'Failed') throw refusalOf(result);
+  return result;
+}
+
+export function decodeTxn(json: JsonObject, limits: Pick<ApiLimits, 'maxRequestBytes' | 'maxTxnOperations'>): Txn {
+  const { maxRequestBytes: maxBytes } = limits;
+  const decoder = new TxnDecoder(limits.maxTxnOperations);
+  const command = decoder.txn(json, 'body', 0);
+  if (decoder.bytes > maxBytes) {
+    throw new RequestError(
+      'too_large',
+      `the transaction has ${decoder.bytes} bytes of keys and values; the limit is ${maxBytes}`,
+    );
+  }
+  return command;
+}
+
+class TxnDecoder {
+  bytes = 0;
+  readonly #maxOperations: number;
+
+  constructor(maxOperations: number) {
+    this.#maxOperations = maxOperations;
+  }
+
+  txn(json: JsonObject, at: string, depth: number): Txn {
+    if (depth > maxNesting) throw invalid(`transactions are nested more than ${maxNesting} levels deep`);
+    json.allow(at, ['if', 'then', 'else']);
+    const compares = json
+      .array('if', at)
+      .map((one, index) => this.#compare(objectOf(one, `${at}.if[${index}]`), `${at}.if[${index}]`));
+    const success = this.#branch(json, 'then', at, depth);
+    const failure = this.#branch(json, 'else', at, depth);
+    for (const [name, size] of [
+      ['if', compares.length],
+      ['then', weightOf(success)],
+      ['else', weightOf(failure)],
+    ] as const) {
+      if (size > this.#maxOperations)
+        throw invalid(`${at}.${name} has ${size} entries, including nested ones; the limit is ${this.#maxOperations}`);
+    }
+    return { kind: 'Txn', compares, success, failure };
+  }
+
+  #branch(json: JsonObject, name: 'then' | 'else', at: string, depth: number): TxnOperation[] {
+    return json.array(name, at).map((one, index) => {
+      const where = `${at}.${name}[${index}]`;
+      return this.#operation(objectOf(one, where), where, depth);
+    });
+  }
+
+  #operation(json: JsonObject, at: string, depth: number): TxnOperation {
+    const kinds = ['put', 'delete', 'get', 'txn'] as const;
+    json.allow(at, kinds);
+    const given = kinds.filter((kind) => json.has(kind));
+    const kind = given[0];
+    if (kind === undefined || given.length > 1)
+      throw invalid(`${at} must contain exactly one of put, delete, get, txn`);
+    const inner = `${at}.${kind}`;
+    const body = objectOf(json.get(kind), inner);
+    switch (kind) {
+      case 'put': {
+        body.allow(inner, ['key', 'key_base64', 'value', 'value_base64', 'lease', 'prev']);
+        const { key } = oneKey(this.#bytes(body, 'key', inner) ?? missing(inner, 'key'));
+        const value = this.#bytes(body, 'value', inner) ?? missing(inner, 'value');
+        const lease = body.has('lease') ? parseLeaseId(body.get('lease'), `${inner}.lease`) : 0n;
+        const returnPrevious = body.boolean('prev', inner);
+        return { kind: 'Put', key, value, lease, returnPrevious };
+      }
+      case 'delete':
+        body.allow(inner, [...keysFields, 'prev']);
+        return { kind: 'DeleteRange', ...this.#keys(body, inner), returnPrevious: body.boolean('prev', inner) };
+      case 'get':
+        body.allow(inner, [...keysFields, 'limit', 'keys_only', 'count_only']);
+        return {
+          ...rangeOf(this.#keys(body, inner)),
+          limit: body.count('limit', inner) || null,
+          keysOnly: body.boolean('keys_only', inner),
+          countOnly: body.boolean('count_only', inner),
+        };
+      case 'txn':
+        return this.txn(body, inner, depth + 1);
+    }
+  }
+
+  #compare(json: JsonObject, at: string): Compare {
+    json.allow(at, [...keysFields, 'comparison', ...targets, 'value_base64']);
+    const keys = this.#keys(json, at);
+    const given = targets.filter((target) => json.has(target) || (target === 'value' && json.has('value_base64')));
+    const target = given[0];
+    if (target === undefined || given.length > 1)
+      throw invalid(`${at} must compare exactly one of ${targets.join(', ')}`);
+    if (target === 'exists') {
+      if (json.has('comparison')) throw invalid(`${at}: 'exists' cannot be combined with 'comparison'`);
+      return { ...keys, comparison: json.boolean('exists', at) ? 'NotEqual' : 'Equal', target: 'Create', number: 0 };
+    }
+    const comparison = comparisons.get(json.has('comparison') ? json.get('comparison') : '=');
+    if (comparison === undefined) throw invalid(`${at}.comparison must be one of ${[...comparisons.keys()].join(' ')}`);
+    if (target === 'value') {
+      return { ...keys, comparison, target: 'Value', value: this.#bytes(json, 'value', at) ?? missing(at, 'value') };
+    }
+    if (target === 'lease') {
+      const lease = json.get('lease') === '0' ? 0n : parseLeaseId(json.get('lease'), `${at}.lease`);
+      return { ...keys, comparison, target: 'Lease', lease };
+    }
+    return {
+      ...keys,
+      comparison,
+      target: numberTargets[target],
+      number: json.count(target, at) ?? missing(at, target),
+    };
+  }
+
+  #keys(json: JsonObject, at: string): Keys {
+    const key = this.#bytes(json, 'key', at) ?? missing(at, 'key');
+    const rangeEnd = this.#bytes(json, 'range_end', at);
+    const isPrefix = json.boolean('prefix', at);
+    if (isPrefix) {
+      if (rangeEnd !== null) throw invalid(`${at}: specify 'range_end' or 'prefix', not both`);
+      return keysWithPrefix(key);
+    }
+    const one = oneKey(key);
+    if (rangeEnd === null) return one;
+    if (rangeEnd.length === 0) throw invalid(`${at}.range_end is empty; omit it for a single key`);
+    return { key, rangeEnd };
+  }
+
+  #bytes(json: JsonObject, name: string, at: string): Buffer | null {
+    const bytes = json.bytes(name, at);
+    this.bytes += bytes?.length ?? 0;
+    return bytes;
+  }
+}
+
+const keysFields = ['key', 'key_base64', 'range_end', 'range_end_base64', 'prefix'] as const;
+const targets = ['value', 'create_revision', 'mod_revision', 'version', 'lease', 'exists'] as const;
+const numberTargets = { create_revision: 'Create', mod_revision: 'Mod', version: 'Version' } as const;
+const comparisons: ReadonlyMap<unknown, Compare['comparison']> = new Map([
+  ['=', 'Equal'],
+  ['!=', 'NotEqual'],
+  ['>', 'Greater'],
+  ['<', 'Less'],
+] as const);
+
+function weightOf(operations: readonly TxnOperation[]): number {
+  let weight = 0;
+  for (const operation of operations) {
+    weight += 1;
+    if (operation.kind === 'Txn') weight += Math.max(weightOf(operation.success), weightOf(operation.failure));
+  }
+  return weight;
+}
+
+function missing(at: string, name: string): never {
+  throw invalid(`${at}.${name} is missing`);
+}

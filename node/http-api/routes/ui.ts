@@ -1,0 +1,61 @@
+/** `GET /ui`: the console's static files, loaded once at startup. */
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Exchange } from '../server/exchange.ts';
+import { parseEntityTags } from './entity-tags.ts';
+
+type Asset = { readonly type: string; readonly tag: string; readonly content: Buffer };
+
+const directory = path.join(import.meta.dirname, '../../console');
+
+const types: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.svg': 'image/svg+xml',
+};
+
+/**
+ * Restricts the page to this member's own origin, so that a script in a stored value cannot run even if it is injected
+ * into the page.
+ */
+const contentSecurityPolicy = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join('; ');
+
+const assets: ReadonlyMap<string, Asset> = new Map(
+  readdirSync(directory).flatMap((name): [string, Asset][] => {
+    const type = types[path.extname(name)];
+    if (type === undefined) return [];
+    const content = readFileSync(path.join(directory, name));
+    const tag = createHash('sha256').update(content).digest('hex').slice(0, 16);
+    return [[name, { type, tag, content }]];
+  }),
+);
+
+export async function uiPage(exchange: Exchange): Promise<void> {
+  sendAsset(exchange, 'index.html');
+}
+
+export async function uiAsset(exchange: Exchange, parameters: Readonly<Record<string, string>>): Promise<void> {
+  sendAsset(exchange, parameters['file'] ?? '');
+}
+
+function sendAsset(exchange: Exchange, name: string): void {
+  const asset = assets.get(name);
+  if (asset === undefined) return exchange.refuse('not_found', `the console has no file '${name}'`);
+  const headers = ['ETag', `"${asset.tag}"`, 'Cache-Control', 'no-cache'];
+  const known = parseEntityTags(exchange.request.headers['if-none-match'] ?? '');
+  if (known === 'Any' || known?.includes(asset.tag)) return exchange.sendEmpty(304, headers);
+  headers.push('Content-Type', asset.type, 'Content-Security-Policy', contentSecurityPolicy);
+  headers.push('Referrer-Policy', 'no-referrer', 'Cross-Origin-Opener-Policy', 'same-origin');
+  exchange.send(200, headers, asset.content);
+}

@@ -1,0 +1,166 @@
+/**
+ * Authorizes administrative calls by a token from the token file or by an administrator's client certificate. If
+ * neither is configured, every caller is allowed.
+ */
+
+import { createHash, timingSafeEqual } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import type { PeerCertificate } from 'node:tls';
+import { clientConnectionOf } from '../../http2/port-sharing.ts';
+import { RequestError } from '../../runtime/request-error.ts';
+import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
+import { isRoot } from '../../store/auth/authorization.ts';
+import type { AuthState } from '../../store/auth/state.ts';
+import { certificatesNeedRoot } from '../../store/auth/token-key.ts';
+import { documentText } from '../../text/utf8.ts';
+import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
+import type { ApiLogger } from './logger.ts';
+
+export type AdminAuth = {
+  /**
+   * A file with one token per line, so that a new token can be rolled out before the old one is removed. Administrative
+   * calls are rare, so each call reads the file and changes take effect immediately. Null disables tokens.
+   */
+  readonly tokenFile: string | null;
+  /**
+   * Common names or DNS names of the client certificates that may administer. `'Any'` accepts every certificate from
+   * the client CA, except those marked as user certificates (see `isOfUser`). Null disables administration by
+   * certificate.
+   */
+  readonly certificateNames: readonly string[] | 'Any' | null;
+  /**
+   * `--admin-certificates`: whether an accepted certificate must also name a user with the root role while
+   * authentication is enabled. `root`: yes. `any`: no. `auto`, the default: yes, unless an earlier release enabled
+   * authentication.
+   */
+  readonly certificatePolicy?: 'auto' | 'root' | 'any';
+};
+
+/** The parts of an HTTP/1.1 or gRPC request that carry credentials. */
+export type AdminRequest = {
+  readonly headers: { readonly authorization?: string | undefined };
+  readonly socket: unknown;
+};
+
+/** Reads the administrator credentials of a request. */
+export async function adminCredentialsOf(
+  auth: AdminAuth,
+  request: AdminRequest,
+  logger: ApiLogger,
+): Promise<AdminCredentials> {
+  const hasToken = await hasAdminToken(request.headers.authorization, auth.tokenFile, logger);
+  // A stream asks for each chunk, and parsing the certificate is expensive.
+  let validIn: AuthState | null = null;
+  const check = (users: AuthState): boolean => {
+    if (users !== validIn && !hasToken && !checkWithoutToken(auth, users, request)) return false;
+    validIn = users;
+    return true;
+  };
+  return { hasToken, check };
+}
+
+/**
+ * @returns true for an administrator's certificate; false if neither tokens nor certificates are configured
+ * @throws RequestError `unauthenticated` or `permission_denied`
+ */
+function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequest): boolean {
+  if (auth.tokenFile === null && auth.certificateNames === null) return false;
+  const shown = shownCertificate(clientConnectionOf(request));
+  const certificate = shown.kind === 'Valid' ? shown.certificate : null;
+  const isAccepted = certificate !== null && hasAcceptedName(certificate, auth.certificateNames);
+  if (isAccepted && !lacksRequiredRole(certificate, auth, users)) return true;
+  if (bearerToken(request.headers.authorization) !== null && auth.tokenFile !== null) {
+    throw new RequestError('unauthenticated', 'the administrative token is not valid');
+  }
+  if (certificate !== null && auth.certificateNames !== null) {
+    const advice = isAccepted
+      ? ': authentication is enabled, so its common name must be a user with the root role (see --admin-certificates)'
+      : '';
+    throw new RequestError(
+      'permission_denied',
+      `the client certificate of '${commonNames(certificate).join(', ')}' is not an administrator's${advice}`,
+    );
+  }
+  const credentials = [
+    ...(auth.tokenFile === null ? [] : ["an 'Authorization: Bearer TOKEN' header"]),
+    ...(auth.certificateNames === null ? [] : ['a client certificate']),
+  ];
+  const rejection = shown.kind === 'Refused' ? `; the client certificate was rejected: ${shown.why}` : '';
+  throw new RequestError(
+    'unauthenticated',
+    `this administrative call requires ${credentials.join(' or ')}${rejection}`,
+  );
+}
+
+/** Whether an `authorization` header carries a token from the token file. */
+export async function hasAdminToken(
+  authorization: string | undefined,
+  tokenFile: string | null,
+  logger: ApiLogger,
+): Promise<boolean> {
+  const token = bearerToken(authorization);
+  return token !== null && tokenFile !== null && (await isToken(token, tokenFile, logger));
+}
+
+export function bearerToken(header: string | undefined): string | null {
+  return /^Bearer +(\S+) *$/i.exec(header ?? '')?.[1] ?? null;
+}
+
+const readsInProgress = new Map<string, Promise<Buffer>>();
+
+/** Thousands of concurrent reads would use up the file descriptors and threads that the store needs. */
+function readShared(file: string): Promise<Buffer> {
+  const read = readsInProgress.get(file) ?? readFile(file).finally(() => readsInProgress.delete(file));
+  readsInProgress.set(file, read);
+  return read;
+}
+
+async function isToken(token: string, tokenFile: string, logger: ApiLogger): Promise<boolean> {
+  let content: string;
+  try {
+    content = documentText(await readShared(tokenFile), 'it');
+  } catch (error) {
+    // Fail closed.
+    logger.error({ file: tokenFile, err: error }, 'api_admin_token_unreadable');
+    return false;
+  }
+  const given = digest(token);
+  let isValid = false;
+  for (const line of content.split('\n')) {
+    const valid = line.trim();
+    if (valid !== '' && timingSafeEqual(given, digest(valid))) isValid = true;
+  }
+  return isValid;
+}
+
+/**
+ * Tokens are compared by hash, because `timingSafeEqual` requires equal lengths and the length of the secret must not
+ * leak.
+ */
+function digest(text: string): Buffer {
+  return createHash('sha256').update(text).digest();
+}
+
+function hasAcceptedName(certificate: PeerCertificate, names: AdminAuth['certificateNames']): boolean {
+  if (names === null || isOfUser(certificate)) return false;
+  if (names === 'Any') return true;
+  const dnsNames = (certificate.subjectaltname ?? '')
+    .split(', ')
+    .filter((name) => name.startsWith('DNS:'))
+    .map((name) => name.slice('DNS:'.length));
+  return [...commonNames(certificate), ...dnsNames].some((name) => names.includes(name));
+}
+
+/**
+ * Whether the certificate needs the root role and lacks it. A certificate that names no existing user counts as lacking
+ * the role. Otherwise, deleting a restricted user would give that user's certificate administrative access.
+ */
+function lacksRequiredRole(
+  certificate: PeerCertificate,
+  { certificatePolicy = 'auto' }: AdminAuth,
+  users: AuthState,
+): boolean {
+  const needsRoot = certificatePolicy === 'auto' ? certificatesNeedRoot(users) : certificatePolicy === 'root';
+  const [user] = commonNames(certificate);
+  return users.isEnabled && needsRoot && (user === undefined || !isRoot(users, user));
+}

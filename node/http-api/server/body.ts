@@ -1,0 +1,117 @@
+/**
+ * Reads request bodies without middleware, so that limits apply before any bytes are read and needless copies are
+ * avoided.
+ */
+
+import type { z } from 'zod';
+import { parsedJsonBytes } from '../../admission/request-memory.ts';
+import { Transfer } from '../../admission/transfer.ts';
+import { RequestError } from '../../runtime/request-error.ts';
+import { documentText, NotUtf8 } from '../../text/utf8.ts';
+import { ClientGone, invalid } from './errors.ts';
+import type { Exchange } from './exchange.ts';
+import { DRAINABLE_BYTES, sendContinue } from './unread-body.ts';
+
+const empty = Buffer.alloc(0);
+
+/** Reads a request's body. Throws `too_large`, `overloaded`, or `ClientGone`. */
+export function readBody(exchange: Exchange, maxBytes: number): Promise<Buffer> {
+  const { request } = exchange;
+  const declared = request.headers['content-length'];
+  const isChunked = request.headers['transfer-encoding'] !== undefined;
+  if (!isChunked && (declared === undefined || declared === '0')) return Promise.resolve(empty);
+  const declaredBytes = Number(declared ?? 0);
+  if (declaredBytes > maxBytes) throw tooLarge(maxBytes);
+  return collect(exchange, maxBytes, declaredBytes);
+}
+
+function collect(exchange: Exchange, maxBytes: number, declaredBytes: number): Promise<Buffer> {
+  const { api, request, response, clientRequest } = exchange;
+  return new Promise((resolve, reject) => {
+    let chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    let isRefused = false;
+    const refuse = (error: unknown): void => {
+      isRefused = true;
+      chunks = [];
+      transfer.resize(0);
+      reject(error);
+    };
+    if (request.destroyed) throw new ClientGone();
+    const transfer = new Transfer(api.member.admission.memory, clientRequest.client, 'request', refuse);
+    transfer.resize(declaredBytes);
+    sendContinue(request, response);
+    request.on('data', (chunk: Buffer) => {
+      sizeBytes += chunk.length;
+      if (isRefused) {
+        if (sizeBytes > DRAINABLE_BYTES) request.destroy();
+        return;
+      }
+      if (sizeBytes > maxBytes) return refuse(tooLarge(maxBytes));
+      try {
+        transfer.advance(chunk.length);
+        transfer.resize(Math.max(declaredBytes, sizeBytes));
+        chunks.push(chunk);
+      } catch (error) {
+        refuse(error);
+      }
+    });
+    if (!request.complete) exchange.receiveBodyInTurns();
+    request.on('end', () => {
+      if (isRefused) return;
+      transfer.resize(0);
+      try {
+        clientRequest.requestBytes = sizeBytes;
+        clientRequest.hold(sizeBytes);
+        resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, sizeBytes));
+        chunks = [];
+      } catch (error) {
+        refuse(error);
+      }
+    });
+    request.on('close', () => {
+      if (!request.readableEnded) refuse(new ClientGone());
+    });
+    // An error means that the client disconnected. A 'close' event follows and is handled above.
+    request.on('error', () => undefined);
+  });
+}
+
+/** @param ifEmpty the value to use for an empty body; if undefined, an empty body is an error */
+export async function readJson(
+  exchange: Exchange,
+  ifEmpty?: unknown,
+  maxBytes: number = exchange.api.limits.maxJsonBytes,
+): Promise<{ body: Buffer; json: unknown }> {
+  const body = await readBody(exchange, maxBytes);
+  if (body.length === 0) {
+    if (ifEmpty === undefined) throw invalid('the request body is empty; it must be JSON');
+    return { body, json: ifEmpty };
+  }
+  await exchange.takeTurn();
+  exchange.clientRequest.hold(parsedJsonBytes(body.length));
+  try {
+    return { body, json: JSON.parse(documentText(body, 'the request body')) };
+  } catch (error) {
+    if (error instanceof NotUtf8) throw invalid(error.message);
+    throw invalid(`the request body is not JSON: ${(error as Error).message}`);
+  }
+}
+
+/** Reads a JSON body and validates it against a schema. The error names every invalid field. */
+export async function readBodyAs<T>(
+  exchange: Exchange,
+  schema: z.ZodType<T>,
+  ifEmpty?: unknown,
+  maxBytes?: number,
+): Promise<T> {
+  const { json } = await readJson(exchange, ifEmpty, maxBytes);
+  const parsed = schema.safeParse(json);
+  if (parsed.success) return parsed.data;
+  const problems = parsed.error.issues.map(({ path, message }) => `${['body', ...path].join('.')}: ${message}`);
+  throw invalid(problems.join('; '));
+}
+
+function tooLarge(maxBytes: number): RequestError {
+  return new RequestError('too_large', `the request body is larger than ${maxBytes} bytes`);
+}

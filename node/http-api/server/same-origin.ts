@@ -1,0 +1,19 @@
+/**
+ * Protects against cross-site request forgery, because the client port is often unauthenticated and reachable from a
+ * browser. Only browsers send these headers, and pages cannot forge them.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+import { RequestError } from '../../runtime/request-error.ts';
+
+export function assertSameOrigin(headers: IncomingHttpHeaders): void {
+  const { origin } = headers;
+  if (origin === undefined) return;
+  const site = headers['sec-fetch-site'];
+  // Prefer `Sec-Fetch-Site`, which stays correct behind a proxy that rewrites Host.
+  const isOwn = site === undefined ? hostOf(origin) === headers.host : site === 'same-origin' || site === 'none';
+  if (!isOwn) throw new RequestError('permission_denied', `cross-origin writes from ${origin} are not allowed`);
+}
+
+function hostOf(origin: string): string | null {
+  return URL.canParse(origin) ? new URL(origin).host : null;
+}

@@ -1,0 +1,64 @@
+/**
+ * Before 3.6, etcd's member list is in its v2 store, which it rebuilds from a `.snap` file and the WAL. The database has
+ * only a copy, in which 3.5.1 to 3.5.19 never update a member's name or URLs (etcd#19557).
+ */
+import { statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { MalformedMessage } from '../../etcd/proto/reader.ts';
+import type { Backend } from './backend.ts';
+import { crc32c } from './crc32c.ts';
+import { appliedChanges, applyConfChange, decodeMember, type EtcdMembership } from './members.ts';
+import { ProtoFields } from './proto-fields.ts';
+import type { Wal, WalSnapshot } from './wal.ts';
+
+type V2Node = { readonly Value?: string; readonly Children?: Readonly<Record<string, V2Node>> | null };
+
+/** The file is one JSON document, which also holds the keys of the v2 API. */
+const MAX_SNAP_FILE_BYTES = 16 * 2 ** 20;
+
+/** The membership at the database's consistent index, or null if the database is the only source. */
+export async function readV2Membership(
+  snapDirectory: string,
+  backend: Pick<Backend, 'clusterVersion' | 'consistentIndex' | 'membership'>,
+  wal: Pick<Wal, 'snapshot' | 'confChanges' | 'publications'>,
+): Promise<EtcdMembership | null> {
+  const { snapshot } = wal;
+  if (snapshot === null || !/^3\.[0-5]\./.test(backend.clusterVersion)) return null;
+  const initial = snapshot.index === 0 ? { members: [], removedIds: [] } : await readSnapFile(snapDirectory, snapshot);
+  if (initial === null) return null;
+  const changes = appliedChanges(backend.membership, backend.consistentIndex, wal);
+  const { members, removedIds } = changes.reduce(applyConfChange, initial);
+  return {
+    members: members.map((member) => {
+      const publication = wal.publications.get(member.id);
+      if (publication === undefined || publication.index <= snapshot.index) return member;
+      const { name, clientUrls } = decodeMember(member.id, publication.data);
+      return { ...member, name, clientUrls };
+    }),
+    removedIds,
+  };
+}
+
+/** Returns null if the file is missing, damaged or too large. The import needs no other part of it. */
+async function readSnapFile(directory: string, { term, index }: WalSnapshot): Promise<EtcdMembership | null> {
+  const path = join(directory, `${[term, index].map((part) => part.toString(16).padStart(16, '0')).join('-')}.snap`);
+  const sizeBytes = statSync(path, { throwIfNoEntry: false })?.size;
+  if (sizeBytes === undefined || sizeBytes > MAX_SNAP_FILE_BYTES) return null;
+  try {
+    const file = new ProtoFields(await readFile(path));
+    if (crc32c(file.bytes(2), 0) !== file.number(1)) return null;
+    const store = JSON.parse(new ProtoFields(file.bytes(2)).text(1)) as { Root?: V2Node };
+    const cluster = store.Root?.Children?.['0']?.Children;
+    const members = Object.entries(cluster?.['members']?.Children ?? {}).map(([id, { Children }]) => {
+      const json = (key: string): Buffer => Buffer.from(Children?.[key]?.Value ?? '{}');
+      const { name, clientUrls } = decodeMember(id, json('attributes'));
+      return { ...decodeMember(id, json('raftAttributes')), name, clientUrls };
+    });
+    const removedIds = Object.keys(cluster?.['removed_members']?.Children ?? {});
+    return members.length === 0 ? null : { members, removedIds };
+  } catch (error) {
+    if (error instanceof MalformedMessage || error instanceof SyntaxError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,76 @@
+/** Pure functions that turn etcd's members into the initial members of the new cluster. */
+
+import { peerAddressesOf } from '../../bootstrap/peer-steps.ts';
+import type { NamedAddress } from '../../config/values.ts';
+import type { InitialMember } from '../../data-directory/types.ts';
+import { ImportRefused } from '../etcd-directory/import-refused.ts';
+import type { EtcdMember } from '../etcd-directory/members.ts';
+import type { Importing } from './messages.ts';
+
+type Present = Pick<Importing, 'etcdId' | 'incarnation' | 'name' | 'advertisedAddress'>;
+
+/** Undefined if etcd has registered neither a HOST:PORT nor the absolute path of a socket for the member. */
+export function registeredAddressOf({ name, peerUrls }: EtcdMember): string | undefined {
+  return peerAddressesOf({ name, peerUrls: peerUrls.filter((url) => /^\w+:\/\/(?:\/|[^/]+:\d+$)/.test(url)) })[0];
+}
+
+/**
+ * Keeps the order of `members`. An absent member gets no incarnation, so that it can claim its ID later.
+ *
+ * @param newPeers the addresses that replace those of etcd, if any
+ * @throws ImportRefused if a member has no address
+ */
+export function initialMembers(
+  members: readonly EtcdMember[],
+  present: readonly Present[],
+  newPeers: readonly NamedAddress[] | null,
+): InitialMember[] {
+  const reportOf = ({ id }: EtcdMember): Present | undefined => present.find(({ etcdId }) => etcdId === id);
+  const free = (newPeers ?? []).filter(({ name, address }) =>
+    present.every((member) => member.name !== name && member.advertisedAddress !== address),
+  );
+  const absent = members.filter((member) => reportOf(member) === undefined);
+  const places = assignPlaces(absent, free);
+  const names = new Set<string>();
+  return members.map((member, index) => {
+    const report = reportOf(member);
+    const place = report ? { name: report.name, address: report.advertisedAddress } : places.get(member);
+    const registered = registeredAddressOf(member);
+    const peerAddress = newPeers === null ? (registered ?? place?.address) : (place?.address ?? registered);
+    if (peerAddress === undefined) {
+      throw new ImportRefused(
+        `member ${member.id} has no usable peer URL. Start etcd, and run "etcdctl member update" or ` +
+          '"etcdctl member remove"',
+      );
+    }
+    // Unlike etcd, Quorate requires unique names.
+    const wanted = place?.name ?? member.name;
+    const name = wanted !== '' && names.has(wanted) ? `${wanted}-${member.id}` : wanted;
+    names.add(name);
+    const { peerUrls, clientUrls } = member;
+    return {
+      id: index + 1,
+      etcdId: member.id,
+      name,
+      peerAddress,
+      incarnation: report?.incarnation ?? '',
+      ...(newPeers === null && registered !== undefined && { peerUrls }),
+      ...(newPeers === null && clientUrls.length > 0 && { clientUrls }),
+    };
+  });
+}
+
+/** Matches by name where possible, and otherwise in order. */
+function assignPlaces(absent: readonly EtcdMember[], free: readonly NamedAddress[]): Map<EtcdMember, NamedAddress> {
+  const places = new Map<EtcdMember, NamedAddress>();
+  const left = new Set(free);
+  for (const needsSameName of [true, false]) {
+    for (const member of absent.filter((one) => !places.has(one))) {
+      const place = [...left].find(({ name }) => !needsSameName || name === member.name);
+      if (place === undefined) continue;
+      places.set(member, place);
+      left.delete(place);
+    }
+  }
+  return places;
+}

@@ -1,0 +1,65 @@
+/** What members report to each other through their peer ports while they import an etcd cluster. */
+import * as z from 'zod';
+import { clusterId, incarnation, members } from '../../bootstrap/peer-messages.ts';
+import type { InitialMember } from '../../data-directory/types.ts';
+import { CONVERSIONS, type Participant } from './election.ts';
+
+export const IMPORT_QUESTION = { kind: 'EtcdImport' } as const;
+
+export type Importing = Participant & {
+  readonly kind: 'Importing';
+  /** Identifies etcd's cluster. Log positions are comparable only within one lineage. */
+  readonly lineage: string;
+  readonly name: string;
+  readonly advertisedAddress: string;
+  readonly etcdTerm: number;
+  /** The etcd IDs of the members that responded to this member's latest poll. */
+  readonly reachedIds: readonly string[];
+  /** Lets a member with an outdated member list find the current members. */
+  readonly peerAddresses: readonly string[];
+};
+
+/** The result of a committed import. Every member stores it, and reports it to members that start late. */
+export type Imported = {
+  readonly kind: 'Imported';
+  readonly lineage: string;
+  /** The last imported entry of etcd's log. */
+  readonly lastIndex: number;
+  readonly clusterId: string;
+  readonly members: readonly InitialMember[];
+};
+
+export type ImportStatus = Importing | Imported | { readonly kind: 'Unavailable'; readonly reason: string };
+
+/**
+ * Whether a peer's connections to this member work too. Without them it could not vote, so a fence would be in vain.
+ * A converting peer does not poll, so it is not held to this.
+ */
+export function reaches(peer: Importing, { etcdId }: Importing): boolean {
+  return peer.conversion === 'Running' || peer.etcdId === etcdId || peer.reachedIds.includes(etcdId);
+}
+
+export function isImportQuestion(body: unknown): boolean {
+  return typeof body === 'object' && body !== null && 'kind' in body && body.kind === IMPORT_QUESTION.kind;
+}
+
+export const importStatusSchema: z.ZodType<ImportStatus> = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('Importing'),
+    lineage: z.string(),
+    name: z.string(),
+    advertisedAddress: z.string(),
+    etcdTerm: z.int().nonnegative(),
+    peerAddresses: z.array(z.string()),
+    reachedIds: z.array(z.string()),
+    etcdId: z.string(),
+    incarnation,
+    position: z.object({ term: z.int(), index: z.int() }),
+    voterSets: z.array(z.array(z.string())),
+    conversion: z.enum(CONVERSIONS),
+    vote: z.object({ incarnation, attempt: z.string() }).nullable(),
+    isFenced: z.boolean(),
+  }),
+  z.object({ kind: z.literal('Imported'), lineage: z.string(), lastIndex: z.int(), clusterId, members }),
+  z.object({ kind: z.literal('Unavailable'), reason: z.string() }),
+]);

@@ -1,0 +1,72 @@
+/** Asks the other members for their import status, without letting an unreachable address delay the rest. */
+
+import { type Question, type Reply, replySchema } from '../../bootstrap/peer-messages.ts';
+import { inquire } from '../../transport/inquiry.ts';
+import type { TcpNetworkOptions } from '../../transport/options.ts';
+import type { EtcdMember } from '../etcd-directory/members.ts';
+import { IMPORT_QUESTION, type ImportStatus, importStatusSchema } from './messages.ts';
+
+export type PeerReport = { readonly address: string; readonly status: ImportStatus };
+
+export const RUNS_ETCD = 'it still runs etcd';
+
+/**
+ * etcd ignores `--initial-cluster` once it has data, so that list can still have `http` for a peer that has changed to
+ * TLS. A plaintext inquiry would never reach that peer, and its response would not be authenticated.
+ */
+export function withRegisteredTls(network: TcpNetworkOptions, peers: readonly EtcdMember[]): TcpNetworkOptions {
+  const urls = peers.flatMap(({ peerUrls }) => peerUrls);
+  const schemes = [...(network.inquiresWithTls ?? [])].map(
+    ([address, usesTls]) => [address, usesTls || urls.includes(`https://${address}`)] as const,
+  );
+  return { ...network, inquiresWithTls: new Map(schemes) };
+}
+
+export class PeerPoller {
+  readonly #network: TcpNetworkOptions;
+  readonly #interpret: (reply: Reply) => ImportStatus | null;
+  readonly #latest = new Map<string, ImportStatus>();
+  readonly #inFlight = new Set<string>();
+
+  /** @param interpret receives the bootstrap status of a peer that reports no import */
+  constructor(network: TcpNetworkOptions, interpret: (reply: Reply) => ImportStatus | null) {
+    this.#network = network;
+    this.#interpret = interpret;
+  }
+
+  /** Every status other than `Unavailable` was requested during this call. */
+  poll(addresses: Iterable<string>): Promise<PeerReport[]> {
+    return Promise.all([...addresses].map(async (address) => ({ address, status: await this.#statusOf(address) })));
+  }
+
+  async #statusOf(address: string): Promise<ImportStatus> {
+    const latest = this.#latest.get(address) ?? unavailable('no response yet');
+    if (latest.kind !== 'Unavailable') return this.#ask(address);
+    if (!this.#inFlight.has(address)) void this.#ask(address);
+    return latest;
+  }
+
+  async #ask(address: string): Promise<ImportStatus> {
+    this.#inFlight.add(address);
+    const outcome = await inquire(this.#network, address, IMPORT_QUESTION);
+    const status =
+      outcome.kind === 'Answered'
+        ? await this.#statusFrom(outcome.response, address)
+        : unavailable(outcome.kind === 'Etcd' ? RUNS_ETCD : outcome.reason);
+    this.#inFlight.delete(address);
+    this.#latest.set(address, status);
+    return status;
+  }
+
+  async #statusFrom(response: unknown, address: string): Promise<ImportStatus> {
+    const status = importStatusSchema.safeParse(response).data ?? unavailable('its response is invalid');
+    if (status.kind !== 'Unavailable') return status;
+    const outcome = await inquire(this.#network, address, { kind: 'Status' } satisfies Question);
+    const reply = outcome.kind === 'Answered' ? replySchema.safeParse(outcome.response).data : undefined;
+    return (reply && this.#interpret(reply)) ?? status;
+  }
+}
+
+function unavailable(reason: string): ImportStatus {
+  return { kind: 'Unavailable', reason };
+}

@@ -1,0 +1,146 @@
+/** Downloads a snapshot over HTTP into a file, resuming after a broken connection. */
+import { open } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+import { RequestError } from '../runtime/request-error.ts';
+import type { Observer } from '../server/observer.ts';
+import { withoutSecrets } from '../server/snapshots/snapshot-source-name.ts';
+
+export type DownloadOptions = {
+  /** An HTTP or HTTPS URL. */
+  readonly source: string;
+  /** The destination file. Any existing content is replaced. */
+  readonly downloadTo: string;
+  readonly signal: AbortSignal;
+  readonly log: Observer['log'];
+};
+
+/**
+ * The download fails after this many consecutive attempts without progress. Retrying lets it survive a server restart.
+ */
+const MAX_ATTEMPTS = 5;
+const RETRY_MS = 500;
+const SILENCE_TIMEOUT_MS = 30_000;
+const PROGRESS_EVERY_BYTES = 64 << 20;
+
+/**
+ * @throws RequestError `invalid_request` if the snapshot is missing or forbidden, or `not_ready` if a retry may succeed
+ * @throws a system error if the file cannot be written
+ */
+export async function downloadSnapshot(options: DownloadOptions): Promise<void> {
+  const { source, downloadTo, signal } = options;
+  const file = await open(downloadTo, 'w', 0o600);
+  const progress: Progress = { sizeBytes: 0, version: null };
+  try {
+    for (let attempt = 1; ; attempt++) {
+      const before = progress.sizeBytes;
+      const problem = await receive(options, progress, async (chunk) => {
+        await file.write(chunk, 0, chunk.length, progress.sizeBytes);
+        progress.sizeBytes += chunk.length;
+      });
+      if (problem === null) break;
+      if (progress.sizeBytes > before) attempt = 0;
+      if (attempt >= MAX_ATTEMPTS || signal.aborted) {
+        throw new RequestError('not_ready', `cannot fetch the snapshot from ${withoutSecrets(source)}: ${problem}`);
+      }
+      options.log('warn', 'snapshot_download_interrupted', { received_bytes: progress.sizeBytes, reason: problem });
+      await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
+    }
+    // If the snapshot on the server was replaced by a shorter one between attempts, this file still has excess bytes.
+    await file.truncate(progress.sizeBytes);
+  } finally {
+    await file.close();
+  }
+}
+
+/**
+ * The number of bytes received, and the version (ETag or Last-Modified) that they belong to. Bytes of a different
+ * version must not be appended.
+ */
+type Progress = { sizeBytes: number; version: string | null };
+
+/** Makes one download attempt. Returns null if the download is complete, or else the reason why not. */
+async function receive(
+  { source, signal, log }: DownloadOptions,
+  progress: Progress,
+  write: (chunk: Uint8Array) => Promise<void>,
+): Promise<string | null> {
+  const silence = new AbortController();
+  const timer = setTimeout(() => silence.abort(new Error('no data received for 30 s')), SILENCE_TIMEOUT_MS);
+  try {
+    const response = await fetch(source, {
+      headers: rangeFrom(progress),
+      signal: AbortSignal.any([signal, silence.signal]),
+    });
+    const { status } = response;
+    if (!response.ok) {
+      await response.body?.cancel();
+      if (status === 416) progress.version = null;
+      if (status >= 500 || status === 429 || status === 408 || status === 416)
+        return `the server returned HTTP ${status}`;
+      throw new RequestError(
+        'invalid_request',
+        `${withoutSecrets(source)} returned HTTP ${status} ${response.statusText}`,
+      );
+    }
+    if (status !== 206) progress.sizeBytes = 0;
+    progress.version = versionOf(response);
+    let reported = progress.sizeBytes;
+    const expectedBytes = expectedSize(response, progress.sizeBytes);
+    for await (const chunk of response.body!) {
+      timer.refresh();
+      await write(chunk);
+      if (progress.sizeBytes - reported < PROGRESS_EVERY_BYTES) continue;
+      reported = progress.sizeBytes;
+      log('info', 'snapshot_downloading', { received_bytes: reported, expected_bytes: expectedBytes });
+    }
+    if (expectedBytes === null || progress.sizeBytes === expectedBytes) return null;
+    return `the server sent ${progress.sizeBytes} of ${expectedBytes} bytes`;
+  } catch (error) {
+    if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // a local disk error
+    if (hasUnknownCa(error)) {
+      const name = withoutSecrets(source);
+      const advice = 'set NODE_EXTRA_CA_CERTS to a file that contains the CA certificate';
+      throw new RequestError('invalid_request', `${name} has a certificate from an unknown CA: ${advice}`);
+    }
+    return causeOf(error);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function rangeFrom({ sizeBytes, version }: Progress): Record<string, string> {
+  if (sizeBytes === 0 || version === null) return {};
+  return { Range: `bytes=${sizeBytes}-`, 'If-Range': version };
+}
+
+/** The validator for the next range request, which must be a strong one (RFC 9110, section 13.1.5). */
+function versionOf({ headers }: Response): string | null {
+  const etag = headers.get('etag');
+  return etag !== null && !etag.startsWith('W/') ? etag : headers.get('last-modified');
+}
+
+function expectedSize({ headers }: Response, receivedBytes: number): number | null {
+  const length = headers.get('content-length');
+  // With a content encoding, the decoded body is longer than Content-Length.
+  if (length === null || headers.has('content-encoding')) return null;
+  return receivedBytes + Number(length);
+}
+
+/** OpenSSL's error codes for a certificate from an unknown CA. */
+const UNKNOWN_CA: ReadonlySet<unknown> = new Set([
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+]);
+
+function hasUnknownCa(error: unknown): boolean {
+  const cause = error instanceof Error ? error.cause : undefined;
+  return cause instanceof Error && 'code' in cause && UNKNOWN_CA.has(cause.code);
+}
+
+function causeOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause instanceof Error ? error.cause.message : error.message;
+}

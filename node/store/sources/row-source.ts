@@ -1,0 +1,153 @@
+/** The interface from which range reads get versions, and its implementation for the newest revision. */
+
+import type { BlockCounts } from '../counts/block-counts.ts';
+import type { EngineReader, Row } from '../engine.ts';
+import { invariant } from '../errors.ts';
+import { coversAllKeys, includes, keyAfter } from '../key-range.ts';
+import { KeyRanges } from '../key-ranges.ts';
+import { currentKey, currentRange, historyKey, keyOfCurrent } from '../layout/row-keys.ts';
+import { decodeCurrent, decodeEvent, MAX_KEPT_VALUE_BYTES, type Version } from '../layout/row-values.ts';
+import type { Keys } from '../types.ts';
+import { type Overlaid, overlay } from './overlay.ts';
+
+export interface RowSource {
+  readonly reader: EngineReader;
+  /**
+   * Yields the existing versions in key order, page by page. Their values may still have to be fetched from history.
+   */
+  pages(keys: Keys, order: { readonly descending: boolean; readonly pageRows: number }): AsyncIterable<Version[]>;
+  count(keys: Keys): Promise<number>;
+}
+
+export type ChangedKey = Overlaid<Version> & { readonly wasStored: boolean };
+
+const NO_KEYS = new KeyRanges([]);
+const PAGE_BYTES = 1 << 20;
+const COUNT_PAGE_ROWS = 1000;
+/** Loading all values of a long list at once would block the event loop for a second, including heartbeats. */
+const VALUES_PER_TRIP = 500;
+
+/** The newest versions, overlaid with the changes of the batch in progress. */
+export class CurrentSource implements RowSource {
+  readonly reader: EngineReader;
+  readonly #keyCount: number;
+  readonly #changed: readonly ChangedKey[];
+  readonly #blocks: BlockCounts | null;
+  readonly #gone: KeyRanges;
+
+  /**
+   * @param keyCount the store's total number of keys, including the changes
+   * @param changed the batch's changed keys, sorted by key
+   * @param blocks the key counts, or null to count the keys of a range individually
+   * @param gone the ranges whose keys are deleted although `reader` still has their rows
+   */
+  constructor(
+    reader: EngineReader,
+    keyCount: number,
+    changed: readonly ChangedKey[],
+    blocks: BlockCounts | null = null,
+    gone: KeyRanges = NO_KEYS,
+  ) {
+    this.reader = reader;
+    this.#keyCount = keyCount;
+    this.#changed = changed;
+    this.#blocks = blocks;
+    this.#gone = gone;
+  }
+
+  pages(keys: Keys, order: { descending: boolean; pageRows: number }): AsyncIterable<Version[]> {
+    return overlay(this.#stored(keys, order.descending, order.pageRows), within(this.#changed, keys), order.descending);
+  }
+
+  async count(keys: Keys): Promise<number> {
+    if (coversAllKeys(keys)) return this.#keyCount;
+    const known = keys.rangeEnd === null ? null : this.#blocks?.within(keys);
+    let count = known?.count ?? 0;
+    for (const { row, wasStored } of within(this.#changed, keys)) {
+      count += (row === null ? 0 : 1) - (wasStored ? 1 : 0);
+    }
+    const options = { descending: false, pageRows: COUNT_PAGE_ROWS, keysOnly: true };
+    for (const part of (known?.parts ?? [keys]).flatMap((each) => this.#gone.partsWithout(each))) {
+      for await (const rows of scanPages(this.reader, part, options)) count += rows.length;
+    }
+    return count;
+  }
+
+  async *#stored(keys: Keys, descending: boolean, pageRows: number): AsyncGenerator<Version[]> {
+    const parts = this.#gone.partsWithout(keys);
+    for (const part of descending ? parts.reverse() : parts) {
+      for await (const rows of scanPages(this.reader, part, { descending, pageRows, keysOnly: false })) {
+        yield rows.map((row) => decodeCurrent(keyOfCurrent(row.key), row.value));
+      }
+    }
+  }
+}
+
+export async function firstPage(source: RowSource, keys: Keys, pageRows: number): Promise<readonly Version[]> {
+  for await (const page of source.pages(keys, { descending: false, pageRows })) if (page.length > 0) return page;
+  return [];
+}
+
+/** The values of `versions`. Large values are stored only in history, and are read from there. */
+export async function loadValues(reader: EngineReader, versions: readonly Version[]): Promise<Buffer[]> {
+  const absent = versions.filter(({ value }) => value === null);
+  if (absent.length === 0) return versions.map(({ value }) => value!);
+  const loaded: Buffer[] = [];
+  const loadedBytes = absent.reduce((bytes, { valueBytes }) => bytes + valueBytes, 0);
+  reader.retain?.(loadedBytes);
+  for (let from = 0; from < absent.length; from += VALUES_PER_TRIP) {
+    for (const value of await valuesInHistory(reader, absent.slice(from, from + VALUES_PER_TRIP))) loaded.push(value);
+  }
+  reader.retain?.(-loadedBytes);
+  let next = 0;
+  return versions.map(({ value }) => value ?? loaded[next++]!);
+}
+
+async function valuesInHistory(reader: EngineReader, versions: readonly Version[]): Promise<Buffer[]> {
+  const rows = await reader.getMany(versions.map(({ modRevision, sub }) => historyKey(modRevision, sub)));
+  return versions.map(({ modRevision, sub }, n) => {
+    const row = rows[n];
+    invariant(row != null, `the value of event ${modRevision}.${sub} is not in history`);
+    return decodeEvent({ revision: modRevision, sub }, row).item.value;
+  });
+}
+
+/** Fills in the small values that are stored only in history. */
+export async function withSmallValues(reader: EngineReader, versions: readonly Version[]): Promise<readonly Version[]> {
+  const isAbsent = ({ value, valueBytes }: Version): boolean => value === null && valueBytes <= MAX_KEPT_VALUE_BYTES;
+  const absent = versions.filter(isAbsent);
+  if (absent.length === 0) return versions;
+  const values = await loadValues(reader, absent);
+  let next = 0;
+  return versions.map((version) => (isAbsent(version) ? { ...version, value: values[next++]! } : version));
+}
+
+type PageOptions = { readonly descending: boolean; readonly pageRows: number; readonly keysOnly: boolean };
+
+async function* scanPages(reader: EngineReader, keys: Keys, options: PageOptions): AsyncGenerator<Row[]> {
+  const { descending, pageRows, keysOnly } = options;
+  if (keys.rangeEnd === null) {
+    const row = await reader.get(currentKey(keys.key));
+    if (row !== null) yield [{ key: currentKey(keys.key), value: row }];
+    return;
+  }
+  const { from, to } = currentRange(keys);
+  const how = { reverse: descending, keysOnly, hasSmallValues: true };
+  // Most reads need only the first page, and an iterator would prefetch rows beyond it.
+  const first = await reader.scan({ from, to }, { ...how, limit: pageRows, maxBytes: PAGE_BYTES });
+  if (first.length === 0) return;
+  yield first;
+  if (first.length < pageRows && bytesOf(first) < PAGE_BYTES) return;
+  const last = first.at(-1)!.key;
+  const rest = descending ? { from, to: last } : { from: keyAfter(last), to };
+  yield* reader.pages(rest, { ...how, pageRows, pageBytes: PAGE_BYTES });
+}
+
+function bytesOf(rows: readonly Row[]): number {
+  return rows.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
+}
+
+/** The items of `sorted` whose keys are in `keys`. */
+export function within<T extends { readonly key: Buffer }>(sorted: readonly T[], keys: Keys): readonly T[] {
+  return sorted.length === 0 ? sorted : sorted.filter(({ key }) => includes(keys, key));
+}
