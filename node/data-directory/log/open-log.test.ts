@@ -5,6 +5,7 @@ import { SURVIVALS } from '../../../test/simulation/machine/disk.ts';
 import { randomFrom } from '../../raft/testing/random.ts';
 import type { Disk } from '../disk.ts';
 import { DataDamaged, LogFailed } from '../errors.ts';
+import { MemoryDisk } from '../testing/memory-disk.ts';
 import { afterStep, FRESH_LOG, lastIndexOf, randomStep, runStep } from '../testing/model-log.ts';
 import type { RestoredLog } from '../types.ts';
 import { batchBytes } from './batch-codec.ts';
@@ -71,6 +72,38 @@ test('the log matches the model after any sequence of steps', async () => {
     assert.deepEqual(await reopened(disk), history.at(-1), `seed ${seed}`);
   }
 });
+
+for (const [batches, entryBytes, freeBytes, writesPerByte] of [
+  ['large batches', 8000, 2 ** 40, 1],
+  ['small batches', 10, 2 ** 40, 2],
+  ['large batches on a nearly full disk', 8000, 2 ** 20, 2],
+] as const) {
+  test(`${batches} write each byte of the log ${writesPerByte === 1 ? 'once' : 'over reserved zeros'}`, async () => {
+    const disk = new MemoryDisk();
+    disk.freeBytes = async () => freeBytes;
+    const openFile = disk.open.bind(disk);
+    let writtenBytes = 0;
+    disk.open = async (path, mode) => {
+      const file = await openFile(path, mode);
+      const write = file.write.bind(file);
+      file.write = (chunks, position) => {
+        for (const chunk of chunks) writtenBytes += chunk.length;
+        return write(chunks, position);
+      };
+      return file;
+    };
+    const options = { maxSegmentBytes: 64 << 10 };
+    const { log } = await open(disk, options);
+    let index = 0;
+    while (log.sizeBytes < 20 * options.maxSegmentBytes) {
+      const entries = [{ term: 1, index: ++index, kind: 'Command', data: Buffer.alloc(entryBytes, 1) }] as const;
+      await log.append({ hardState: { ...FRESH_LOG.hardState, term: 1 }, configuration: null, entries });
+    }
+    await log.close();
+    assert.equal(Math.round(writtenBytes / log.sizeBytes), writesPerByte);
+    assert.equal(lastIndexOf((await open(disk, options)).restored), index);
+  });
+}
 
 test('a power loss during any operation preserves all acknowledged writes and adds none', async () => {
   for (let run = 1; run <= 150; run++) {

@@ -35,6 +35,9 @@ export type OpenSegment = {
   position: number;
 };
 
+/** Below this much free space, the log needs the reservation, so that deletes and votes succeed on a full disk. */
+const AMPLE_FREE_SEGMENTS = 64;
+
 const NAME = /^(\d{10})\.segment$/;
 
 export function segmentName(number: number): string {
@@ -56,11 +59,14 @@ export function segmentNumber(name: string): number | null {
  * change no metadata, and succeed even if the disk fills up. Reuses an unwritten file left by an earlier process.
  *
  * @param isAwaited whether an append is waiting for the segment
+ * @param expectsLargeBatches whether the zeros would cost more than the metadata. If the disk has ample space, the file
+ * is then sparse, which reads as zeros too.
  */
 export async function prepareSegment(
   options: LogOptions,
   number: number,
   isAwaited: () => boolean,
+  expectsLargeBatches = false,
 ): Promise<OpenSegment> {
   const { disk, directory, incarnation, maxSegmentBytes } = options;
   const path = segmentPath(directory, number);
@@ -72,7 +78,9 @@ export async function prepareSegment(
     sizeBytes = Math.max(maxSegmentBytes, presentBytes);
     header = encodeSegmentHeader({ format: LOG_FORMAT, number, incarnation, sizeBytes });
     await file.write([header], 0);
-    await fillWithZeros(file, Math.max(SEGMENT_HEADER_BYTES, presentBytes), sizeBytes, isAwaited);
+    const isSparse = expectsLargeBatches && (await disk.freeBytes(directory)) >= AMPLE_FREE_SEGMENTS * sizeBytes;
+    if (isSparse) await file.truncate(sizeBytes);
+    else await fillWithZeros(file, Math.max(SEGMENT_HEADER_BYTES, presentBytes), sizeBytes, isAwaited);
     await file.sync();
     await disk.syncDirectory(directory);
   } catch (error) {

@@ -34,6 +34,8 @@ export class SegmentLog implements RaftLog {
   /** The next segment, which is preallocated while the active one fills. */
   #reserve: Promise<OpenSegment> | null = null;
   #isReserveAwaited = false;
+  /** The sequence number at the start of the active segment; null if an earlier process began it. */
+  #sequenceAtSwitch: number | null = null;
   #failure: LogFailed | null = null;
   #isClosed = false;
   #lastWrite: Promise<void> = Promise.resolve();
@@ -52,7 +54,7 @@ export class SegmentLog implements RaftLog {
     this.#inventory = found.inventory;
     this.#sequence = found.lastSequence;
     this.#active = found.active;
-    if (found.active !== null) this.#prepareReserve(found.active.number + 1);
+    if (found.active !== null) this.#prepareReserve(found.active.number + 1, false);
   }
 
   /** The durable state of the log. */
@@ -162,12 +164,14 @@ export class SegmentLog implements RaftLog {
     this.#reserve = null;
     await this.#active?.file.close();
     this.#active = segment;
-    this.#prepareReserve(number + 1);
+    const batches = this.#sequence - (this.#sequenceAtSwitch ?? Number.NEGATIVE_INFINITY);
+    this.#sequenceAtSwitch = this.#sequence;
+    this.#prepareReserve(number + 1, batches <= MAX_LARGE_BATCHES_PER_SEGMENT);
     return segment;
   }
 
-  #prepareReserve(number: number): void {
-    this.#reserve = prepareSegment(this.#options, number, () => this.#isReserveAwaited);
+  #prepareReserve(number: number, expectsLargeBatches: boolean): void {
+    this.#reserve = prepareSegment(this.#options, number, () => this.#isReserveAwaited, expectsLargeBatches);
     // A failure is reported only when the segment is needed. Until then, a full disk does not fail the log.
     this.#reserve.catch(() => {});
   }
@@ -178,6 +182,8 @@ export class SegmentLog implements RaftLog {
   }
 }
 
+/** A segment of 16 MiB that so few batches have filled had batches of at least 32 KiB on average. */
+const MAX_LARGE_BATCHES_PER_SEGMENT = 512;
 /** Entry data below this size is copied into the batch buffer. Larger data is cheaper to write from its own buffer. */
 const COPY_BELOW_BYTES = 16 * 1024;
 /** The largest scratch buffer that is retained between batches. */

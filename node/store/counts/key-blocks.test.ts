@@ -52,7 +52,7 @@ test('counts match the existing keys across restarts, lost writes and older rele
         else if (step.kind === 'Crash') subject.store = await Store.open(engine, STORE_OPTIONS);
         else {
           await subject.store.writeBack();
-          const counts = engine.rows.filter(({ key }) => key[0] === 0x63);
+          const counts = engine.rows.filter(({ key }) => key[0] === 0x75);
           await subject.applyAll([put('new', '1'), del('a')]);
           await subject.store.writeBack();
           await engine.write([
@@ -133,6 +133,25 @@ test('an idle store without counts builds them once and keeps them across a rest
   assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
 });
 
+test('the counts of an earlier release are used, and then moved behind history', async () => {
+  const subject = await filled(3000, (n) => n);
+  await subject.store.writeBack();
+  const counts = subject.engine.rows.filter(({ key }) => key[0] === 0x75);
+  await subject.engine.write([
+    { kind: 'DeleteRange', ...blocksTable() },
+    ...counts.map(({ key, value }) => ({ kind: 'Put' as const, key: Buffer.from([0x63, ...key.subarray(1)]), value })),
+  ]);
+  for (const added of ['first', 'second']) {
+    await subject.reopen({ ...STORE_OPTIONS, blockSizes: SIZES });
+    const rows = countRows(subject);
+    assert.equal((await subject.store.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
+    assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
+    await subject.apply(put(added, 'x'));
+    await subject.store.writeBack();
+    assert.equal(subject.engine.rows[0]!.key[0], 0x68, 'no row sorts before history');
+  }
+});
+
 test('updating a key writes no counts, and appending keys needs no reads', async () => {
   const subject = await filled(500, (n) => n);
   const rows = countRows(subject);
@@ -140,7 +159,7 @@ test('updating a key writes no counts, and appending keys needs no reads', async
   while (await subject.store.learnKeysStep(50));
   assert.equal(rows(), 0);
   await subject.store.writeBack();
-  const counts = () => subject.engine.rows.filter(({ key }) => key[0] === 0x63 && key.at(-1) !== 0);
+  const counts = () => subject.engine.rows.filter(({ key }) => key[0] === 0x75 && key.at(-1) !== 0);
   const before = counts();
   await subject.apply(put('key/000001', 'y'));
   await subject.store.writeBack();

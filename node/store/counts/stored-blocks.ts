@@ -10,10 +10,10 @@
  * original but not the copy. If the two differ, the counts are stale, so the store discards them and starts with a
  * single block. Because stale counts are detected, these rows need no new data format and can differ between members.
  */
-import type { EngineOperation, EngineReader } from '../engine.ts';
+import type { EngineOperation, EngineReader, KeyRange } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { type Applied, putApplied } from '../layout/meta.ts';
-import { blocksKey, blocksTable, numberOfBlocks } from '../layout/row-keys.ts';
+import { blocksKey, blocksTable, earlierBlocksTable, numberOfBlocks } from '../layout/row-keys.ts';
 import { encodeBlocks, firstBlockFrom, type KeyBlock, readBlocks } from './block-counts.ts';
 import { type BlockSizes, KeyBlocks } from './key-blocks.ts';
 
@@ -42,8 +42,10 @@ export class StoredBlocks {
 
   static async open(reader: EngineReader, applied: Applied, sizes?: BlockSizes): Promise<StoredBlocks> {
     const { keyCount } = applied;
-    const stored = await readStored(reader, applied);
+    const stored = await readStored(reader, applied, blocksTable());
     if (stored !== null) return new StoredBlocks(new KeyBlocks(stored.blocks, sizes), stored.list);
+    const earlier = await readStored(reader, applied, earlierBlocksTable());
+    if (earlier !== null) return new StoredBlocks(new KeyBlocks(earlier.blocks, sizes), null);
     const last = keyCount === 0 ? '' : null;
     return new StoredBlocks(new KeyBlocks([{ from: '', count: keyCount, last }], sizes), null);
   }
@@ -52,7 +54,9 @@ export class StoredBlocks {
   operations(applied: Applied): EngineOperation[] {
     const operations: EngineOperation[] = [];
     const changed = this.blocks.takeChanged();
-    if (this.#list === null) operations.push({ kind: 'DeleteRange', ...blocksTable() });
+    if (this.#list === null) {
+      for (const table of [earlierBlocksTable(), blocksTable()]) operations.push({ kind: 'DeleteRange', ...table });
+    }
     if (this.#list === null || changed.size > 0) this.#append(operations, changed);
     operations.push({ kind: 'Put', key: blocksKey(0), value: putApplied(applied).value });
     return operations;
@@ -83,13 +87,14 @@ export class StoredBlocks {
 async function readStored(
   reader: EngineReader,
   applied: Applied,
+  table: KeyRange,
 ): Promise<{ readonly blocks: readonly KeyBlock[]; readonly list: List } | null> {
-  const copy = await reader.get(blocksKey(0));
+  const copy = await reader.get(blocksKey(0, table));
   if (copy === null || !copy.equals(putApplied(applied).value)) return null;
   const counts = new Map<string, number>();
   const numbers: number[] = [];
-  const { to } = blocksTable();
-  for (let from = blocksKey(1); ; ) {
+  const { to } = table;
+  for (let from = blocksKey(1, table); ; ) {
     const rows = await reader.scan({ from, to }, { limit: PAGE_ROWS, maxBytes: PAGE_BYTES });
     const last = rows.at(-1);
     if (last === undefined) break;

@@ -3,7 +3,7 @@
  *
  *   a  lease attachments   a lease(8) key                     -> empty
  *   b  tombstone counts    b revision(8) sub(4)               -> key counts; see range-tombstones.ts
- *   c  key counts          c number(8)                        -> local to each member; see stored-blocks.ts
+ *   c  key counts of releases before 0.4.0; moved to `u` by the first write
  *   d  idempotent results  d generation(8) idempotency key    -> fingerprint, result
  *   h  history             h revision(8) sub(4)               -> the whole event
  *   i  index               i escaped key 00 01 ~revision(8)   -> the version that the event replaced; sparse
@@ -13,8 +13,12 @@
  *   r  range tombstones    r revision(8) sub(4)               -> see range-tombstones.ts
  *   s  staged deletes      s revision(8) key                  -> empty; see execute-follow.ts
  *   t  wall-clock times    t revision(8) entry index(8)       -> see revision-times.ts
+ *   u  key counts          u number(8)                        -> local to each member; see stored-blocks.ts
  *
  * Numbers in parentheses are sizes in bytes. `sub` numbers the events within a revision, and `~` inverts the bits.
+ *
+ * A table that every write changes must sort after history. Otherwise each flushed file spans all of history, which
+ * RocksDB then rewrites in every compaction, although it only grows at its end.
  *
  * Reading a current key is one get, reading a range is one scan, and a watch catches up with one scan of history. See
  * revision-source.ts for historical reads.
@@ -24,7 +28,7 @@ import type { Keys, LeaseId } from '../types.ts';
 
 const ATTACHMENT = 0x61;
 const TOMBSTONE_COUNTS = 0x62;
-const BLOCKS = 0x63;
+const EARLIER_BLOCKS = 0x63;
 const STORED_RESULT = 0x64;
 const HISTORY = 0x68;
 const INDEX = 0x69;
@@ -34,8 +38,9 @@ const META = 0x6d;
 const RANGE_TOMBSTONE = 0x72;
 const STAGED = 0x73;
 const TIME = 0x74;
+const BLOCKS = 0x75;
 
-/** Rows from this key on have values of at most about 1 KiB. Only history and idempotent results hold larger values. */
+/** Rows from this key on have values of at most about 1 KiB, except the key counts, which fit into memory together. */
 export const SMALL_ROWS_FROM: Buffer = Buffer.from([INDEX]);
 
 const REVISION_BYTES = 8;
@@ -200,9 +205,9 @@ export function stagedTable(): KeyRange {
   return wholeTable(STAGED);
 }
 
-export function blocksKey(number: number): Buffer {
+export function blocksKey(number: number, table: KeyRange = blocksTable()): Buffer {
   const row = Buffer.allocUnsafe(1 + REVISION_BYTES);
-  row[0] = BLOCKS;
+  row[0] = table.from[0]!;
   writeRevision(row, number, 1);
   return row;
 }
@@ -263,6 +268,10 @@ export function metaTable(): KeyRange {
 
 export function blocksTable(): KeyRange {
   return wholeTable(BLOCKS);
+}
+
+export function earlierBlocksTable(): KeyRange {
+  return wholeTable(EARLIER_BLOCKS);
 }
 
 export function storedResultTable(): KeyRange {

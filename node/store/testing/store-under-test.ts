@@ -107,7 +107,7 @@ export async function copyOf(engine: MemoryEngine): Promise<MemoryEngine> {
 
 /** All rows except the key counts, which are local to each member. */
 export function rowsInCommon(engine: MemoryEngine): Row[] {
-  return engine.rows.filter(({ key }) => key[0] !== 0x63);
+  return engine.rows.filter(({ key }) => key[0] !== 0x75);
 }
 
 /** Applies all entries, in as many batches as the store needs. */
