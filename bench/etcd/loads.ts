@@ -1,7 +1,10 @@
 /** The loads of the comparison, defined as arguments for etcd's `benchmark`. */
 
-/** The cluster that a load runs against. The `TLS` cluster has few keys and accepts only TLS connections. */
-export type Setting = 'few keys' | 'TLS' | 'many keys';
+/**
+ * The cluster that a load runs against. The `TLS` cluster has few keys and accepts only TLS connections. An
+ * `empty` cluster is started for each load, so that no load pays for the compactions of another.
+ */
+export type Setting = 'few keys' | 'TLS' | 'many keys' | 'empty';
 
 export type Load = {
   readonly name: string;
@@ -72,6 +75,18 @@ export function loadsOf(isQuick: boolean): Load[] {
       clients: 4,
       connections: 4,
     },
+    { ...largePut('4 KiB', 4 << 10, 30_000), clients: 64, connections: 16 },
+    { ...largePut('256 KiB', 256 << 10, 1500), clients: 8, connections: 8 },
+    {
+      ...load(
+        'bulk load, 100 keys of 1 KB',
+        ['txn-put', '--txn-ops=100', '--key-space-size=1000000', '--val-size=1000'],
+        10_000,
+      ),
+      setting: 'empty',
+      clients: 16,
+      connections: 3,
+    },
   ];
   return isQuick ? all.map((each) => ({ ...each, total: Math.ceil(each.total * QUICK_SHARE) })) : all;
 }
@@ -94,6 +109,11 @@ function range(consistency: 'l' | 's'): Load {
 function put(total: number): Load {
   const command = ['put', '--sequential-keys', `--key-space-size=${total}`, ...SIZES];
   return { ...load('put', command, total), fillsKeys: true };
+}
+
+function largePut(size: string, valueBytes: number, total: number): Load {
+  const command = ['put', '--sequential-keys', `--key-space-size=${total}`, `--val-size=${valueBytes}`];
+  return { ...load(`large values: put ${size}`, command, total), setting: 'empty' };
 }
 
 function load(name: string, command: readonly string[], total: number): Load {

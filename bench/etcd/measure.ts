@@ -18,7 +18,7 @@ import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
 import { etcd } from './etcd.ts';
 import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
-import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, type Setting, VALUE_BYTES, warmUp } from './loads.ts';
+import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
 import { quorate } from './quorate.ts';
 import { type Cost, runLoad } from './run-load.ts';
@@ -62,8 +62,10 @@ export async function compareWithEtcd(options: Options): Promise<void> {
   const session = { isQuick: options.quick, rounds, loads, recorded };
   await alternate(session, async (system, title) => {
     for (const setting of ['few keys', 'TLS', 'many keys'] as const) {
-      if (loads.some((load) => load.setting === setting)) await runSetting(session, system, setting, title);
+      const selected = loads.filter((load) => load.setting === setting);
+      if (selected.length > 0) await runSetting(session, system, selected, title);
     }
+    for (const load of loads) if (load.setting === 'empty') await runSetting(session, system, [load], title);
   });
   if (isSelected(CONTROL_PLANE)) await compareControlPlanes(session);
   if (isSelected(LARGE_LISTS)) await alternate(session, (system, title) => runLargeLists(session, system, title));
@@ -133,7 +135,8 @@ async function runAfterDeletes(session: Session, system: System, title: string):
   }
 }
 
-async function runSetting(session: Session, system: System, setting: Setting, title: string): Promise<void> {
+async function runSetting(session: Session, system: System, loads: readonly Load[], title: string): Promise<void> {
+  const { setting } = loads[0]!;
   const cluster = await system.start(setting === 'TLS' ? { tls: await makeCertificates() } : {});
   try {
     const acknowledged = new Acknowledged();
@@ -142,7 +145,7 @@ async function runSetting(session: Session, system: System, setting: Setting, ti
     );
     acknowledged.addKeys([RANGED_KEY]);
     if (setting === 'many keys') await fillWithKeys(session, cluster);
-    for (const load of [warmUp(session.isQuick), ...session.loads.filter((each) => each.setting === setting)]) {
+    for (const load of [warmUp(session.isQuick), ...loads]) {
       const cost = await withWatchedKeys(cluster, load, () => runLoad(cluster, load));
       acknowledged.add(load, cost.failures);
       if (load.name !== 'warm-up') record(session, system, title, titleOf(load), cost);
