@@ -96,7 +96,7 @@ for (const [batches, entryBytes, freeBytes, writesPerByte] of [
     const { log } = await open(disk, options);
     let index = 0;
     while (log.sizeBytes < 20 * options.maxSegmentBytes) {
-      const entries = [{ term: 1, index: ++index, kind: 'Command', data: Buffer.alloc(entryBytes, 1) }] as const;
+      const entries = [{ term: 1, index: ++index, kind: 0, data: Buffer.alloc(entryBytes, 1) }] as const;
       await log.append({ hardState: { ...FRESH_LOG.hardState, term: 1 }, configuration: null, entries });
     }
     await log.close();
