@@ -86,7 +86,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/store/',
     ],
   },
-  'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts'] },
+  'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts', 'node/admission/chunk.ts'] },
   'node/migration/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/data-directory/', 'node/store/'] },
   'node/config/': { allowed: ['node/store/txn-size.ts', 'node/text/'] },
   'node/metrics/': {

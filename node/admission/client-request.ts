@@ -118,6 +118,12 @@ export class ClientRequest implements Pacer {
     }
   }
 
+  onEnd(listener: () => void): void {
+    this.#waits ??= new Set();
+    if (this.outcome === null) this.#waits.add(listener);
+    else listener();
+  }
+
   /** Releases everything that the request holds or waits for. Only the first call counts. */
   end(outcome: string | number): void {
     if (this.outcome !== null) return;

@@ -13,4 +13,6 @@ export interface Pacer {
   tryHold(bytes: number): boolean;
   /** Call before waiting for anything slow, such as the client, so that other jobs can run meanwhile. */
   endTurn(): void;
+  /** Calls the listener when the job's request ends, or at once if it has ended. */
+  onEnd(listener: () => void): void;
 }

@@ -73,6 +73,8 @@ export type ReadOptions = RequestOptions & {
   readonly consistency: 'linearizable' | 'serializable';
   /** Lets the store return `encoded` pages instead of items. Required if a client controls the number of items. */
   readonly encode?: EncodeItems;
+  /** For `range` and `read`: the size above which the result has deferred pages, which the caller must stream. */
+  readonly maxHeldBytes?: number;
   /** For `leaseKeys`: whether the caller can do without the keys, given a range that contains them all. */
   readonly maySkip?: (span: Keys) => boolean;
 };

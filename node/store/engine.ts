@@ -64,8 +64,10 @@ export interface EngineReader {
   /**
    * Reports memory that the caller keeps, or is about to load, beyond one page of rows. A negative number frees it. Only
    * the readers of client requests implement this (reads/paced-read.ts).
+   *
+   * @param use `result` if the memory grows with the size of the result
    */
-  retain?(bytes: number): void;
+  retain?(bytes: number, use?: 'result'): void;
 }
 
 /** A point-in-time view of the rows, held until `close`. */

@@ -4,6 +4,7 @@
  * Commands are stored in log entries, so their encoding (codec/command-codec.ts) is part of the data format.
  * commands.ts defines the other properties of each kind.
  */
+import type { Chunk } from '../admission/chunk.ts';
 import type { Client } from '../admission/client.ts';
 import type { WatchAccount } from '../admission/watch-account.ts';
 import type { AuthChange, AuthState } from './auth/state.ts';
@@ -329,18 +330,19 @@ export type PutResult = {
   readonly revision: number;
   readonly previous: KeyValue | null;
   /** If present, this page replaces `previous`. */
-  readonly encoded?: EncodedPage;
+  readonly encoded?: HeldPage;
 };
 /** What the items are: the result of a read with or without values, or the previous versions of deleted keys. */
 export type ItemList = 'KeyValues' | 'Keys' | 'Deleted';
 /** Consecutive items of a result, in the wire format of the client's API. See reads/encoded-pages.ts. */
 export type EncodedPage = {
-  readonly bytes: Buffer;
+  readonly bytes: Chunk;
   readonly itemCount: number;
   /** The size of the keys and values before encoding. */
   readonly payloadBytes: number;
   readonly lastKey: Buffer;
 };
+export type HeldPage = EncodedPage & { readonly bytes: Buffer };
 export type DeleteRangeResult = {
   readonly kind: 'DeleteRange';
   readonly revision: number;

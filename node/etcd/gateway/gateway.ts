@@ -6,7 +6,9 @@
  */
 
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import { isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
+import { streamChunks } from '../../admission/streamed-response.ts';
 import { Transfer } from '../../admission/transfer.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
@@ -21,7 +23,7 @@ import { parseTimeout } from '../grpc/timeout.ts';
 import { httpStatusOf } from './http-status.ts';
 import { parseDocuments } from './json-documents.ts';
 import { encodeJson } from './json-messages.ts';
-import { messageToJson, responseToJson } from './json-response.ts';
+import { chunkConverter, messageToJson, responseToJson } from './json-response.ts';
 import { type GatewayRoute, gatewayRoutes } from './routes.ts';
 
 export type GatewayOptions = {
@@ -145,8 +147,10 @@ export class Gateway {
       }
       const refusal = errorOf(error, call, log);
       code = refusal.code;
-      if (response.headersSent) response.end(line(streamErrorBody(refusal)));
-      else send(response, httpStatusOf(refusal.code), errorBody(refusal));
+      if (!response.headersSent) send(response, httpStatusOf(refusal.code), errorBody(refusal));
+      // Only a broken connection can signal that a single document is incomplete.
+      else if (method.kind === 'Unary') response.destroy();
+      else response.end(line(streamErrorBody(refusal)));
     } finally {
       this.#open.delete(response);
       call.request.end(codeName(code));
@@ -167,7 +171,17 @@ export class Gateway {
     const output = new Http1Output(response, this.#options.etcd.member.admission.memory, call.request.client);
     if (method.kind === 'Unary') {
       const chunks = await method.run(first, call);
-      chunks[0] = chunks[0]!.subarray(FRAME_HEAD_BYTES);
+      chunks[0] = (chunks[0] as Buffer).subarray(FRAME_HEAD_BYTES);
+      if (!isInMemory(chunks)) {
+        const toJson = chunkConverter(route.response, totalBytes(chunks));
+        response.writeHead(200, JSON_HEADERS).write('{');
+        await streamChunks(chunks, call.request, this.#options.etcd.member.admission.clock, (chunk) => {
+          const text = toJson(chunk);
+          call.request.responseBytes += text.length;
+          return output.write(text);
+        });
+        return void response.end();
+      }
       const body = await responseToJson(route.response, chunks, call.request);
       if (response.destroyed) return;
       call.request.responseBytes = totalBytes(body);

@@ -15,13 +15,18 @@ const SLICE_BYTES = 64 << 10;
 export function messageToJson(typeName: string, chunks: readonly Buffer[]): string {
   const messageBytes = totalBytes(chunks);
   if (messageBytes === 0) return '{}';
+  return `{${chunks.map(chunkConverter(typeName, messageBytes)).join('')}`;
+}
+
+/** Returns a function that converts the chunks of a message in order. The JSON lacks only its opening brace. */
+export function chunkConverter(typeName: string, messageBytes: number): (chunk: Buffer) => string {
   const converter = new JsonConverter(protoRoot().lookupType(typeName), messageBytes);
-  let text = '{';
-  for (const chunk of chunks) {
+  return (chunk) => {
     const reader = protobuf.Reader.create(chunk);
+    let text = '';
     while (reader.pos < reader.len) text += converter.nextField(reader);
-  }
-  return text;
+    return text;
+  };
 }
 
 /** Like `messageToJson`, but converts a large message in slices. Empties `chunks`, to free each converted chunk. */

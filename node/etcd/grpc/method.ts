@@ -5,6 +5,7 @@
  *
  * The server never sees message types: a `Method` takes and returns bytes.
  */
+import type { Chunk } from '../../admission/chunk.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Call } from './call.ts';
 import { Code, GrpcError } from './status.ts';
@@ -23,7 +24,7 @@ export type Send<T> = (message: T, more?: readonly Buffer[]) => Promise<void> | 
 /** A method takes messages without the five-byte gRPC prefix, and returns frames that include it. */
 export type Method =
   /** The frame comes in chunks, so that a large response need not be concatenated. */
-  | { readonly kind: 'Unary'; readonly run: (message: Buffer, call: Call) => Promise<Buffer[]> }
+  | { readonly kind: 'Unary'; readonly run: (message: Buffer, call: Call) => Promise<Chunk[]> }
   /** Each request message gets one response, possibly out of order. */
   | { readonly kind: 'Pipelined'; readonly run: (message: Buffer, call: Call) => Promise<Buffer> }
   | {
@@ -70,7 +71,7 @@ export function pipelined<Request, Response>(
   };
 }
 
-/** The call succeeds when `handle` resolves. */
+/** The call succeeds when `handle` resolves. Its responses must have no deferred chunks. */
 export function serverStream<Request, Response>(
   decode: Decode<Request>,
   encode: Encode<Response>,
@@ -80,7 +81,7 @@ export function serverStream<Request, Response>(
     kind: 'ServerStream',
     run: async (message, call, send) =>
       handle(decoded(decode, message), call, (response) => {
-        const [first, ...more] = chunkedFrameOf(encode, response);
+        const [first, ...more] = chunkedFrameOf(encode, response) as Buffer[];
         return send(first!, more);
       }),
   };
@@ -124,7 +125,7 @@ function frameOf<T>(encode: Encode<T>, message: T, more: readonly Buffer[] = [])
   }
 }
 
-function chunkedFrameOf<T>(encode: Encode<T>, message: T): Buffer[] {
+function chunkedFrameOf<T>(encode: Encode<T>, message: T): Chunk[] {
   try {
     encode(writer, message);
     return writer.finishChunks();

@@ -7,7 +7,9 @@
  */
 
 import type { Admission } from '../../admission/admission.ts';
+import { type Chunk, isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
+import { streamChunks } from '../../admission/streamed-response.ts';
 import { Transfer } from '../../admission/transfer.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import type { Http2Service } from '../../http2/server.ts';
@@ -161,11 +163,19 @@ export class GrpcServer implements Http2Service {
     method.run(message, call).then(
       (chunks) => {
         call.request.responseBytes = totalBytes(chunks);
+        if (!isInMemory(chunks)) return this.#streamUnary(stream, call, chunks);
         this.#end(call, Code.Ok);
         replyOnce(stream, chunks);
       },
       (error: unknown) => this.#fail(stream, call, this.#options.errorOf(error, call)),
     );
+  }
+
+  #streamUnary(stream: Stream, call: Call, chunks: readonly Chunk[]): void {
+    const reply = new StreamReply(stream, call.request);
+    // The reply counts the bytes as it sends them.
+    call.request.responseBytes = 0;
+    this.#endReplyAfter(streamChunks(chunks, call.request, this.#options.admission.clock, reply.send), reply, call);
   }
 
   /** Ends a call that has not sent anything yet. */

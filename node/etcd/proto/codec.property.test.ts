@@ -272,7 +272,9 @@ const { txnResult } = fc.letrec<{ txnResult: TxnResult; result: TxnResult['resul
 function received(type: string, encode: (writer: ProtoWriter) => void): Message {
   const writer = new ProtoWriter();
   encode(writer);
-  return reflected<Message>(`etcdserverpb.${type}`).decode(Buffer.concat(writer.finishChunks()).subarray(5));
+  return reflected<Message>(`etcdserverpb.${type}`).decode(
+    Buffer.concat(writer.finishChunks() as Buffer[]).subarray(5),
+  );
 }
 
 function inProto(item: KeyValue): Message {

@@ -8,6 +8,7 @@
  *
  * As in proto3, zero, false and empty fields are omitted.
  */
+import type { Chunk } from '../../admission/chunk.ts';
 
 const INITIAL_BYTES = 16 * 1024;
 /** Headroom in a buffer that is sized after the previous large message, because similar messages vary slightly. */
@@ -29,7 +30,7 @@ export class ProtoWriter {
   #buffer: Buffer;
   #start: number;
   /** The chunks that are not copied, last first, each with the number of written bytes that follow it. */
-  #attached: { readonly chunk: Buffer; readonly followingBytes: number }[] = [];
+  #attached: { readonly chunk: Chunk; readonly followingBytes: number }[] = [];
   #attachedBytes = 0;
   /** The size of the last message that outgrew the reusable buffer. Used to size the next large buffer in one step. */
   #largeBytes = 0;
@@ -100,7 +101,7 @@ export class ProtoWriter {
   }
 
   /** Adds already encoded fields without copying them. The message must be finished with `finishChunks`. */
-  attach(chunks: readonly Buffer[]): void {
+  attach(chunks: readonly Chunk[]): void {
     const followingBytes = this.#buffer.length - this.#start;
     for (const chunk of chunks.toReversed()) {
       this.#attached.push({ chunk, followingBytes });
@@ -109,11 +110,11 @@ export class ProtoWriter {
   }
 
   /** Like `finishFrame`, for a message that may have attached chunks. Only nested messages span chunks. */
-  finishChunks(): Buffer[] {
+  finishChunks(): Chunk[] {
     const attached = this.#attached;
     const written = this.finishFrame();
     if (attached.length === 0) return [written];
-    const chunks: Buffer[] = [];
+    const chunks: Chunk[] = [];
     let from = 0;
     for (const { chunk, followingBytes } of attached.reverse()) {
       const to = written.length - followingBytes;

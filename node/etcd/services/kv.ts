@@ -1,6 +1,7 @@
 /** `etcdserverpb.KV`. */
 
 import { decodedTxnBytes } from '../../admission/request-memory.ts';
+import { maxHeldResultBytes } from '../../admission/streamed-response.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
@@ -71,7 +72,7 @@ export function kvMethods(etcd: EtcdContext): Methods {
 async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Promise<Reply<RangeResult>> {
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
-  const result = await etcd.memberOf(call).range(toRange(request), readOptions(call, consistency));
+  const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
   return { header: etcd.header(result.revision), result };
 }
 
@@ -92,7 +93,7 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
       call.request,
       encodeItems,
     );
-  const result = await etcd.memberOf(call).read(command, readOptions(call, consistency));
+  const result = await etcd.memberOf(call).read(command, readOptions(etcd, call, consistency));
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   return result;
 }
@@ -101,8 +102,13 @@ function encodingOptions(call: Call): WriteOptions {
   return Object.assign(whileCallLasts(call), { encode: encodeItems });
 }
 
-function readOptions({ timeoutMs, request }: Call, consistency: ReadOptions['consistency']): ReadOptions {
-  return { timeoutMs, request, consistency, encode: encodeItems };
+function readOptions(
+  etcd: EtcdContext,
+  { timeoutMs, request }: Call,
+  consistency: ReadOptions['consistency'],
+): ReadOptions {
+  const maxHeldBytes = maxHeldResultBytes(etcd.member.admission.memory);
+  return { timeoutMs, request, consistency, encode: encodeItems, maxHeldBytes };
 }
 
 async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call): Promise<Header> {

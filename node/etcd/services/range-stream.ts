@@ -1,8 +1,11 @@
 /** `KV.RangeStream`: streams a range in parts at one revision, so that neither side holds all of it in memory. */
+
 import protobuf from 'protobufjs';
+import { isInMemory } from '../../admission/chunk.ts';
+import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
 import type { ReadOptions } from '../../server/types.ts';
 import { rangeAfter } from '../../store/key-range.ts';
-import { chunksOf, extentOf } from '../../store/reads/encoded-pages.ts';
+import { chunksOf, extentOf, totalBytes } from '../../store/reads/encoded-pages.ts';
 import { resultBytes } from '../../store/reads/result-bytes.ts';
 import type { Range, RangeResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
@@ -31,8 +34,7 @@ export async function rangeStream(
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
   const options: ReadOptions = { timeoutMs: call.timeoutMs, request: call.request, consistency, encode: encodeItems };
-  if (range.sort !== null) return sendInParts(etcd, await read(etcd, range, options, call), send);
-  return streamParts(etcd, range, options, call, send);
+  return (range.sort === null ? streamParts : streamSorted)(etcd, range, options, call, send);
 }
 
 /** The connection accounts for the result from the time it is sent. */
@@ -69,23 +71,36 @@ async function streamParts(
   await send({ header: etcd.header(storeRevision), encodedItems: encodedItemsOf(part), more: part.more, count });
 }
 
-/**
- * Sorting needs the whole range, so a sorted range is read at once, as in `KV.Range`, and only sent in parts. All parts
- * are queued immediately, so that the connection frees them if the client stalls.
- */
-function sendInParts(etcd: EtcdContext, whole: RangeResult, send: Send<RangePart>): Promise<void> | undefined {
-  const parts: Buffer[] = [];
+/** Sorting needs the whole range, so a sorted range is read as in `KV.Range`, and only sent in parts. */
+async function streamSorted(
+  etcd: EtcdContext,
+  range: Range,
+  options: ReadOptions,
+  call: Call,
+  send: Send<RangePart>,
+): Promise<void> {
+  const { memory, clock } = etcd.member.admission;
+  const whole = await etcd.memberOf(call).range(range, { ...options, maxHeldBytes: maxHeldResultBytes(memory) });
+  const pages = whole.encoded === undefined ? encodedItemsOf(whole) : chunksOf(whole.encoded);
   let partKeys = FIRST_PART_KEYS;
-  for (const page of encodedItemsOf(whole)) {
+  // The last part is withheld, because it carries the totals.
+  let encodedItems: Buffer[] = [];
+  const sendPage = (page: Buffer): Promise<void> | undefined => {
+    let drained: Promise<void> | undefined;
     for (let rest = page; rest.length > 0; partKeys *= 2) {
+      if (encodedItems.length > 0) drained = send({ header: null, encodedItems, more: false, count: 0 });
       const partBytes = bytesOfFirstItems(rest, partKeys);
-      parts.push(rest.subarray(0, partBytes));
+      encodedItems = [rest.subarray(0, partBytes)];
       rest = rest.subarray(partBytes);
     }
-  }
-  for (const part of parts.slice(0, -1)) void send({ header: null, encodedItems: [part], more: false, count: 0 });
-  const { revision, more, count } = whole;
-  return send({ header: etcd.header(revision), encodedItems: parts.slice(-1), more, count });
+    return drained;
+  };
+  if (isInMemory(pages)) {
+    // The connection takes over all parts at once, so that it frees them if the client stalls.
+    call.request.hold(-Math.min(call.request.heldBytes, totalBytes(pages)));
+    for (const page of pages) void sendPage(page);
+  } else await streamChunks(pages, call.request, clock, sendPage);
+  void send({ header: etcd.header(whole.revision), encodedItems, more: whole.more, count: whole.count });
 }
 
 function bytesOfFirstItems(page: Buffer, itemCount: number): number {
@@ -95,8 +110,9 @@ function bytesOfFirstItems(page: Buffer, itemCount: number): number {
   return reader.pos;
 }
 
+/** For a result that was read without `maxHeldBytes`, or has no pages. */
 function encodedItemsOf({ items, encoded }: RangeResult): Buffer[] {
-  return encoded === undefined ? [encodeItems(items, 'KeyValues')] : chunksOf(encoded);
+  return encoded === undefined ? [encodeItems(items, 'KeyValues')] : (chunksOf(encoded) as Buffer[]);
 }
 
 function hasBounds(range: Range): boolean {

@@ -49,7 +49,11 @@ export async function getRange(exchange: Exchange): Promise<void> {
     keysOnly,
     countOnly,
   };
-  const result = await exchange.member.range(page, { ...readOptions(query, exchange), encode: itemsToJson });
+  const result = await exchange.member.range(page, {
+    ...readOptions(query, exchange),
+    encode: itemsToJson,
+    maxHeldBytes: exchange.maxHeldBytes,
+  });
   if (exchange.response.destroyed) throw new ClientGone();
   const response = rangeToJson(result, keysOnly);
   response.count += delivered;

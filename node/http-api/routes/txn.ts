@@ -55,6 +55,7 @@ async function proposeOrRead(
     ...requestOptions(query, exchange),
     consistency: 'linearizable',
     encode: itemsToJson,
+    maxHeldBytes: exchange.maxHeldBytes,
   });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;

@@ -6,7 +6,9 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiErrorCode } from '../../../client/types.ts';
+import { isInMemory } from '../../admission/chunk.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
@@ -120,7 +122,25 @@ export class Exchange {
 
   /** Sends a successful response that may contain `PagedList`s. */
   pagedJson(body: object, headers: readonly string[] = []): void {
-    this.send(200, ['Content-Type', 'application/json', ...headers], jsonChunks(body));
+    const chunks = jsonChunks(body);
+    const allHeaders = ['Content-Type', 'application/json', ...headers];
+    if (isInMemory(chunks)) return this.send(200, allHeaders, chunks);
+    const { response, clientRequest } = this;
+    const { memory, clock } = this.api.member.admission;
+    clientRequest.responseBytes = totalBytes(chunks);
+    allHeaders.push('X-Content-Type-Options', 'nosniff', 'Content-Length', String(clientRequest.responseBytes));
+    this.beginStream(200, allHeaders);
+    const output = new Http1Output(response, memory, clientRequest.client);
+    streamChunks(chunks, clientRequest, clock, (chunk) => output.write(chunk)).then(
+      () => response.end(),
+      // A response to a pipelined request may not have the socket yet.
+      () => this.request.socket.destroy(),
+    );
+  }
+
+  /** For a read whose result goes to `pagedJson`. */
+  get maxHeldBytes(): number {
+    return maxHeldResultBytes(this.api.member.admission.memory);
   }
 
   /** Sends a response. `headers` alternates names and values, and is modified in place. */

@@ -1,10 +1,11 @@
 /** JSON responses with long lists, which are encoded in pages and never concatenated. */
+import type { Chunk } from '../../admission/chunk.ts';
 
 /** A JSON array whose elements were encoded by `jsonPage`. */
 export class PagedList {
-  readonly pages: readonly Buffer[];
+  readonly pages: readonly Chunk[];
 
-  constructor(pages: readonly Buffer[]) {
+  constructor(pages: readonly Chunk[]) {
     this.pages = pages.filter(({ length }) => length > 0);
   }
 }
@@ -23,13 +24,13 @@ export function jsonPage(elements: readonly unknown[]): Buffer {
 }
 
 /** Like `JSON.stringify`, for a value that contains `PagedList`s. */
-export function jsonChunks(body: object): Buffer[] {
-  const chunks: Buffer[] = [];
+export function jsonChunks(body: object): Chunk[] {
+  const chunks: Chunk[] = [];
   let text = '';
   const write = (value: unknown): void => {
     if (value instanceof PagedList) {
       chunks.push(Buffer.from(`${text}[`));
-      for (const [n, page] of value.pages.entries()) chunks.push(n === 0 ? page.subarray(1) : page);
+      for (const [n, page] of value.pages.entries()) chunks.push(n === 0 ? withoutComma(page) : page);
       text = ']';
     } else if (Buffer.isBuffer(value)) {
       chunks.push(Buffer.from(text), value.subarray(1));
@@ -48,4 +49,9 @@ export function jsonChunks(body: object): Buffer[] {
   };
   write(body);
   return [...chunks, Buffer.from(text)];
+}
+
+function withoutComma(page: Chunk): Chunk {
+  if (Buffer.isBuffer(page)) return page.subarray(1);
+  return { length: page.length - 1, read: async () => (await page.read()).subarray(1) };
 }

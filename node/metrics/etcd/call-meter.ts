@@ -1,5 +1,6 @@
 /** Counts etcd API calls and their bytes, over gRPC and the JSON gateway. */
 
+import type { Chunk } from '../../admission/chunk.ts';
 import type { CallMeter, Method, Methods, Send } from '../../etcd/grpc/method.ts';
 import { Code, codeName } from '../../etcd/grpc/status.ts';
 import type { CountSeries } from '../fast-counter.ts';
@@ -123,7 +124,7 @@ export class EtcdCallMeter implements CallMeter {
     return frame;
   };
 
-  readonly #countSentChunks = (chunks: Buffer[]): Buffer[] => {
+  readonly #countSentChunks = (chunks: Chunk[]): Chunk[] => {
     this.#sent.value += chunks.reduce((bytes, { length }) => bytes + length, 0) - FRAME_HEAD_BYTES;
     return chunks;
   };

@@ -4,7 +4,7 @@ import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
 import { type EncodeItems, encodePage, pagesOf } from '../../store/reads/encoded-pages.ts';
 import { itemBytes, responseBytes, resultBytes } from '../../store/reads/result-bytes.ts';
-import type { EncodedPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
+import type { HeldPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
 
 type OperationResult = TxnResult['results'][number];
 
@@ -35,7 +35,7 @@ async function encodeLargeResult(
     // The result cannot wait for memory, because more results would pile up behind it.
     if (!request.overdraw(objectBytes)) throw resultDiscarded();
     const encoded = await withEncodedItems(result, operation, async (items, list) => {
-      const pages: EncodedPage[] = [];
+      const pages: HeldPage[] = [];
       for (const page of pagesOf(items, itemBytes)) {
         await request.pace(0, 0);
         pages.push(encodePage(page, list, encode));
@@ -64,7 +64,7 @@ function objectBytesOf(result: OperationResult): number {
 async function withEncodedItems(
   result: OperationResult,
   operation: TxnOperation | undefined,
-  encodeAll: (items: readonly KeyValue[], list: ItemList) => Promise<EncodedPage[]>,
+  encodeAll: (items: readonly KeyValue[], list: ItemList) => Promise<HeldPage[]>,
 ): Promise<OperationResult> {
   if ('encoded' in result) return result;
   switch (result.kind) {

@@ -5,9 +5,8 @@
  */
 
 import { invariant } from '../errors.ts';
-import { pointResult, type ReadMemory, readRange } from '../reads/range-read.ts';
+import { pointResult, type ReadMemory, readRange, resultItemsOf } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
-import { ResultItems } from '../reads/result-items.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { satisfies } from './compare.ts';
 import { refusePut, refuseRange, runOperation } from './execute-key.ts';
@@ -68,11 +67,11 @@ async function readStep(
   return budget.refuseResult(result) ?? result;
 }
 
-async function readKey(readSet: ReadSet, range: Range, { encode }: ReadMemory): Promise<RangeResult> {
+async function readKey(readSet: ReadSet, range: Range, memory: ReadMemory): Promise<RangeResult> {
   const version = readSet.version(range.key);
   const result = pointResult(range, version, readSet.revision);
   if (version === null || result.items.length === 0) return result;
-  const items = new ResultItems((await readSet.view()).reader, range.keysOnly, encode);
+  const items = resultItemsOf((await readSet.view()).reader, range, memory);
   await items.add([version]);
   return { ...result, ...items.fields };
 }

@@ -2,8 +2,9 @@
  * Encodes the items of a result page by page. As JavaScript objects, a million items would fill the heap, and encoding
  * them at once would block the event loop.
  */
+import type { Chunk } from '../../admission/chunk.ts';
 import type { Pacer } from '../../admission/pacer.ts';
-import type { EncodedPage, ItemList, KeyValue, RangeResult } from '../types.ts';
+import type { EncodedPage, HeldPage, ItemList, KeyValue, RangeResult } from '../types.ts';
 import { itemBytes } from './result-bytes.ts';
 
 const PAGE_ITEMS = 500;
@@ -16,8 +17,13 @@ export type Sized = { readonly length: number };
 /** May be called twice for the same keys. An exception ends the read. */
 export type EncodeKeys<Page extends Sized> = (keys: readonly Buffer[]) => Page;
 
-/** The client's side of a read. The member's own reads have neither field. */
-export type Recipient = { readonly request?: Pacer | undefined; readonly encode?: EncodeItems | undefined };
+/** The client's side of a read. The member's own reads have none of the fields. */
+export type Recipient = {
+  readonly request?: Pacer | undefined;
+  readonly encode?: EncodeItems | undefined;
+  /** The pages of a larger range result are deferred (deferred-pages.ts). Default: unlimited. */
+  readonly maxHeldBytes?: number | undefined;
+};
 
 /** Splits items into pages that take about a millisecond to encode. */
 export function* pagesOf<T>(items: readonly T[], bytesOf: (item: T) => number): Generator<T[]> {
@@ -28,7 +34,7 @@ export function* pagesOf<T>(items: readonly T[], bytesOf: (item: T) => number): 
   }
 }
 
-export function encodePage(items: readonly KeyValue[], list: ItemList, encode: EncodeItems): EncodedPage {
+export function encodePage(items: readonly KeyValue[], list: ItemList, encode: EncodeItems): HeldPage {
   return {
     bytes: encode(items, list),
     itemCount: items.length,
@@ -42,7 +48,7 @@ export function totalBytes(pages: readonly Sized[]): number {
   return pages.reduce((bytes, { length }) => bytes + length, 0);
 }
 
-export function chunksOf(pages: readonly EncodedPage[]): Buffer[] {
+export function chunksOf(pages: readonly EncodedPage[]): Chunk[] {
   return pages.map(({ bytes }) => bytes);
 }
 

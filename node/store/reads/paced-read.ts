@@ -23,19 +23,21 @@ export type WrapReader = (reader: EngineReader) => EngineReader;
 /**
  * @param read must have no side effects, because it may run twice
  * @param heldBytesOf the memory of the result, which stays reserved until the request ends
+ * @throws TooLargeToHold if the read retains more than `maxHeldBytes` for its result
  */
 export async function pacedRead<T>(
   pacer: Pacer | undefined,
   read: (wrap: WrapReader) => Promise<T>,
   heldBytesOf: (result: T) => number,
   maxSliceRows: number = THRESHOLDS.sliceRows,
+  maxHeldBytes: number = Number.POSITIVE_INFINITY,
 ): Promise<T> {
   if (pacer === undefined) return read((reader) => reader);
   try {
-    return await new Attempt(pacer, maxSliceRows).run(0, read, heldBytesOf);
+    return await new Attempt(pacer, maxSliceRows, maxHeldBytes).run(0, read, heldBytesOf);
   } catch (error) {
     if (!(error instanceof MemoryUnavailable)) throw error;
-    return new Attempt(pacer, maxSliceRows).run(Math.max(WORKING_BYTES, error.bytes), read, heldBytesOf);
+    return new Attempt(pacer, maxSliceRows, maxHeldBytes).run(Math.max(WORKING_BYTES, error.bytes), read, heldBytesOf);
   }
 }
 
@@ -43,6 +45,8 @@ export async function pacedRead<T>(
 export function tryHoldResult(pacer: Pacer | undefined, bytes: number): boolean {
   return bytes <= LARGE_RESPONSE_BYTES || pacer === undefined || pacer.tryHold(bytes);
 }
+
+export class TooLargeToHold extends Error {}
 
 class MemoryUnavailable extends Error {
   readonly bytes: number;
@@ -56,15 +60,18 @@ class MemoryUnavailable extends Error {
 class Attempt {
   readonly #pacer: Pacer;
   readonly #maxSliceRows: number;
+  readonly #maxHeldBytes: number;
   #reservedBytes = 0;
   #retainedBytes = 0;
+  #resultBytes = 0;
   #sliceRows = 0;
   #sliceBytes = 0;
   /** The wait for the current slice, which concurrent engine calls share. */
   #turn: Promise<void> | undefined;
   #isOver = false;
 
-  constructor(pacer: Pacer, maxSliceRows: number) {
+  constructor(pacer: Pacer, maxSliceRows: number, maxHeldBytes: number) {
+    this.#maxHeldBytes = maxHeldBytes;
     this.#maxSliceRows = maxSliceRows;
     this.#pacer = pacer;
   }
@@ -113,8 +120,10 @@ class Attempt {
         return this.#counted(await reader.scan(range, options));
       },
       pages: (range, options) => this.#pacedPages(reader.pages(range, options)),
-      retain: (bytes) => {
+      retain: (bytes, use) => {
         this.#retainedBytes += bytes;
+        if (use === 'result') this.#resultBytes += bytes;
+        if (this.#resultBytes > this.#maxHeldBytes) throw new TooLargeToHold();
       },
     };
   }

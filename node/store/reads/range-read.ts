@@ -3,12 +3,14 @@
 import type { CountCache } from '../caches/count-cache.ts';
 import { type Filling, type RangeCache, sizeOf } from '../caches/range-cache.ts';
 import { textSpan } from '../caches/text-span.ts';
+import type { EngineReader } from '../engine.ts';
 import { StoreError } from '../errors.ts';
 import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
 import type { Applied } from '../layout/meta.ts';
 import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../layout/row-values.ts';
 import { type RowSource, withSmallValues } from '../sources/row-source.ts';
-import type { Range, RangeResult } from '../types.ts';
+import type { StoreView } from '../store-view.ts';
+import type { EncodedPage, Range, RangeResult } from '../types.ts';
 import type { EncodeItems } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
 import { ResultItems } from './result-items.ts';
@@ -25,7 +27,15 @@ export type ReadMemory = {
   /** The changes made during this read. Recording must start before the engine snapshot is taken. */
   readonly filling: Filling;
   readonly encode?: EncodeItems | undefined;
+  /** Present if the result is too large to hold (deferred-pages.ts). */
+  readonly deferred?: {
+    defer(reader: EngineReader, range: Range, versions: readonly Version[], page: EncodedPage): EncodedPage;
+  };
 };
+
+export function resultItemsOf(reader: EngineReader, range: Range, { encode, deferred }: ReadMemory): ResultItems {
+  return new ResultItems(reader, range.keysOnly, encode, deferred?.defer.bind(deferred, reader, range));
+}
 
 /**
  * @param revision the store's revision, reported in the result
@@ -41,11 +51,13 @@ export async function readRange(
     if (range.rangeEnd !== null && isNewest(range, revision)) memory.counts.setNewest(range, revision, count);
     return { kind: 'Range', revision, items: [], count, more: false };
   }
-  const items = new ResultItems(source.reader, range.keysOnly, memory.encode);
+  const items = resultItemsOf(source.reader, range, memory);
+  // A sort keeps the small values of its result. Without a byte limit, it selects the same versions without them.
+  const omitsValues = memory.deferred !== undefined && range.maxBytes === undefined;
   const emit: Emit = (versions) => items.add(versions);
   const { count, more } = await (isStreamable(range)
     ? selectInKeyOrder(source, range, revision, memory, emit)
-    : selectAndCount(source, range, emit));
+    : selectAndCount(source, omitsValues ? { ...range, keysOnly: true } : range, emit));
   return { kind: 'Range', revision, ...items.fields, count, more };
 }
 
@@ -98,7 +110,10 @@ async function selectInKeyOrder(
   const pageRows = range.limit === null ? PAGE_ROWS : Math.min(range.limit + 1, PAGE_ROWS);
   const budget = new PageBudget(range);
   // Versions are withheld for as long as all of them may still fit into the range cache.
-  let cache = !descending && isNewest(range, revision) && range.rangeEnd !== null ? memory : null;
+  let cache =
+    memory.deferred === undefined && !descending && isNewest(range, revision) && range.rangeEnd !== null
+      ? memory
+      : null;
   let withheld: Version[] = [];
   let withheldBytes = 0;
   const heldBytes = (): number => withheldBytes + ROW_OVERHEAD_BYTES * withheld.length;
@@ -146,6 +161,10 @@ async function selectInKeyOrder(
 function cachedBytes(version: Version, { keysOnly }: Range): number {
   const loadsValue = !keysOnly && version.value === null && version.valueBytes <= MAX_KEPT_VALUE_BYTES;
   return sizeOf(version) + (loadsValue ? version.valueBytes : 0);
+}
+
+export function rangeSourceOf(view: StoreView, range: Range): RowSource {
+  return isNewest(range, view.revision) ? view.current() : view.at(range.revision);
 }
 
 function isNewest(range: Range, revision: number): boolean {

@@ -145,7 +145,7 @@ export class SortCandidates {
   #reserve(): void {
     const before = this.#reservedBytes;
     this.#reservedBytes = this.#runs.reduce((bytes, run) => bytes + run.sizeBytes, heldBytes(this.#buffer));
-    this.#reader.retain?.(this.#reservedBytes - before);
+    this.#reader.retain?.(this.#reservedBytes - before, 'result');
   }
 }
 

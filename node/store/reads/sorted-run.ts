@@ -31,11 +31,7 @@ export class SortedRun {
   /** Call after the last `add`. */
   endPage(): void {
     if (this.#unpacked.length === 0) return;
-    const writer = new ByteWriter(64 * PAGE_VERSIONS);
-    writer.varint(this.#unpacked.length);
-    for (const version of this.#unpacked) write(writer, version, this.#keepsValue(version) ? version.value : null);
-    // The copy drops the writer's spare capacity.
-    const page = Buffer.from(writer.finish());
+    const page = pack(this.#unpacked, this.#keepsValue);
     this.#pages.push(page);
     this.#sizeBytes += page.length;
     this.#unpacked = [];
@@ -47,9 +43,21 @@ export class SortedRun {
     const page = this.#pages.shift();
     if (page === undefined) return [];
     this.#sizeBytes -= page.length;
-    const reader = new ByteReader(page);
-    return Array.from({ length: reader.varint() }, () => read(reader));
+    return unpack(page);
   }
+}
+
+export function pack(versions: readonly Version[], keepsValue: (version: Version) => boolean): Buffer {
+  const writer = new ByteWriter(64 * PAGE_VERSIONS);
+  writer.varint(versions.length);
+  for (const version of versions) write(writer, version, keepsValue(version) ? version.value : null);
+  // The copy drops the writer's spare capacity.
+  return Buffer.from(writer.finish());
+}
+
+export function unpack(page: Buffer): Version[] {
+  const reader = new ByteReader(page);
+  return Array.from({ length: reader.varint() }, () => read(reader));
 }
 
 const HAS_LEASE = 1;

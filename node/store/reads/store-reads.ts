@@ -16,14 +16,15 @@ import type { Version } from '../layout/row-values.ts';
 import { attachedKeyPages } from '../leases/lease-keys.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Thresholds } from '../thresholds.ts';
-import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Txn, TxnResult } from '../types.ts';
+import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Result, Txn, TxnResult } from '../types.ts';
 import type { WriteBuffer } from '../write-buffer.ts';
 import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
+import { DeferredPages } from './deferred-pages.ts';
 import { type EncodeKeys, type Recipient, type Sized, totalBytes } from './encoded-pages.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';
-import { pacedRead, tryHoldResult, type WrapReader } from './paced-read.ts';
+import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './paced-read.ts';
 import { PointReads } from './point-reads.ts';
-import { assertReadable, readRange } from './range-read.ts';
+import { assertReadable, type ReadMemory, rangeSourceOf, readRange } from './range-read.ts';
 import { isReadOnly } from './read-only.ts';
 import { responseBytes } from './result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './revision-at.ts';
@@ -84,29 +85,46 @@ export class StoreReads {
    * Executes a read-only transaction on a consistent state, concurrently with `apply`. Returns `Failed` in the same
    * cases as execution through the log.
    */
-  txn(txn: Txn, { request, encode }: Recipient = {}): Promise<TxnResult | Failed> {
+  txn(txn: Txn, recipient: Recipient = {}): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
     const { maxResultBytes } = this.#deps.thresholds;
     const recent = cachedTxn(this.#recent, txn, Math.min(MAX_UNPACED_BYTES, maxResultBytes));
-    if (recent !== null && tryHoldResult(request, responseBytes(recent))) return Promise.resolve(recent);
-    const read = async (wrap: WrapReader): Promise<TxnResult | Failed> =>
-      cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)) ??
-      this.#deps.cache.filling((memory) =>
-        this.#loadTxn(txn, wrap, (readSet) => readTxn(readSet, txn, { ...memory, encode })),
-      );
-    return pacedRead(request, read, responseBytes, this.#deps.thresholds.sliceRows);
+    if (recent !== null && tryHoldResult(recipient.request, responseBytes(recent))) return Promise.resolve(recent);
+    return this.#readResult<TxnResult | Failed>(
+      recipient,
+      () => cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)),
+      async (view, memory) => readTxn(await this.#loadTxn(txn, view), txn, memory),
+    );
   }
 
-  #loadTxn<T>(txn: Txn, wrap: WrapReader, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
+  async #loadTxn(txn: Txn, view: StoreView): Promise<ReadSet> {
     const { leases, thresholds } = this.#deps;
-    return this.#readView(wrap, async (view) => {
-      // With an unknown largest item, every result is measured.
-      const largestItem = new LargestItem();
-      const base = { meta: view.meta, leases, blocks: view, largestItem, thresholds, view: async () => view };
-      const readSet = new ReadSet(base);
-      await prefetchCommand(readSet, txn);
-      return read(readSet);
-    });
+    // With an unknown largest item, every result is measured.
+    const largestItem = new LargestItem();
+    const base = { meta: view.meta, leases, blocks: view, largestItem, thresholds, view: async () => view };
+    const readSet = new ReadSet(base);
+    await prefetchCommand(readSet, txn);
+    return readSet;
+  }
+
+  /** Reads a result into memory. If it turns out too large for that, reads it again with deferred pages. */
+  async #readResult<R extends Result>(
+    { request, encode, maxHeldBytes }: Recipient,
+    cached: () => R | null,
+    read: (view: StoreView, memory: ReadMemory) => Promise<R>,
+  ): Promise<R> {
+    const { cache, writeBuffer, thresholds } = this.#deps;
+    const readWhole = async (wrap: WrapReader): Promise<R> =>
+      cached() ?? cache.filling((memory) => this.#readView(wrap, (view) => read(view, { ...memory, encode })));
+    try {
+      return await pacedRead(request, readWhole, responseBytes, thresholds.sliceRows, maxHeldBytes);
+    } catch (error) {
+      if (!(error instanceof TooLargeToHold) || request === undefined || encode === undefined) throw error;
+      return cache.filling(async (memory) => {
+        const deferred = new DeferredPages(await writeBuffer.holdView(), request, encode);
+        return deferred.measure((view) => read(view, { ...memory, encode, deferred }));
+      });
+    }
   }
 
   #readView<T>(wrap: WrapReader, read: (view: StoreView) => Promise<T>): Promise<T> {
@@ -123,12 +141,7 @@ export class StoreReads {
 
   /** Runs a paced read with the transaction's keys loaded. */
   dryRun<T>(txn: Txn, { request }: Recipient, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
-    return pacedRead(
-      request,
-      (wrap) => this.#loadTxn(txn, wrap, read),
-      () => 0,
-      this.#deps.thresholds.sliceRows,
-    );
+    return this.#readPaced(request, async (view) => read(await this.#loadTxn(txn, view)));
   }
 
   /** Encodes the keys attached to a lease, or to any lease if `id` is null. */
@@ -204,20 +217,15 @@ export class StoreReads {
     return this.#deps.writeBuffer.readView((view) => view.newest(keys));
   }
 
-  #pacedRange(range: Range, { request, encode }: Recipient): Promise<RangeResult> {
-    const read = async (wrap: WrapReader): Promise<RangeResult> =>
-      cachedRange(this.#recent, range, MAX_CACHED_BYTES) ??
-      this.#deps.cache.filling((memory) =>
-        this.#readView(wrap, (view) => {
-          assertReadable(range.revision, view.meta.applied);
-          const isNewest = range.revision === 0 || range.revision === view.revision;
-          return readRange(isNewest ? view.current() : view.at(range.revision), range, view.revision, {
-            ...memory,
-            encode,
-          });
-        }),
-      );
-    return pacedRead(request, read, responseBytes, this.#deps.thresholds.sliceRows);
+  #pacedRange(range: Range, recipient: Recipient): Promise<RangeResult> {
+    return this.#readResult(
+      recipient,
+      () => cachedRange(this.#recent, range, MAX_CACHED_BYTES),
+      async (view, memory) => {
+        assertReadable(range.revision, view.meta.applied);
+        return readRange(rangeSourceOf(view, range), range, view.revision, memory);
+      },
+    );
   }
 
   /** The current cached state. */

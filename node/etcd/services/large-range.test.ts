@@ -1,0 +1,72 @@
+/** Results that exceed the memory budget, on every protocol. */
+import assert from 'node:assert/strict';
+import test, { type TestContext } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { Message } from '../testing/grpc-client.ts';
+import { startTestEtcd } from '../testing/start-test-etcd.ts';
+
+const BUDGET_BYTES = 2 << 20;
+const VALUES = Array.from({ length: 30 }, (_, n) => String(n).padEnd(30_000, 'v'));
+const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
+const RANGE_TYPES = ['etcdserverpb.RangeRequest', 'etcdserverpb.RangeResponse'] as const;
+
+async function start(t: TestContext) {
+  const etcd = await startTestEtcd(t, {}, { budgetBytes: BUDGET_BYTES });
+  for (const [n, value] of VALUES.entries()) await etcd.put(`/v1/kv/k${10 + n}`, value);
+  return etcd;
+}
+
+function valuesOf({ kvs }: Message, encoding?: 'base64'): string[] {
+  return kvs.map(({ value }: Message) => String(Buffer.from(value, encoding)));
+}
+
+test('gRPC returns the whole range, also in a transaction and in a sorted stream', async (t) => {
+  const etcd = await start(t);
+  const page = await etcd.call('KV/Range', 'RangeRequest', { ...ALL, limit: 29 });
+  assert.deepEqual([valuesOf(page), page['more'], Number(page['count'])], [VALUES.slice(0, 29), true, 30]);
+  const txn = await etcd.call('KV/Txn', 'TxnRequest', { success: [{ request_range: ALL }, { request_range: ALL }] });
+  assert.deepEqual(
+    txn['responses'].map((one: Message) => valuesOf(one['response_range'])),
+    [VALUES, VALUES],
+  );
+  const types = ['etcdserverpb.RangeRequest', 'etcdserverpb.RangeStreamResponse'] as const;
+  const { replies } = await etcd.client.outcome('/etcdserverpb.KV/RangeStream', types, {
+    ...ALL,
+    sort_target: 'VALUE',
+  });
+  assert.deepEqual(
+    replies.flatMap((part) => valuesOf(part['range_response'])),
+    VALUES.toSorted(),
+  );
+  assert.deepEqual(etcd.faults, []);
+});
+
+test('the gateway and the HTTP API return the whole range', async (t) => {
+  const etcd = await start(t);
+  const gateway = await etcd.post('/v3/kv/range', { key: btoa('k'), range_end: btoa('l') });
+  assert.deepEqual(valuesOf((await gateway.json()) as Message, 'base64'), VALUES);
+  const page = (await (await etcd.request('/v1/kv?prefix=k')).json()) as Message;
+  const txn = (await (
+    await etcd.post('/v1/txn', JSON.parse('{"then": [{"get": {"key": "k", "range_end": "l"}}]}'))
+  ).json()) as Message;
+  for (const { items } of [page, txn['results'][0].get]) {
+    assert.deepEqual(
+      items.map(({ value }: Message) => value),
+      VALUES,
+    );
+  }
+});
+
+test('a client that stops reading holds about one page, and nothing once it is gone', async (t) => {
+  const etcd = await start(t);
+  const { memory } = etcd.member.admission;
+  const stream = etcd.client.open('/etcdserverpb.KV/Range', RANGE_TYPES);
+  stream.http2.pause();
+  stream.send(ALL);
+  stream.end();
+  while (memory.bytesByUse.response === 0) await setImmediate();
+  assert.ok(memory.usedBytes < BUDGET_BYTES / 4, `${memory.usedBytes} bytes`);
+  stream.http2.destroy();
+  while (memory.usedBytes > 0) await setImmediate();
+  assert.deepEqual(etcd.faults, []);
+});
