@@ -29,7 +29,7 @@ async function startEtcdWithKeys(host: Host): Promise<void> {
 }
 
 async function assertFenced(host: Host): Promise<void> {
-  await assert.rejects(copyFile(host.path('member/snap/db'), host.scratch('backup')), { code: 'ENOENT' });
+  await assert.rejects(copyFile(host.path('member/snap/db'), host.scratch('backup')), { code: 'EISDIR' });
   await assert.rejects(host.start('etcd'), /failed to open database/);
 }
 

@@ -132,6 +132,7 @@ const compat: Suite = {
   'test/etcd/suite/': ['go', 'iproute2', 'namespaces'],
   'test/gitops/': ['go'],
   'test/upgrade/': ['git-history'],
+  'test/upgrade/fence.test.ts': ['git-history', 'etcd', 'go'],
   'test/upgrade/interfaces/': ['git-history', 'helm'],
   'test/upgrade/mixed-bootstrap.test.ts': ['git-history', 'etcd', 'go'],
   'test/works-with/': ['micromamba', 'go', 'etcd'],

@@ -20,6 +20,10 @@ for (const directory of ['.', 'data', 'default.etcd']) {
   }
 }
 
+test('a fence alone is not data', () => {
+  assert.equal(problemWith('member/snap/db/file'), null);
+});
+
 test('data that was moved aside does not prevent a start', () => {
   assert.equal(problemWith('old/member/snap/db'), null);
 });

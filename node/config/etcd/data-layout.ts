@@ -1,5 +1,5 @@
 /** Recognizes an etcd data directory, which must not be mistaken for an empty one. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { NamedAddress } from '../values.ts';
 
@@ -33,7 +33,13 @@ export function nestedDataDirectories(volume: string): readonly string[] {
 }
 
 export function hasEtcdData(dataDirectory: string): boolean {
-  return ETCD_FILES.some((file) => existsSync(join(dataDirectory, file)));
+  return ETCD_FILES.some((file) => holds(dataDirectory, file));
+}
+
+/** A `db` that is a directory is the fence, which a member without data has too. */
+function holds(directory: string, file: string): boolean {
+  const path = join(directory, file);
+  return existsSync(path) && !(file.endsWith('/db') && statSync(path).isDirectory());
 }
 
 /** The directory for the member's own files, given etcd's `--data-dir`. */
@@ -58,7 +64,7 @@ function problemIn(directory: string): string | null {
       `${join(directory, OWN_DIRECTORY)} as the member's --data-dir`
     );
   }
-  const found = [...ETCD_FILES, ...MEMBER_FILES].find((file) => existsSync(join(directory, file)));
+  const found = [...ETCD_FILES, ...MEMBER_FILES].find((file) => holds(directory, file));
   if (found === undefined) return null;
   const dataDirectory = found.startsWith('member/') ? directory : dirname(directory);
   return (

@@ -1,21 +1,24 @@
 /**
  * Keeps etcd, and jobs that copy its database, from using a directory whose current data is Quorate's. The database is
- * renamed, and a dangling symbolic link takes its place. Unlike a directory, the link looks like a deleted database to
- * earlier Quorate releases, so they still start after a rollback.
+ * renamed, and an empty directory takes its place. Nothing can read that as a file, and every way of copying the whole
+ * data directory reproduces it.
  */
-import { existsSync, lstatSync } from 'node:fs';
-import { mkdir, rename, rm, rmdir, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, lstatSync, mkdirSync } from 'node:fs';
+import { mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isDiskFull } from '../../data-directory/errors.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { existingFile, FENCED_DATABASE_NAME } from './source.ts';
 
-/** The target's directory must not exist either, or etcd would create an empty database there. */
-const LINK_TARGET = 'fenced-by-quorate/see-FENCED.txt';
+/** Release 0.3.0 made `db` a dangling symbolic link to this path, which fails every copy that follows links. */
+const LINK_TARGET = { parent: 'fenced-by-quorate', name: 'see-FENCED.txt' } as const;
+const REPAIR_INTERVAL_MS = 1000;
 
 const NOTICE = `This member runs Quorate, which keeps its data in ../quorate or, under the operator, in the volume's root.
 
-"db" is unusable on purpose. etcd's files here lack all writes since Quorate first started, so etcd must not start on
-them, and a backup must not copy them. To take a backup, or to return to etcd with all data, use "etcdctl snapshot save".
+"db" is a directory on purpose: keep it. etcd's files here lack all writes since Quorate first started, so etcd must not
+start on them, and a backup must not copy them. To take a backup, or to return to etcd with all data, use
+"etcdctl snapshot save".
 
 To start etcd WITHOUT those writes, stop Quorate, remove "db", and rename "${FENCED_DATABASE_NAME}" (if it exists) to "db".
 In a cluster, first stop Quorate on ALL members.
@@ -26,7 +29,10 @@ export async function fenceEtcd(dataDirectory: string): Promise<boolean> {
   const snapDirectory = join(dataDirectory, 'member', 'snap');
   const database = join(snapDirectory, 'db');
   const hasDatabase = existingFile(database) !== null;
-  if (isFenced(dataDirectory)) return false;
+  if (isFenced(dataDirectory)) {
+    if (!existsSync(database)) await createLinkTarget(snapDirectory);
+    return false;
+  }
   await mkdir(snapDirectory, { recursive: true, mode: 0o700 });
   await writeFile(join(snapDirectory, 'FENCED.txt'), NOTICE);
   if (hasDatabase) {
@@ -34,10 +40,43 @@ export async function fenceEtcd(dataDirectory: string): Promise<boolean> {
     if (existsSync(fenced)) await rename(fenced, `${fenced}.${Date.now()}`);
     await rename(database, fenced);
   }
-  // Some file systems have no symbolic links.
-  await symlink(LINK_TARGET, database).catch(() => mkdir(database));
+  await mkdir(database, { mode: 0o700 });
   for (const directory of [snapDirectory, dirname(snapDirectory)]) await systemDisk.syncDirectory(directory);
   return hasDatabase;
+}
+
+/**
+ * A directory cannot replace a link atomically, so the link stays and gets one as its target. The parent must appear
+ * together with the target, or etcd could create an empty database there.
+ */
+async function createLinkTarget(snapDirectory: string): Promise<void> {
+  const parent = join(snapDirectory, LINK_TARGET.parent);
+  try {
+    await mkdir(join(`${parent}.new`, LINK_TARGET.name), { recursive: true });
+    await systemDisk.syncDirectory(`${parent}.new`);
+    await rename(`${parent}.new`, parent);
+  } catch (error) {
+    // The link still stops etcd, and the member must be able to start on a full disk.
+    if (!isDiskFull(error)) throw error;
+  }
+}
+
+/**
+ * Restores the fence of `quorate etcd` if a cleanup deletes it along with etcd's files, until the signal aborts. It
+ * leaves a database alone, and a `member` directory without Quorate's data: those are the user's restore or wipe.
+ */
+export function keepFenced(dataDirectory: string, signal: AbortSignal): void {
+  const repair = (): void => {
+    if (signal.aborted) clearInterval(timer);
+    try {
+      if (!existsSync(join(dataDirectory, 'member', 'quorate'))) return;
+      mkdirSync(join(dataDirectory, 'member', 'snap', 'db'), { recursive: true, mode: 0o700 });
+    } catch {
+      // `db` is a file, or the disk is full. The next start handles both.
+    }
+  };
+  const timer = setInterval(repair, REPAIR_INTERVAL_MS).unref();
+  signal.addEventListener('abort', repair, { once: true });
 }
 
 export function isFenced(dataDirectory: string): boolean {
@@ -52,7 +91,7 @@ export async function unfenceEtcd(dataDirectory: string): Promise<boolean> {
   const isRenamed = existingFile(database) === null;
   if (lstatSync(database, { throwIfNoEntry: false })?.isDirectory()) await rmdir(database);
   if (isRenamed) await rename(join(snapDirectory, FENCED_DATABASE_NAME), database);
-  await rm(join(snapDirectory, 'FENCED.txt'), { force: true });
+  for (const name of ['FENCED.txt', LINK_TARGET.parent]) await rm(join(snapDirectory, name), { recursive: true, force: true });
   await systemDisk.syncDirectory(snapDirectory);
   return isRenamed;
 }

@@ -99,7 +99,7 @@ export class Host {
 
   /** Follows the steps in FENCED.txt. The result is also the layout that 0.2.0 left after an import. */
   async unfence(): Promise<void> {
-    for (const name of ['db', 'FENCED.txt']) await rm(this.path(`member/snap/${name}`));
+    for (const name of ['db', 'FENCED.txt']) await rm(this.path(`member/snap/${name}`), { recursive: true });
     const fenced = this.path('member/snap/db.before-quorate');
     if (existsSync(fenced)) await rename(fenced, this.path('member/snap/db'));
   }

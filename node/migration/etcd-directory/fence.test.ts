@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { systemDisk } from '../../data-directory/system-disk.ts';
+import { fenceEtcd, isFenced, keepFenced, unfenceEtcd } from './fence.ts';
+
+function dataDirectory(t: TestContext): { root: string; snap: string; database: string } {
+  const root = fs.mkdtempSync(join(tmpdir(), 'quorate-fence-'));
+  t.after(() => fs.rmSync(root, { recursive: true }));
+  const snap = join(root, 'member/snap');
+  for (const directory of [snap, join(root, 'member/quorate')]) fs.mkdirSync(directory, { recursive: true });
+  return { root, snap, database: join(snap, 'db') };
+}
+
+/** etcd opens its database with these flags. */
+function assertUnusable(database: string, code: string): void {
+  assert.throws(() => fs.openSync(database, fs.constants.O_RDWR | fs.constants.O_CREAT), { code });
+}
+
+test('the link of 0.3.0 stops etcd throughout an interrupted conversion, and can be removed afterward', async (t) => {
+  const { root, snap, database } = dataDirectory(t);
+  fs.writeFileSync(`${database}.before-quorate`, 'data');
+  fs.symlinkSync('fenced-by-quorate/see-FENCED.txt', database);
+  const fail = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }));
+  const { mock } = t.mock.method(systemDisk, 'syncDirectory', fail('EIO'));
+  await assert.rejects(fenceEtcd(root), { code: 'EIO' });
+  assertUnusable(database, 'ENOENT');
+  mock.mockImplementation(fail('ENOSPC'));
+  await fenceEtcd(root);
+  assertUnusable(database, 'ENOENT');
+  mock.restore();
+  await fenceEtcd(root);
+  assertUnusable(database, 'EISDIR');
+  await unfenceEtcd(root);
+  assert.deepEqual([fs.readdirSync(snap), fs.readFileSync(database, 'utf8')], [['db'], 'data']);
+});
+
+test('a running member restores a deleted fence, also when it stops, but not in a restored or wiped member', (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const { root, snap, database } = dataDirectory(t);
+  const stop = new AbortController();
+  keepFenced(root, stop.signal);
+  t.mock.timers.tick(1000);
+  assert.ok(isFenced(root));
+
+  fs.rmdirSync(database);
+  fs.writeFileSync(database, 'restored');
+  t.mock.timers.tick(1000);
+  assert.equal(fs.readFileSync(database, 'utf8'), 'restored');
+
+  fs.rmSync(join(root, 'member'), { recursive: true });
+  t.mock.timers.tick(1000);
+  assert.deepEqual(fs.readdirSync(root), []);
+
+  fs.mkdirSync(join(root, 'member/quorate'), { recursive: true });
+  stop.abort();
+  assert.ok(isFenced(root));
+  fs.rmSync(snap, { recursive: true });
+  t.mock.timers.tick(1000);
+  assert.ok(!isFenced(root));
+});
