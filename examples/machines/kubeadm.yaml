@@ -1,4 +1,4 @@
-# Install as /etc/kubernetes/manifests/quorate.yaml, replacing etcd.yaml: see docs/migration/from-etcd.md.
+# Install as /etc/kubernetes/manifests/quorate.yaml, replacing etcd.yaml: see docs/migration/kubeadm.md.
 # NAME and ADDRESS are the node's name and address, as in --initial-cluster.
 #
 # You must also change kubeadm's ClusterConfiguration from etcd.local to etcd.external. Otherwise `kubeadm upgrade` and

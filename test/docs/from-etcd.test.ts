@@ -1,4 +1,4 @@
-/** Runs the offline and live migrations of docs/migration/from-etcd.md against a real etcd. */
+/** Runs the offline and live migrations of docs/migration/ against a real etcd. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -16,8 +16,6 @@ import { until } from '../harness/until.ts';
 import { linesOf, root } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-const PAGE = 'docs/migration/from-etcd.md';
-
 test('an offline migration preserves revisions, and so does the rollback to etcd', async (t) => {
   await using directory = await temporaryDirectory();
   const etcd = await RealEtcd.start();
@@ -25,16 +23,14 @@ test('an offline migration preserves revisions, and so does the rollback to etcd
   await etcdctl(etcd.url, 'put', 'kept', 'safe');
   const port = await freePorts(2);
   const shell = shellIn(directory.path);
-  const [save, restore, up] = linesOf(PAGE, 'Offline migration').map(({ text }) => text);
+  const [save, restore, up] = linesOf('docs/migration/offline.md').map(({ text }) => text);
   await shell.run(save!.replace('http://10.0.1.1:2379', etcd.url));
   await shell.run(`${restore} --members=1 --port=${port}`);
   await using program = start(up!.replace(' moved', ` ${directory.path}/moved`).split(' ').slice(1));
   await program.printed('The cluster is ready');
   assert.match(await etcdctl(`http://127.0.0.1:${port}`, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
   await shell.run(`export QUORATE_ENDPOINTS=http://127.0.0.1:${port}`);
-  const back = linesOf(PAGE, 'Roll back to etcd')
-    .slice(0, 3)
-    .map(({ text }) => text);
+  const back = linesOf('docs/migration/rollback.md', 'To a new etcd').map(({ text }) => text);
   assert.equal(back.pop(), 'etcd --data-dir back');
   for (const text of back) await shell.run(text);
   // The documented command, on free ports.
@@ -44,7 +40,7 @@ test('an offline migration preserves revisions, and so does the rollback to etcd
 });
 
 test('the kubeadm guide configures an external etcd that matches the manifest', () => {
-  const page = readFileSync(path.join(root, 'docs/migration/from-etcd.md'), 'utf8');
+  const page = readFileSync(path.join(root, 'docs/migration/kubeadm.md'), 'utf8');
   const { etcd } = parse(/```yaml\n(etcd:\n +external:.*?)```/s.exec(page)![1]!);
   const { metadata, spec } = parse(readFileSync(path.join(root, 'examples/machines/kubeadm.yaml'), 'utf8'));
   assert.deepEqual(Object.keys(etcd), ['external']);
@@ -81,7 +77,7 @@ test('a live migration replicates from etcd and then fences it', async (t) => {
   t.after(() => etcd.remove());
   const [old, ours] = [etcd.url, cluster.endpoints[0]!];
   await etcdctl(old, 'put', 'a', '1');
-  const [follow, takeOver] = linesOf(PAGE, 'Live migration').map(({ text }) =>
+  const [follow, takeOver] = linesOf('docs/migration/live.md').map(({ text }) =>
     text.replaceAll('http://10.0.1.1:2379', old).replaceAll('http://10.0.0.1:2379', ours),
   );
   {

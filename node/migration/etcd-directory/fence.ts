@@ -91,7 +91,8 @@ export async function unfenceEtcd(dataDirectory: string): Promise<boolean> {
   const isRenamed = existingFile(database) === null;
   if (lstatSync(database, { throwIfNoEntry: false })?.isDirectory()) await rmdir(database);
   if (isRenamed) await rename(join(snapDirectory, FENCED_DATABASE_NAME), database);
-  for (const name of ['FENCED.txt', LINK_TARGET.parent]) await rm(join(snapDirectory, name), { recursive: true, force: true });
+  for (const name of ['FENCED.txt', LINK_TARGET.parent])
+    await rm(join(snapDirectory, name), { recursive: true, force: true });
   await systemDisk.syncDirectory(snapDirectory);
   return isRenamed;
 }

@@ -47,7 +47,10 @@ test('a new volume gets the configured quota, and the health check of the guide 
   assert.equal(Status.dbSizeQuota, QUOTA);
   assert.match(await etcdctl(ENDPOINT, 'member', 'list'), /default, http:\/\/localhost:2380, http:\/\/etcd:2379,/);
 
-  const { services } = yamlInGuide<{ services: { etcd: { healthcheck: { test: string[] } } } }>('healthcheck');
+  const { services } = yamlInGuide<{ services: { etcd: { healthcheck: { test: string[] } } } }>(
+    'in-place.md',
+    'healthcheck',
+  );
   const [form, program, ...args] = services.etcd.healthcheck.test;
   assert.equal(form, 'CMD', 'the image has no shell');
   assert.equal(program, 'quorate');

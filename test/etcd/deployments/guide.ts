@@ -5,12 +5,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { root } from '../../docs/console-lines.ts';
 
-export const GUIDE = 'docs/migration/from-etcd.md';
-
-/** Parses the YAML block that contains the text. */
-export function yamlInGuide<T>(text: string): T {
-  const blocks = [...readFileSync(join(root, GUIDE), 'utf8').matchAll(/```yaml\n(.*?)```/gs)];
+/** Parses the YAML block of a page in docs/migration/ that contains the text. */
+export function yamlInGuide<T>(page: string, text: string): T {
+  const blocks = [...readFileSync(join(root, 'docs/migration', page), 'utf8').matchAll(/```yaml\n(.*?)```/gs)];
   const block = blocks.map(([, body]) => body!).find((body) => body.includes(text));
-  assert.ok(block !== undefined, `${GUIDE} has no YAML block with ${text}`);
+  assert.ok(block !== undefined, `${page} has no YAML block with ${text}`);
   return parse(block);
 }

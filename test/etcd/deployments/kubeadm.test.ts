@@ -44,7 +44,10 @@ test('a running control plane continues when the image of its etcd changes, and 
   const created = await node.kubectl('get', 'configmap', 'before', '--output=json');
 
   // `kubeadm upgrade` generates the manifest from the ClusterConfiguration in the same way.
-  const pinned = yamlInGuide<{ etcd: { local: { imageRepository: string; imageTag: string } } }>('imageTag');
+  const pinned = yamlInGuide<{ etcd: { local: { imageRepository: string; imageTag: string } } }>(
+    'kubeadm.md',
+    'imageTag',
+  );
   await node.init(['etcd local', 'upload-config kubeadm', 'upload-config kubelet', 'bootstrap-token'], {
     ...pinned,
     controlPlaneEndpoint: '192.0.2.1:6443',

@@ -13,7 +13,6 @@ import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { linesOf } from '../../docs/console-lines.ts';
 import { until } from '../../harness/until.ts';
 import { listen } from '../notify-socket.ts';
-import { GUIDE } from './guide.ts';
 import { type Installed, Service } from './service.ts';
 
 const NODES = [1, 2, 3];
@@ -111,9 +110,7 @@ test('an etcd cluster migrates, and rolls back with the commands of the guide', 
   const { directory } = machines;
   const shell = (command: string, variables = {}) =>
     promisify(execFile)('sh', ['-c', command], { cwd: directory, env: { ...process.env, ...variables } });
-  const [save, restore] = linesOf(GUIDE, 'Roll back to etcd')
-    .slice(3)
-    .map(({ text }) => text);
+  const [save, restore] = linesOf('docs/migration/rollback.md', 'After an in-place migration').map(({ text }) => text);
 
   const units = await machines.startAll('etcd');
   assert.ok(await acquireLeaderKey(1));
