@@ -85,5 +85,4 @@ test('a cluster loses no write when kubeadm replaces one member with its backup'
   if (child.exitCode === null) assert.equal(await valueOn(upgraded), 'after the backup\n');
   else assert.match(await upgraded.log(), /To replace this member/);
   assert.equal(await valueOn(other), 'after the backup\n');
-  t.diagnostic((await upgraded.log()).slice(-900));
 });
