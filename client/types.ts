@@ -528,6 +528,18 @@ export type ApiTopRequest = ApiCaller &
   ApiShownRange &
   Omit<ApiLoad, 'requests'> & { method: string; duration_ms: number; queued_ms: number };
 
+/** One of a member's limits. `used` and `capacity` are null if it has no single total. */
+export type ApiLimitUsage = {
+  name: string;
+  unit: 'bytes' | 'count';
+  used: number | null;
+  capacity: number | null;
+  /** Since the member started. */
+  refusals: number;
+  last_refused_client: string | null;
+  remedy: string;
+};
+
 /** One member's load. Each list starts with its heaviest, oldest or most lagging item. */
 export type ApiTop = {
   /** The actual duration of the measurement. */
@@ -535,6 +547,8 @@ export type ApiTop = {
   connections: number;
   memory_bytes: number;
   memory_budget_bytes: number;
+  /** Absent before 0.4.0. */
+  limits?: ApiLimitUsage[];
   hosts: (ApiLoad & { host: string; connections: number; memory_bytes: number })[];
   clients: (ApiCaller & ApiLoad & { open_requests: number; memory_bytes: number })[];
   prefixes: (ApiLoad & { prefix: string })[];

@@ -1,5 +1,5 @@
 /** Formats one member's load as tables. Empty tables are omitted. */
-import type { ApiLoad, ApiShownRange, ApiTop } from '../../client/types.ts';
+import type { ApiLimitUsage, ApiLoad, ApiShownRange, ApiTop } from '../../client/types.ts';
 import { type Cell, formatBytes, renderTable } from '../table.ts';
 
 const LOAD_HEADERS = ['REQUESTS/S', 'ROWS/S', 'IN/S', 'OUT/S'];
@@ -15,6 +15,7 @@ export function topLines(name: string, top: ApiTop): string[] {
   return [
     `${name}: ${top.connections} connection${top.connections === 1 ? '' : 's'}, ${formatBytes(top.memory_bytes)} of the ${formatBytes(top.memory_budget_bytes)} memory budget in use`,
     '',
+    ...table(['LIMIT', 'USED', 'CAPACITY', 'REFUSALS', 'LAST REFUSED', 'REMEDY'], (top.limits ?? []).flatMap(limitRow)),
     ...table(
       ['HOST', 'CONNECTIONS', 'MEMORY', ...LOAD_HEADERS],
       top.hosts.map((one) => [one.host, one.connections, formatBytes(one.memory_bytes), ...rates(one)]),
@@ -44,6 +45,13 @@ export function topLines(name: string, top: ApiTop): string[] {
       top.lagging_watches.map((one) => [rangeOf(one), one.client, one.user, one.revisions_behind]),
     ),
   ];
+}
+
+/** Omits a limit that has refused nothing and is less than a tenth used. */
+function limitRow({ name, unit, used, capacity, refusals, last_refused_client, remedy }: ApiLimitUsage): Cell[][] {
+  if (refusals === 0 && (used ?? 0) < (capacity ?? 1) / 10) return [];
+  const amount = (value: number | null): Cell => (value !== null && unit === 'bytes' ? formatBytes(value) : value);
+  return [[name, amount(used), amount(capacity), refusals, last_refused_client, refusals === 0 ? null : remedy]];
 }
 
 function table(headers: readonly string[], rows: readonly (readonly Cell[])[]): string[] {

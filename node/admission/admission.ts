@@ -8,6 +8,7 @@ import { type ClientSocket, Clients } from './clients.ts';
 import { ConnectionBurst } from './connection-burst.ts';
 import { FairQueue } from './fair-queue.ts';
 import { InputScheduler } from './input-scheduler.ts';
+import { Limits } from './limits.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { RunningRequests } from './running-requests.ts';
 import { WatchResources } from './watch-account.ts';
@@ -43,6 +44,7 @@ const UP_TO_DATE: ApplyProgress = { batchAgeMs: () => 0, isLagging: () => false 
 
 export class Admission {
   readonly clock: Clock;
+  readonly limits: Limits = new Limits();
   readonly clients: Clients;
   readonly memory: MemoryBudget;
   readonly watches: WatchResources;
@@ -72,9 +74,9 @@ export class Admission {
     const isBehind = (): boolean => isBatchSlow() || progress.isLagging();
     const afterApply = pausingWhile(isBehind);
     this.clock = clock;
-    this.clients = new Clients(clock, limits.maxConnections);
+    this.clients = new Clients(clock, limits.maxConnections, this.limits);
     this.#burst = new ConnectionBurst(clock);
-    this.memory = new MemoryBudget(limits, clock);
+    this.memory = new MemoryBudget(limits, clock, this.limits);
     this.watches = new WatchResources(this.memory);
     this.input = new InputScheduler(
       clock,

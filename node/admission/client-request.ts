@@ -5,6 +5,8 @@ import type { Keys } from '../store/types.ts';
 import type { Client } from './client.ts';
 import type { FairQueue } from './fair-queue.ts';
 import { overloaded } from './limit-error.ts';
+import type { LimitName } from './limit-table.ts';
+import type { Failure } from './limits.ts';
 import type { MemoryBudget, Reservation } from './memory-budget.ts';
 import type { Pacer } from './pacer.ts';
 
@@ -48,6 +50,9 @@ export class ClientRequest implements Pacer {
   newer: ClientRequest | null = null;
   readonly #owner: RequestOwner;
   #memory: Reservation | null = null;
+  #body: Reservation | null = null;
+  /** The part of the body's reservation that `hold` has not used yet. */
+  #prepaidBytes = 0;
   #turn: FairQueue | null = null;
   #slices = 0;
   #waits: Set<(error: RequestError) => void> | null = null;
@@ -64,13 +69,50 @@ export class ClientRequest implements Pacer {
     return this.#slices;
   }
 
+  get budget(): MemoryBudget {
+    return this.#owner.memory;
+  }
+
   get heldBytes(): number {
     return this.#memory?.bytes ?? 0;
   }
 
   /** Reserves memory until the request ends, without waiting. A negative number frees it. @throws LimitError */
   hold(bytes: number): void {
-    if (this.outcome === null) this.#reservation().addOrThrow(bytes);
+    const prepaidBytes = bytes > 0 ? Math.min(bytes, this.#prepaidBytes) : 0;
+    this.#prepaidBytes -= prepaidBytes;
+    if (this.outcome === null) this.#reservation().addOrThrow(bytes - prepaidBytes);
+  }
+
+  /** Implements `Upload.reserve`. */
+  reserveBody(bytes: number, evict: () => void, maxWaitMs?: number): Promise<void> | undefined {
+    if (this.outcome !== null) throw canceled();
+    const body = this.budget.reserve(this.client, 'body', evict);
+    this.#body = body;
+    const begin = (): void => {
+      this.#prepaidBytes = bytes;
+      // The handler's timeout starts only now, so it must not subtract this wait.
+      this.maxQueuedMs -= this.queuedMs;
+      this.queuedMs = 0;
+    };
+    if (this.budget.waitingCount === 0 && body.tryAdd(bytes)) return void begin();
+    const cause = 'too many large requests wait for its memory budget (--memory-limit)';
+    return this.#wait('request_bodies', cause, (resume) => body.enqueue(bytes, resume), maxWaitMs).then(begin);
+  }
+
+  /** Stops counting the body toward the limit on bodies. @param isKept whether it remains in memory */
+  settleBody(isKept: boolean): void {
+    const body = this.#body!;
+    if (body.use !== 'body') return;
+    const { bytes } = body;
+    body.release();
+    body.use = 'request';
+    if (isKept) body.add(bytes);
+  }
+
+  /** Records the error that the client gets, if a limit has caused it. */
+  noteFailure(failure: Failure): void {
+    this.budget.limits.record(this.client, failure);
   }
 
   tryHold(bytes: number): boolean {
@@ -98,7 +140,9 @@ export class ClientRequest implements Pacer {
     if (this.outcome !== null) throw canceled();
     if (bytes === 0 || this.#reservation().tryAdd(bytes)) return this.#takeTurn();
     const cause = this.#owner.memory.spentReason;
-    return this.#wait(cause, (resume) => this.#reservation().enqueue(bytes, resume)).then(() => this.#takeTurn());
+    return this.#wait('memory', cause, (resume) => this.#reservation().enqueue(bytes, resume)).then(() =>
+      this.#takeTurn(),
+    );
   }
 
   endTurn(): void {
@@ -109,7 +153,9 @@ export class ClientRequest implements Pacer {
   /** Runs a job in its turn. A job that has started keeps the turn even if the client disconnects. */
   async runIn<T>(queue: FairQueue, job: () => Promise<T>, weight = 1): Promise<T> {
     if (!queue.tryAcquire(weight)) {
-      await this.#wait(`too many ${queue.name} are queued`, (resume) => queue.enqueue(this.client, resume, weight));
+      await this.#wait('queue_time', `too many ${queue.name} are queued`, (resume) =>
+        queue.enqueue(this.client, resume, weight),
+      );
     }
     try {
       return await job();
@@ -132,6 +178,7 @@ export class ClientRequest implements Pacer {
     if (this.#waits !== null) for (const fail of this.#waits) fail(canceled());
     this.endTurn();
     this.#memory?.close();
+    this.#body?.close();
     this.#owner.ended(this);
   }
 
@@ -150,7 +197,7 @@ export class ClientRequest implements Pacer {
       this.#beginTurn(queue);
       return undefined;
     }
-    return this.#wait(`too many ${queue.name} are queued`, (resume) =>
+    return this.#wait('queue_time', `too many ${queue.name} are queued`, (resume) =>
       queue.enqueue(this.client, () => {
         this.#beginTurn(queue);
         resume();
@@ -165,7 +212,12 @@ export class ClientRequest implements Pacer {
   }
 
   /** @param enqueue joins a queue, and returns a function that leaves it */
-  #wait(cause: string, enqueue: (resume: () => void) => () => void): Promise<void> {
+  #wait(
+    limit: LimitName,
+    cause: string,
+    enqueue: (resume: () => void) => () => void,
+    maxMs = Number.POSITIVE_INFINITY,
+  ): Promise<void> {
     const { clock } = this.#owner;
     const sinceMs = clock.nowMs();
     this.#waits ??= new Set();
@@ -186,8 +238,8 @@ export class ClientRequest implements Pacer {
         stopWaiting();
         resolve();
       });
-      const leftMs = Math.max(0, this.maxQueuedMs - this.queuedMs);
-      const timer = Number.isFinite(leftMs) ? clock.after(leftMs, () => fail(overloaded(cause))) : null;
+      const leftMs = Math.max(0, Math.min(maxMs, this.maxQueuedMs - this.queuedMs));
+      const timer = Number.isFinite(leftMs) ? clock.after(leftMs, () => fail(overloaded(limit, cause))) : null;
       waits.add(fail);
     });
   }

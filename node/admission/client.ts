@@ -4,7 +4,7 @@
  */
 
 /** The resources that have a `SharedLimit`. */
-export type Resource = 'memory' | 'watches' | 'calls' | 'httpRequests' | 'eventStreams';
+export type Resource = 'memory' | 'bodies' | 'watches' | 'calls' | 'httpRequests' | 'eventStreams';
 
 type Usage = Record<Resource, number>;
 
@@ -29,6 +29,8 @@ export class Client {
   readonly usage: Usage = noUsage();
   /** The user of the latest authenticated request. */
   user: string | null = null;
+  /** Whether the client has run a diagnostic command, which requires an administrator. */
+  isAdministrator = false;
   /** When the latest request arrived. */
   lastActiveMs: number;
 
@@ -49,5 +51,5 @@ export class Client {
 }
 
 function noUsage(): Usage {
-  return { memory: 0, watches: 0, calls: 0, httpRequests: 0, eventStreams: 0 };
+  return { memory: 0, bodies: 0, watches: 0, calls: 0, httpRequests: 0, eventStreams: 0 };
 }

@@ -4,34 +4,75 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import test from 'node:test';
 import { TLSSocket } from 'node:tls';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
+import type { Client } from './client.ts';
+import { MAX_GUESTS } from './clients.ts';
 import { testAdmission, testClient } from './testing/test-admission.ts';
 
-test('a connection leak displaces only the idle connections of its own host', () => {
+function setUp(maxConnections: number) {
   const clock = new ManualClock();
-  const admission = testAdmission({ maxConnections: 10 }, clock);
-  const kept = [testClient(admission, '127.0.0.2'), testClient(admission)];
-  kept[1]!.usage.calls = 1;
-  for (let n = 0; n < 100; n += 1) {
+  const admission = testAdmission({ maxConnections }, clock);
+  const { clients } = admission;
+  const connect = (host?: string) => testClient(admission, host);
+  const watch = (host?: string) => {
     clock.advance(1);
-    testClient(admission);
+    const client = connect(host);
+    clients.admitStream(client);
+    client.usage.calls = 1;
+    return client;
+  };
+  const isConnected = (client: Client) => clients.get(client.id) === client;
+  return { admission, clock, clients, connect, watch, isConnected };
+}
+
+test('a connection leak displaces only the idle connections of its own host', () => {
+  const { clock, clients, connect, watch, isConnected } = setUp(20);
+  const kept = [connect('127.0.0.2'), watch()];
+  for (let n = 0; n < 100; n += 1) {
+    clock.advance(1000);
+    connect();
   }
-  kept.push(testClient(admission, '127.0.0.3'), testClient(admission));
-  assert.equal(admission.clients.size, 10);
-  for (const client of kept) assert.equal(admission.clients.get(client.id), client);
+  kept.push(watch('127.0.0.3'), watch());
+  assert.equal(clients.size, 20);
+  assert.ok(kept.every(isConnected));
 });
 
-test('leaked watches neither lock out a probe from their host nor displace an older client', () => {
-  const clock = new ManualClock();
-  const admission = testAdmission({ maxConnections: 10 }, clock);
-  const established = testClient(admission);
-  established.usage.calls = 1;
-  for (let n = 0; n < 100; n += 1) {
-    clock.advance(1);
-    testClient(admission).usage.eventStreams = 1;
+test('at the limit, established connections stay, and a new one may send requests but open no stream', () => {
+  const { admission, clock, clients, connect, watch, isConnected } = setUp(20);
+  const agents = Array.from({ length: 19 }, (_, n) => watch(`127.0.1.${n}`));
+  agents.push(connect('127.0.1.99'));
+  clock.advance(60_000);
+  const probe = connect();
+  assert.ok([...agents, probe].every(isConnected));
+  assert.throws(() => clients.admitStream(probe), { code: 'overloaded', message: /limit of 20 connections/ });
+  assert.equal(admission.limits.states.get('connections')!.refusedCount, 1);
+  agents[0]!.disconnect();
+  clients.admitStream(probe);
+});
+
+test('a flood above the limit is bounded, and displaces neither established connections nor an administrator', () => {
+  const { clock, clients, connect, watch, isConnected } = setUp(20);
+  const established = Array.from({ length: 20 }, () => watch());
+  const administrator = connect();
+  administrator.usage.httpRequests = 1;
+  administrator.isAdministrator = true;
+  for (let n = 0; n < 1000; n += 1) {
+    clock.advance(100);
+    const guest = connect();
+    assert.ok(isConnected(guest));
+    guest.usage.calls = 1;
   }
-  const probe = testClient(admission);
-  assert.equal(admission.clients.size, 10);
-  for (const client of [established, probe]) assert.equal(admission.clients.get(client.id), client);
+  assert.equal(clients.size, 20 + MAX_GUESTS);
+  assert.ok([...established, administrator].every(isConnected));
+});
+
+test("a host that leaks watches gives way to another host's watch, but not to a probe or to itself", () => {
+  const { connect, watch, isConnected } = setUp(20);
+  const leaked = Array.from({ length: 20 }, () => watch());
+  assert.throws(() => watch(), { code: 'overloaded' });
+  connect('127.0.0.2');
+  assert.ok(leaked.every(isConnected));
+  assert.ok(isConnected(watch('127.0.0.3')));
+  assert.deepEqual(leaked.filter(isConnected), leaked.slice(0, -1));
 });
 
 test('a TLS socket and its TCP socket are one client, until the connection closes', async (t) => {

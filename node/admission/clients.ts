@@ -1,6 +1,12 @@
-/** The connected clients, and the limit on their number. */
+/**
+ * The connected clients, and the limit on their number. A new connection does not reveal whether it is a probe or an
+ * administrator, so it is never refused. Above the limit it is a *guest*, which may send requests but open no lasting
+ * stream, and which gives way to newer guests.
+ */
 import type { Clock } from '../runtime/clock.ts';
 import { Client, Host } from './client.ts';
+import { overloaded } from './limit-error.ts';
+import type { Limits } from './limits.ts';
 
 export type ClientSocket = {
   readonly remoteAddress?: string | undefined;
@@ -12,6 +18,12 @@ export type ClientSocket = {
   once(event: 'close', listener: () => void): unknown;
 };
 
+/** Their file descriptors come from the member's own (admission-limits.ts). */
+export const MAX_GUESTS = 64;
+const IDLE_MS = 5000;
+/** A host with no more connections than this is not leaking them. */
+const MODEST_CONNECTIONS = 8;
+
 export class Clients implements Iterable<Client> {
   /** Stands for the member itself, in work that no client has requested. */
   readonly internal: Client = new Client(0, 'internal', new Host('internal'), 0, () => {});
@@ -19,12 +31,16 @@ export class Clients implements Iterable<Client> {
   /** The number of connections that were closed because of the limit. */
   evictedCount = 0;
   readonly #clock: Clock;
+  readonly #limits: Limits;
+  readonly #guests = new Set<Client>();
   readonly #bySocket = new WeakMap<ClientSocket, Client>();
   readonly #byId = new Map<number, Client>();
   readonly #hosts = new Map<string, Host>();
   #lastId = 0;
 
-  constructor(clock: Clock, maxConnections: number) {
+  constructor(clock: Clock, maxConnections: number, limits: Limits) {
+    this.#limits = limits;
+    limits.track('connections', () => ({ used: this.size, limit: this.maxConnections }));
     this.#clock = clock;
     this.maxConnections = maxConnections;
   }
@@ -47,6 +63,16 @@ export class Clients implements Iterable<Client> {
     return this.#bySocket.get(transport) ?? this.#add(transport);
   }
 
+  /** Call before a client opens a stream that lasts, such as a watch. @throws LimitError */
+  admitStream(client: Client): void {
+    if (this.#guests.has(client) && !this.#displaceFor(client, true))
+      throw this.#limits.record(client, overloaded('connections', this.#fullReason));
+  }
+
+  get #fullReason(): string {
+    return `it has reached its limit of ${this.maxConnections} connections`;
+  }
+
   #add(socket: ClientSocket): Client {
     const ip = socket.remoteAddress?.replace(/^::ffff:/, '') ?? 'local';
     const port = socket.remotePort === undefined ? '' : `:${socket.remotePort}`;
@@ -62,11 +88,39 @@ export class Clients implements Iterable<Client> {
     this.#byId.set(client.id, client);
     host.clients.add(client);
     socket.once('close', () => this.#remove(client));
-    if (this.size > this.maxConnections) {
-      this.evictedCount += 1;
-      leastNeeded(this.#hosts.values(), client).disconnect();
-    }
+    if (this.size - this.#guests.size <= this.maxConnections || this.#displaceFor(client, false)) return client;
+    const displaced = this.#guests.size < MAX_GUESTS ? null : leastNeeded([...this.#guests], client.connectedMs);
+    this.#guests.add(client);
+    if (displaced !== null) this.#evict(displaced);
     return client;
+  }
+
+  /**
+   * Gives a client the place of a leaked connection of the host that has the most. A host that leaks streams has no idle
+   * connections. If it holds most places, its latest connection gives way to the stream of a much smaller host.
+   */
+  #displaceFor(client: Client, needsStream: boolean): boolean {
+    let largest = client.host;
+    for (const host of this.#hosts.values()) if (host.clients.size > largest.clients.size) largest = host;
+    const others = [...largest.clients].filter((other) => other !== client && !this.#guests.has(other));
+    if (others.length <= MODEST_CONNECTIONS) return false;
+    const nowMs = this.#clock.nowMs();
+    const idlest = leastNeeded(others, nowMs);
+    const isLeaked = isIdle(idlest, nowMs);
+    const isCrowdedOut = others.length > this.maxConnections / 2 && client.host.clients.size < others.length / 2;
+    if (!isLeaked && !(needsStream && isCrowdedOut)) return false;
+    this.#guests.delete(client);
+    this.#evict(isLeaked ? idlest : others.at(-1)!);
+    return true;
+  }
+
+  #evict(client: Client): void {
+    this.evictedCount += 1;
+    this.#limits.record(client, {
+      limit: 'connections',
+      message: `the member closed a connection: ${this.#fullReason}`,
+    });
+    client.disconnect();
   }
 
   #remove(client: Client): void {
@@ -74,19 +128,19 @@ export class Clients implements Iterable<Client> {
     const { host } = client;
     host.clients.delete(client);
     if (host.clients.size === 0) this.#hosts.delete(host.address);
+    this.#guests.delete(client);
+    const [oldestGuest] = this.#guests;
+    if (oldestGuest && this.size - this.#guests.size < this.maxConnections) this.#guests.delete(oldestGuest);
   }
 }
 
-/**
- * Chooses the connection to close: from the host with the most connections, the one that has been idle longest.
- * Refusing the new connection instead would let a connection leak lock out probes and administrators. If none is idle,
- * the latest of the others is closed, so that a leak does not displace the streams of established clients.
- */
-function leastNeeded(hosts: Iterable<Host>, connecting: Client): Client {
-  let largest = connecting.host;
-  for (const host of hosts) if (host.clients.size > largest.clients.size) largest = host;
-  const others = [...largest.clients].filter((client) => client !== connecting);
-  const idle = others.filter((client) => client.requestCount === 0);
-  if (idle.length === 0) return others.at(-1) ?? connecting;
+function isIdle(client: Client, nowMs: number): boolean {
+  return client.requestCount === 0 && nowMs - client.lastActiveMs >= IDLE_MS;
+}
+
+/** The connection that has been idle longest, or else the oldest that is not an administrator's. */
+function leastNeeded(clients: readonly Client[], nowMs: number): Client {
+  const idle = clients.filter((client) => isIdle(client, nowMs));
+  if (idle.length === 0) return clients.find((client) => !client.isAdministrator) ?? clients[0]!;
   return idle.reduce((chosen, client) => (client.lastActiveMs < chosen.lastActiveMs ? client : chosen));
 }

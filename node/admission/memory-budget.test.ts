@@ -71,7 +71,7 @@ test("responses that were never reserved cannot use up other clients' reserve", 
   const { memory, take, connect } = setUp();
   const careless = connect();
   for (let n = 0; n < 1000; n += 1) new Transfer(memory, careless, 'response', () => {}).resize(MIB);
-  assert.deepEqual([memory.usedBytes, memory.refusedCount], [71 * MIB, 929]);
+  assert.deepEqual([memory.usedBytes, memory.limits.states.get('memory')!.refusedCount], [71 * MIB, 929]);
   assert.ok(take(connect(), MIB));
 });
 

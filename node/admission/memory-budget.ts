@@ -8,11 +8,12 @@
 import type { Clock, Timer } from '../runtime/clock.ts';
 import type { Client } from './client.ts';
 import { LimitError, overloaded } from './limit-error.ts';
+import type { Limits } from './limits.ts';
 import { RoundRobin } from './round-robin.ts';
 import { SharedLimit } from './shared-limit.ts';
 
-/** `request` covers a request's body, and its result until the response is complete. */
-export type MemoryUse = 'request' | 'response' | 'watch';
+/** `request` covers a request and its result until the response is complete. `body` is a large body (upload.ts). */
+export type MemoryUse = 'request' | 'body' | 'response' | 'watch';
 
 export type MemoryLimits = {
   readonly budgetBytes: number;
@@ -23,6 +24,8 @@ export type MemoryLimits = {
 const GUARANTEED_BYTES = 8 << 10;
 const SMALL_REQUEST_BYTES = 256 << 10;
 const LARGE_SHARE = 1 / 4;
+/** A write is copied on its way into the log, and the rest of the budget must hold the requests that wait. */
+const BODIES_SHARE = 1 / 4;
 /** The interval between fruitless searches for reservations to evict, and between retries of waiting ones. */
 const RETRY_INTERVAL_MS = 25;
 
@@ -36,24 +39,28 @@ type Waiter = {
 export class MemoryBudget {
   readonly limitBytes: number;
   readonly maxOversizedBytes: number;
-  readonly bytesByUse: Record<MemoryUse, number> = { request: 0, response: 0, watch: 0 };
-  /** The number of requests and responses that failed for lack of memory. */
-  refusedCount = 0;
+  readonly bytesByUse: Record<MemoryUse, number> = { request: 0, body: 0, response: 0, watch: 0 };
   /** Whether the process is close to its memory limit (memory-pressure.ts). Large requests then get less. */
   isUnderPressure = false;
   readonly clock: Clock;
-  readonly #shared: SharedLimit;
+  readonly limits: Limits;
+  readonly #shared = new SharedLimit('memory', () => this.limitBytes);
+  readonly #bodies = new SharedLimit('bodies', () => Math.floor(this.limitBytes * BODIES_SHARE));
   readonly #evictable = new Set<Reservation>();
   readonly #waiters = new RoundRobin<Waiter>();
   #oversized: Reservation | null = null;
   #lastEvictionMs = Number.NEGATIVE_INFINITY;
   #retry: Timer | null = null;
+  #isResumeDue = false;
 
-  constructor({ budgetBytes, maxOversizedBytes }: MemoryLimits, clock: Clock) {
+  constructor({ budgetBytes, maxOversizedBytes }: MemoryLimits, clock: Clock, limits: Limits) {
     this.limitBytes = budgetBytes;
     this.maxOversizedBytes = maxOversizedBytes;
     this.clock = clock;
-    this.#shared = new SharedLimit('memory', budgetBytes);
+    this.limits = limits;
+    limits.track('memory', () => this.#shared);
+    limits.track('request_bodies', () => this.#bodies);
+    limits.track('request_memory', () => ({ used: this.#oversized?.bytes ?? 0, limit: this.maxOversizedBytes }));
   }
 
   get usedBytes(): number {
@@ -78,14 +85,21 @@ export class MemoryBudget {
   }
 
   /** Counts a refusal, and returns its error. */
-  refuse(): LimitError {
-    this.refusedCount += 1;
-    return overloaded(this.spentReason);
+  refuse(client: Client): LimitError {
+    return this.limits.record(client, overloaded('memory', this.spentReason));
+  }
+
+  /** Whether the client's next few requests would fit. A client that holds almost nothing is never kept waiting. */
+  hasHeadroom(client: Client): boolean {
+    const bytes = Math.min(SMALL_REQUEST_BYTES, this.limitBytes / 128);
+    if (client.usage.memory <= GUARANTEED_BYTES || this.#shared.allows(client, bytes, true)) return true;
+    return this.makeSpace(this.reserve(client, 'request'), bytes);
   }
 
   // The remaining methods implement `Reservation`.
 
   makeSpace(reservation: Reservation, bytes: number): boolean {
+    if (this.#waitsForBodies(reservation)) return false;
     if (this.#fits(reservation, bytes)) return true;
     this.#evictFor(reservation, bytes);
     return this.#fits(reservation, bytes);
@@ -107,6 +121,10 @@ export class MemoryBudget {
   count(reservation: Reservation, bytes: number): void {
     const { client } = reservation;
     this.bytesByUse[reservation.use] += bytes;
+    if (reservation.use === 'body') {
+      this.#bodies.add(client, bytes);
+      if (bytes < 0) this.#resumeSoon();
+    }
     if (reservation.evict !== null) {
       if (reservation.bytes === 0) this.#evictable.delete(reservation);
       else if (reservation.bytes === bytes) this.#evictable.add(reservation);
@@ -120,14 +138,24 @@ export class MemoryBudget {
       this.#oversized = null;
       this.#shared.add(client, reservation.bytes);
       // Not immediately: a finished read must first be able to pass its place on to its response.
-      this.clock.soon(() => this.#resumeWaiters());
+      this.#resumeSoon();
     }
   }
 
   enqueue(waiter: Waiter): () => void {
     this.#waiters.push(waiter);
-    this.#retry ??= this.clock.after(0, () => this.#resumeWaiters());
+    if (waiter.reservation.use === 'body') this.#resumeSoon();
+    else this.#retry ??= this.clock.after(0, () => this.#resumeWaiters());
     return () => this.#waiters.delete(waiter);
+  }
+
+  /**
+   * The last body may exceed their limit, so that smaller ones cannot starve it. That can use up the reserve, so the
+   * first body of each host has a larger one.
+   */
+  #waitsForBodies({ use, client }: Reservation): boolean {
+    if (use !== 'body' || this.#bodies.allows(client, 1)) return false;
+    return client.host.usage.bodies > 0 || this.#bodies.used >= 2 * this.#bodies.limit;
   }
 
   #fits(reservation: Reservation, bytes: number): boolean {
@@ -157,18 +185,33 @@ export class MemoryBudget {
     this.#lastEvictionMs = nowMs;
   }
 
+  #resumeSoon(): void {
+    if (this.#isResumeDue || this.#waiters.size === 0) return;
+    this.#isResumeDue = true;
+    this.clock.soon(() => {
+      this.#isResumeDue = false;
+      this.#resumeWaiters();
+    });
+  }
+
   #resumeWaiters(): void {
+    let next: Waiter | undefined;
+    let isBodyWaiting = false;
     for (const waiter of this.#waiters) {
-      if (!waiter.reservation.tryAdd(waiter.bytes)) continue;
-      this.#waiters.delete(waiter);
-      waiter.resume();
+      if (waiter.reservation.tryAdd(waiter.bytes)) {
+        this.#waiters.take(waiter);
+        waiter.resume();
+      } else if (this.#waitsForBodies(waiter.reservation)) isBodyWaiting = true;
+      else next ??= waiter;
     }
-    const next = this.#oversized === null ? this.#waiters.shift() : undefined;
-    if (next !== undefined) {
+    // An eviction may have ended the request in the meantime.
+    if (next !== undefined && this.#oversized === null && this.#waiters.has(next)) {
+      this.#waiters.take(next);
       this.makeOversized(next.reservation);
       next.reservation.add(next.bytes);
       next.resume();
     }
+    if (isBodyWaiting) for (const holder of this.#evictable) if (holder.use === 'body') holder.evict!();
     this.#retry?.cancel();
     this.#retry = this.#waiters.size === 0 ? null : this.clock.after(RETRY_INTERVAL_MS, () => this.#resumeWaiters());
   }
@@ -181,7 +224,7 @@ function compareUsage(a: Client, b: Client): number {
 /** The memory of one request, response or watch. The ways to grow differ in what happens if the budget is spent. */
 export class Reservation {
   readonly client: Client;
-  readonly use: MemoryUse;
+  use: MemoryUse;
   readonly evict: (() => void) | null;
   readonly #budget: MemoryBudget;
   #bytes = 0;
@@ -217,7 +260,7 @@ export class Reservation {
     this.#assertPossible(bytes);
     const budget = this.#budget;
     const isLarge = this.#bytes + bytes > budget.limitBytes * LARGE_SHARE;
-    if (!isLarge || !budget.makeOversized(this)) throw budget.refuse();
+    if (!isLarge || !budget.makeOversized(this)) throw budget.refuse(this.client);
     this.add(bytes);
   }
 
@@ -256,6 +299,7 @@ export class Reservation {
       'too_large',
       `the request needs more than the ${maxOversizedBytes} bytes of memory that this member allows one request: ` +
         'use fewer keys at a time, or raise the memory limit (--memory-limit)',
+      'request_memory',
     );
   }
 }

@@ -9,6 +9,10 @@ export class RoundRobin<T extends { readonly client: Client }> implements Iterab
     return this.#size;
   }
 
+  has(item: T): boolean {
+    return this.#hosts.get(item.client.host)?.get(item.client)?.has(item) ?? false;
+  }
+
   push(item: T): void {
     const { client } = item;
     const clients = this.#hosts.get(client.host) ?? new Map<Client, Set<T>>();
@@ -18,12 +22,16 @@ export class RoundRobin<T extends { readonly client: Client }> implements Iterab
 
   shift(): T | undefined {
     const [item] = this;
-    if (item === undefined) return undefined;
+    if (item !== undefined) this.take(item);
+    return item;
+  }
+
+  /** Removes a queued item, and ends the turn of its client and its host. */
+  take(item: T): void {
     const { client } = item;
     moveToEnd(this.#hosts.get(client.host)!, client);
     moveToEnd(this.#hosts, client.host);
     this.delete(item);
-    return item;
   }
 
   delete(item: T): void {

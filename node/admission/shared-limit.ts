@@ -18,13 +18,17 @@ const LIGHT_HOST_SHARE = 1 / 2;
 const OVERDRAFT_SHARE = 1 / 32;
 
 export class SharedLimit {
-  readonly limit: number;
+  readonly #capacity: () => number;
   readonly #resource: Resource;
   #used = 0;
 
-  constructor(resource: Resource, limit: number) {
+  constructor(resource: Resource, capacity: () => number) {
     this.#resource = resource;
-    this.limit = limit;
+    this.#capacity = capacity;
+  }
+
+  get limit(): number {
+    return this.#capacity();
   }
 
   get used(): number {

@@ -40,19 +40,29 @@ export class Transfer {
     const reservation = this.#reservation;
     const addedBytes = bytes - reservation.bytes;
     if (addedBytes === 0) return;
-    if (reservation.bytes === 0) this.#dueMs = this.#budget.clock.nowMs() + MAX_DELAY_MS;
+    if (reservation.bytes === 0) this.restartClock();
     if (reservation.use === 'request') reservation.addOrThrow(addedBytes);
     else if (!reservation.overdraw(addedBytes)) this.#abort();
   }
 
+  restartClock(): void {
+    this.#dueMs = this.#budget.clock.nowMs() + MAX_DELAY_MS;
+  }
+
+  /** A client cannot stall while the member makes it wait. */
+  stopClock(): void {
+    this.#dueMs = Number.POSITIVE_INFINITY;
+  }
+
   /** Records that the client has sent or read this many bytes. */
   advance(bytes: number): void {
+    if (this.#dueMs === Number.POSITIVE_INFINITY) return;
     this.#dueMs = Math.min(this.#dueMs + bytes / SLOWEST_BYTES_PER_MS, this.#budget.clock.nowMs() + MAX_DELAY_MS);
   }
 
   #abort(): void {
     // The connection's close event comes later. Until then the budget would look spent, and abort other transfers too.
     this.#reservation.release();
-    this.#onAbort(this.#budget.refuse());
+    this.#onAbort(this.#budget.refuse(this.#reservation.client));
   }
 }

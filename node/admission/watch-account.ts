@@ -19,6 +19,8 @@ const CONCURRENT_LOOKUPS = 3;
 const CATCH_UP_WINDOW_BYTES = 4 << 20;
 /** The pause of catching up after the budget has refused events. */
 const RETRY_MS = 25;
+/** The limit on open watches, relative to the memory budget. Both fit into the heap with their reserves. */
+const OPEN_SHARE = 5 / 4;
 
 export type AccountedWatch = {
   /** Frees the queued events, which are later read from history. */
@@ -38,7 +40,8 @@ export class WatchResources {
 
   constructor(memory: MemoryBudget) {
     this.memory = memory;
-    this.open = new SharedLimit('watches', memory.limitBytes);
+    this.open = new SharedLimit('watches', () => Math.floor(memory.limitBytes * OPEN_SHARE));
+    memory.limits.track('watches', () => this.open);
     this.deliveries = new LoopShare(DELIVERY_MS, memory.clock);
     this.catchUps = new LoopShare(CATCH_UP_EVENTS, memory.clock);
     this.lookups = new FairQueue('watch lookups', CONCURRENT_LOOKUPS, memory.clock);
@@ -72,9 +75,10 @@ export class WatchAccount {
 
   /** @throws LimitError */
   open(watch: AccountedWatch, bytes: number): void {
-    const { open } = this.#resources;
+    const { open, memory } = this.#resources;
     if (!open.allows(this.client, bytes)) {
-      throw overloaded(`its open watches have reached their limit of ${open.limit} bytes (--memory-limit)`);
+      const cause = `its open watches have reached their limit of ${open.limit} bytes (--memory-limit)`;
+      throw memory.limits.record(this.client, overloaded('watches', cause));
     }
     open.add(this.client, bytes);
     this.#watches.add(watch);
@@ -111,7 +115,7 @@ export class WatchAccount {
     if (memory.isOverdrawnBy(this.#queued)) this.#dropQueues();
     if (!memory.isOverdrawnBy(this.#queued)) return null;
     this.#queued.add(-bytes);
-    return memory.refuse();
+    return memory.refuse(this.client);
   }
 
   release(bytes: number): void {

@@ -1,5 +1,5 @@
 /** Profiles the main thread through an in-process inspector session, which opens no debugger port. */
-import { RequestError } from '../runtime/request-error.ts';
+import { LimitError } from '../admission/limit-error.ts';
 
 const SAMPLING_INTERVAL_MICROSECONDS = 5000;
 
@@ -8,7 +8,8 @@ let isRecording = false;
 /** Records until `wait` resolves, and returns the content of a `.cpuprofile` file. @throws RequestError */
 export async function recordCpuProfile(wait: () => Promise<void>): Promise<object> {
   const { Session } = await import('node:inspector/promises');
-  if (isRecording) throw new RequestError('overloaded', 'a CPU profile is already being recorded: retry later');
+  if (isRecording)
+    throw new LimitError('overloaded', 'a CPU profile is already being recorded: retry later', 'diagnostics');
   const session = new Session();
   session.connect();
   isRecording = true;

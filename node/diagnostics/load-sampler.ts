@@ -1,6 +1,6 @@
 /** Measures load only while an administrator asks for it, so that requests pay nothing at other times. */
 import type { Admission } from '../admission/admission.ts';
-import { RequestError } from '../runtime/request-error.ts';
+import { LimitError } from '../admission/limit-error.ts';
 import { LoadSample, type SampledLoad } from './load-sample.ts';
 
 const MAX_CONCURRENT_SAMPLES = 8;
@@ -22,9 +22,10 @@ export class LoadSampler {
     wait: () => Promise<void>,
   ): Promise<SampledLoad> {
     if (this.#samples.length >= MAX_CONCURRENT_SAMPLES) {
-      throw new RequestError(
+      throw new LimitError(
         'overloaded',
         `${MAX_CONCURRENT_SAMPLES} load measurements are already running: retry later`,
+        'diagnostics',
       );
     }
     const sample = new LoadSample(this.#admission, depth);

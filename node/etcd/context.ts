@@ -1,5 +1,7 @@
 /** The context shared by all etcd services: the member, limits and common checks. */
+
 import type { ApiReadiness } from '../../client/types.ts';
+import { LIMITS } from '../admission/limit-table.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
@@ -37,7 +39,7 @@ export const QUOTA_CHECK = 'backend_quota';
 
 /** Limits that are not configurable. */
 export const fixedLimits = {
-  maxCalls: 20_000,
+  maxCalls: LIMITS.grpc_calls.capacity,
   maxStallMs: 5 * 60_000,
 } as const satisfies Partial<EtcdLimits>;
 

@@ -2,6 +2,7 @@
 
 import type { ApiErrorCode } from '../../client/types.ts';
 import { LimitError } from '../admission/limit-error.ts';
+import { LIMIT_OF_CODE, type LimitName } from '../admission/limit-table.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
@@ -70,9 +71,9 @@ const words = {
 
 export type EtcdErrorName = keyof typeof words;
 
-export function etcdError(name: EtcdErrorName): GrpcError {
+export function etcdError(name: EtcdErrorName, limit?: LimitName): GrpcError {
   const [code, text] = words[name];
-  return new GrpcError(code, `etcdserver: ${text}`);
+  return new GrpcError(code, `etcdserver: ${text}`, limit);
 }
 
 /** An error message with etcd's prefix and no code, as used for a watch's cancel reason. */
@@ -117,7 +118,7 @@ const codesByText: ReadonlyMap<string, Code> = new Map(Object.values(words).map(
 
 export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string): GrpcError {
   const name = ofRequest[code];
-  if (name !== undefined) return etcdError(name);
+  if (name !== undefined) return etcdError(name, LIMIT_OF_CODE[code]);
   if (code === 'auth_refused')
     return new GrpcError(codesByText.get(message) ?? Code.FailedPrecondition, `etcdserver: ${message}`);
   // Clients match on etcd's message. Append the details so that users can tell which quota was exceeded.
@@ -155,6 +156,7 @@ export function requestErrorOf(error: RequestError, call: Call): GrpcError {
 
 /** @param log a function that logs internal errors, for which the client gets only a generic message */
 export function errorOf(error: unknown, call: Call, log: (error: unknown, path: string) => void): GrpcError {
+  if (error instanceof GrpcError || error instanceof RequestError) call.request.noteFailure(error);
   if (error instanceof GrpcError) return error;
   if (error instanceof RequestError) return requestErrorOf(error, call);
   log(error, call.path);

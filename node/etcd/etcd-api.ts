@@ -36,6 +36,7 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
   };
   const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
   const before = (call: Call, kind: Method['kind']): void => {
+    if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
     if (call.metadata('hasleader') !== 'true') return;
     leader.assertLeader();
     if (kind !== 'Unary') leader.watch(call);

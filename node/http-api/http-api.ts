@@ -30,7 +30,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
   const api: ApiContext = {
     ...options,
     authorize: (credentials, request) => new AuthorizedMember(member, credentials, request),
-    counts: new RequestCounts(limits),
+    counts: new RequestCounts(limits, member.admission),
     streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
     clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
     memberEvents: new MemberEvents(member),

@@ -7,7 +7,7 @@ import { TokenBucket } from '../runtime/token-bucket.ts';
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
 
-/** Rate limit for stream resets. Canceled calls are normal, but a flood of resets is an attack (CVE-2023-44487). */
+/** Rate limit for resets of unanswered streams. Canceled calls are normal, but a flood is an attack (CVE-2023-44487). */
 const RESETS = { burst: 10_000, perSecond: 1000 };
 /**
  * Rate limit for control frames: PING, SETTINGS, PRIORITY, WINDOW_UPDATE, empty DATA and unknown frames (CVE-2019-9511

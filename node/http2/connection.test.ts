@@ -26,7 +26,7 @@ test('both sides send SETTINGS and acknowledge the other’s', async (t) => {
   const client = await RawClient.connect(t, await serve(t));
   const ours = await client.nextOf(Settings);
   assert.equal(ours.flags, 0);
-  assert.ok(ours.payload.includes(encodeSettings([[Setting.InitialWindowSize, 1 << 20]])));
+  assert.ok(ours.payload.includes(encodeSettings([[Setting.InitialWindowSize, 16 << 10]])));
   assert.equal((await client.nextOf(Settings)).flags, Flag.Ack);
 });
 
@@ -234,6 +234,17 @@ for (const [name, frames] of Object.entries(floods)) {
     await client.closed();
   });
 }
+
+test('resets after a response are not a flood, because clientv3 ends every KeepAliveOnce with one', async (t) => {
+  const client = await RawClient.connect(t, await serve(t));
+  const parts: Buffer[] = [];
+  for (let id = 1; id < 60_000; id += 2) {
+    parts.push(frameOf(Headers, EndHeaders, id, REQUEST), frameOf(FrameType.Data, 0, id, [1]));
+    parts.push(frameOf(RstStream, 0, id, uint32(ErrorCode.Cancel)));
+  }
+  client.socket.write(Buffer.concat(parts));
+  await client.settled();
+});
 
 test('a flood of resets closes the connection (CVE-2023-44487), including server resets provoked by errors (CVE-2025-8671)', async (t) => {
   const server = await serve(t);

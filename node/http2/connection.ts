@@ -9,6 +9,7 @@ import type { Socket } from 'node:net';
 import type { Admission } from '../admission/admission.ts';
 import type { Client } from '../admission/client.ts';
 import { Transfer } from '../admission/transfer.ts';
+import { UNRESERVED_BODY_BYTES } from '../admission/upload.ts';
 import { AbuseLimits } from './abuse-limits.ts';
 import { ConnectionError, StreamError } from './errors.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
@@ -24,7 +25,7 @@ import { ReceiveWindow } from './receive-window.ts';
 import { RequestHeads } from './request-heads.ts';
 import { Sender } from './sender.ts';
 import { encodeSettings, parseSettings } from './settings.ts';
-import { type Receiver, STREAM_WINDOW_BYTES, Stream, type StreamOwner } from './stream.ts';
+import { type Receiver, Stream, type StreamOwner } from './stream.ts';
 import { StreamTable } from './stream-table.ts';
 
 export type ConnectionOptions = {
@@ -44,6 +45,8 @@ const MAX_HEADER_LIST_BYTES = 64 * 1024;
 const FRAMES_PER_TURN = 64;
 /** Maximum output, such as ping acknowledgements, buffered for a client that does not read. */
 const MAX_BLOCKED_BYTES = 64 * 1024;
+/** Reading pauses for at most this long while the memory budget is spent. Further requests are then refused. */
+const MEMORY_PAUSE = { maxMs: 1000, stepMs: 10, maxUnsentBytes: 1 << 20 };
 const SETTINGS_TIMEOUT_MS = 10_000;
 /**
  * Timeouts for closing a connection: first for the socket to flush the last bytes, then for the peer to read them and
@@ -73,6 +76,8 @@ export class Connection implements StreamOwner {
   #isAwaitingPing = false;
   /** Whether received frames wait for their turn. The socket must stay paused until they are processed. */
   #isDeferred = false;
+  /** Whether the last pause for memory has freed none. */
+  #hasPausedInVain = false;
   /** Whether this side has ended the connection. Further input is discarded. */
   #isOver = false;
   #timer: NodeJS.Timeout;
@@ -171,7 +176,9 @@ export class Connection implements StreamOwner {
         if (count === FRAMES_PER_TURN) return this.#defer();
         const frame = this.#reader.next();
         if (frame === null) break;
+        const heldBytes = this.client.usage.memory;
         this.#take(frame);
+        if (this.client.usage.memory > heldBytes && this.#needsMemory()) return this.#pauseForMemory(0);
       }
     } catch (error) {
       this.#fail(error);
@@ -187,12 +194,36 @@ export class Connection implements StreamOwner {
     this.#options.admission.input.defer(this.client, this.#takeFrames);
   }
 
+  #needsMemory(): boolean {
+    const hasHeadroom = this.#options.admission.memory.hasHeadroom(this.client);
+    if (hasHeadroom) this.#hasPausedInVain = false;
+    return !hasHeadroom && !this.#hasPausedInVain && !this.#isOver;
+  }
+
+  /**
+   * Holds back small requests, which no stream window can, until earlier ones have freed memory. The pause is bounded,
+   * because the unread frames may be the ones that free it, such as the window updates that responses wait for.
+   */
+  #pauseForMemory(pausedMs: number): void {
+    const { maxMs, stepMs, maxUnsentBytes } = MEMORY_PAUSE;
+    if (pausedMs >= maxMs || this.#sender.waitingBytes > maxUnsentBytes) this.#hasPausedInVain = true;
+    if (!this.#needsMemory()) return this.#defer();
+    this.#isDeferred = true;
+    this.socket.pause();
+    this.#options.admission.clock.after(stepMs, () => this.#pauseForMemory(pausedMs + stepMs));
+  }
+
+  #noteRefusal(message: string): void {
+    this.#options.admission.limits.record(this.client, { limit: 'http2_connection', message });
+  }
+
   #take(frame: Frame): void {
     const { streamId } = frame;
     try {
       this.#dispatch(frame);
     } catch (error) {
       if (!(error instanceof StreamError)) throw error;
+      if (error.code === ErrorCode.RefusedStream) this.#noteRefusal(error.message);
       this.#resetStream(streamId, error.code);
     }
   }
@@ -260,9 +291,10 @@ export class Connection implements StreamOwner {
     stream.receivedBytes += length;
     assertLength(stream, isEnd);
     if (isEnd) stream.isRemoteEnded = true;
-    else stream.consumed(windowBytes);
     if (length > 0) stream.receiver?.data(frame.bytes.subarray(frame.start, frame.end));
     if (isEnd) stream.receiver?.end();
+    // After the receiver has had the chance to pause the stream.
+    else stream.consumed(windowBytes);
   }
 
   #dataOfNoStream(streamId: number): void {
@@ -368,7 +400,9 @@ export class Connection implements StreamOwner {
     assertSize(frame, 4);
     const stream = this.#streams.get(frame.streamId);
     if (stream === undefined && !this.#streams.isIgnored(frame.streamId)) this.#streams.assertNotIdle(frame.streamId);
-    this.#abuse.spendReset();
+    // A reset after a response abandons no work. clientv3 ends every `KeepAliveOnce` this way.
+    if (stream === undefined || stream.hasSentData) this.#abuse.spendControl();
+    else this.#abuse.spendReset();
     if (stream !== undefined) this.#closeStream(stream);
   }
 
@@ -502,6 +536,7 @@ export class Connection implements StreamOwner {
     if (this.#isOver) return;
     const fault = error instanceof HpackError ? new ConnectionError(ErrorCode.CompressionError, error.message) : error;
     if (!(fault instanceof ConnectionError)) throw fault;
+    if (fault.code === ErrorCode.EnhanceYourCalm) this.#noteRefusal(fault.message);
     this.#sender.output.goAway(this.#streams.lastId, fault.code, fault.message);
     this.#end();
     this.#closeAll();
@@ -548,7 +583,7 @@ export class Connection implements StreamOwner {
 function settingsOf(maxStreams: number): Buffer {
   return encodeSettings([
     [Setting.MaxConcurrentStreams, maxStreams],
-    [Setting.InitialWindowSize, STREAM_WINDOW_BYTES],
+    [Setting.InitialWindowSize, UNRESERVED_BODY_BYTES],
     [Setting.MaxHeaderListSize, MAX_HEADER_LIST_BYTES],
   ]);
 }

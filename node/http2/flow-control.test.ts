@@ -137,13 +137,15 @@ test('the server sends window updates in batches as it consumes data', async (t)
     client.frames
       .filter((frame) => frame.type === WindowUpdate && frame.streamId === streamId)
       .map(({ payload }) => payload.readUInt32BE(0));
-  assert.deepEqual(raised(1), []);
+  // Each update returns the consumed bytes, and doubles the window.
+  const growth = [32, 48, 96, 192, 384].map((size) => size * KIB);
+  assert.deepEqual(raised(1), growth);
   client.send(Data, Flag.Padded, 1, [255, ...chunk.subarray(1)]);
   await client.settled();
-  assert.deepEqual(raised(1), [512 * KIB]);
+  assert.deepEqual(raised(1), [...growth, 768 * KIB]);
   for (let n = 0; n < 96; n += 1) client.send(Data, 0, 1, chunk);
   await client.settled();
-  assert.deepEqual(raised(1), [512 * KIB, 512 * KIB, 512 * KIB, 512 * KIB]);
+  assert.deepEqual(raised(1), [...growth, 768 * KIB, 512 * KIB, 512 * KIB, 512 * KIB]);
   assert.deepEqual(raised(0), [4096 * KIB - 65_535, 2048 * KIB]);
 });
 
@@ -161,15 +163,15 @@ test('a paused stream gets no window updates while the connection does, and exce
   const client = await RawClient.connect(t, await serve(t, { onStream }));
   client.request(1, { isEnd: false });
   const chunk = Buffer.alloc(16 * KIB);
-  for (let n = 0; n < 64; n += 1) client.send(Data, 0, 1, chunk);
+  // A client that has not yet seen the settings may exceed the announced window.
+  for (let n = 0; n < 3; n += 1) client.send(Data, 0, 1, chunk);
   await client.settled();
-  assert.equal(received, 1024 * KIB);
+  assert.equal(received, 48 * KIB);
   assert.ok(!client.frames.some(({ type, streamId }) => type === WindowUpdate && streamId === 1));
-  streams[0]!.resume();
-  assert.equal((await client.nextOf(WindowUpdate, 1)).payload.readUInt32BE(0), 1024 * KIB);
+  streams[0]!.resume(2048 * KIB);
+  assert.equal((await client.nextOf(WindowUpdate, 1)).payload.readUInt32BE(0), (48 + 2048 - 16) * KIB);
   streams[0]!.pause();
-  for (let n = 0; n < 64; n += 1) client.send(Data, 0, 1, chunk);
-  client.send(Data, 0, 1, [1]);
+  for (let n = 0; n < 128 + 3; n += 1) client.send(Data, 0, 1, chunk);
   assert.equal((await client.nextOf(RstStream, 1)).payload.readUInt32BE(0), ErrorCode.FlowControlError);
   assert.ok(client.frames.some(({ type, streamId }) => type === WindowUpdate && streamId === 0));
   // Data for closed streams counts toward the connection window, and is credited back to it.

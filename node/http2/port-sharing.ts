@@ -2,11 +2,13 @@
  * Serves HTTP/1.1 and HTTP/2 on one port, as etcd does. The protocol is detected from the first bytes in plaintext, and
  * from the client's first ALPN choice with TLS.
  */
+
 import type { IncomingMessage, Server } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
+import { UNRESERVED_BODY_BYTES, type Upload } from '../admission/upload.ts';
 import type { Http1Server } from './http1-bridge.ts';
 
 /** The HTTP/2 server. */
@@ -37,6 +39,22 @@ export function clientConnectionOf<S>({ socket }: { readonly socket: S }): S | S
 /** The memory of a request without its body. Over HTTP/2, that includes both ends of its in-memory connection. */
 export function requestOverheadBytes({ socket, url }: IncomingMessage): number {
   return (carriers.has(socket) ? 24 << 10 : 4 << 10) + url!.length;
+}
+
+/** Node's server fails a request whose body takes a minute. */
+const MAX_BODY_WAIT_MS = 30_000;
+
+/**
+ * Reserves memory for a large body of known size. Returns a promise if the caller must not read the body yet.
+ * @param costFactor the memory that each byte needs, including its parsed form
+ * @throws LimitError
+ */
+export function reserveBody(request: IncomingMessage, upload: Upload, costFactor = 1): Promise<void> | undefined {
+  const bytes = Number(request.headers['content-length'] ?? 0);
+  if (bytes <= UNRESERVED_BODY_BYTES) return undefined;
+  // Node reads ahead this far while nothing consumes the body.
+  upload.resize(Math.min(bytes, carriers.has(request.socket) ? 512 << 10 : 128 << 10));
+  return upload.reserve(bytes * costFactor, MAX_BODY_WAIT_MS);
 }
 
 /** Connections whose protocol has not been detected yet. */

@@ -66,6 +66,11 @@ export class Sender {
     return this.#dataChunks;
   }
 
+  /** The size of the queued data of all streams. */
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
   /** Whether the socket is applying backpressure. */
   get isBlocked(): boolean {
     return this.#socket.writableNeedDrain;
@@ -235,6 +240,7 @@ export class Sender {
   }
 
   #frame(stream: Stream, chunk: Buffer): void {
+    stream.hasSentData = true;
     stream.sendWindow -= chunk.length;
     this.#window -= chunk.length;
     this.#dataChunks += Math.max(1, Math.ceil(chunk.length / CHUNK_BYTES));

@@ -1,7 +1,9 @@
 /** One request and its response (RFC 9113, section 5), as seen by the handler. */
+
 import type { Socket } from 'node:net';
 import type { Client } from '../admission/client.ts';
 import type { Transfer } from '../admission/transfer.ts';
+import { UNRESERVED_BODY_BYTES } from '../admission/upload.ts';
 import { ReceiveWindow } from './receive-window.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
@@ -30,11 +32,8 @@ export type StreamOwner = {
   close(): void;
 };
 
-/**
- * A stream's receive window. It exceeds the HTTP/2 default, so that a large value does not need a round trip every
- * 64 KiB.
- */
-export const STREAM_WINDOW_BYTES: number = 1 << 20;
+/** A stream's receive window starts small, so that a request can wait for memory, and grows as it is consumed. */
+const MAX_WINDOW_BYTES = 1 << 20;
 /** `send` applies backpressure once this many bytes are queued. */
 const MAX_WAITING_BYTES = 64 * 1024;
 
@@ -55,9 +54,11 @@ export class Stream {
   // Only the connection modifies this field and the following ones.
   receiver: Receiver | null = null;
   isRemoteEnded = false;
+  /** Whether the response has any data yet. */
+  hasSentData = false;
   /** Body bytes received, excluding padding. */
   receivedBytes = 0;
-  readonly receiveWindow: ReceiveWindow = new ReceiveWindow(STREAM_WINDOW_BYTES);
+  readonly receiveWindow: ReceiveWindow = new ReceiveWindow(UNRESERVED_BODY_BYTES, MAX_WINDOW_BYTES);
   /** The stream's send window, which may be negative (section 6.9.2). */
   sendWindow: number;
   /** Data waiting to be sent. Most streams never wait, and share one empty queue until `hold` is called. */
@@ -134,11 +135,12 @@ export class Stream {
     this.#isPaused = true;
   }
 
-  resume(): void {
+  /** @param windowBytes lets the client send this much without a further round trip */
+  resume(windowBytes = 0): void {
     this.#isPaused = false;
     const held = this.#heldBytes;
     this.#heldBytes = 0;
-    if (held > 0) this.#raise(held);
+    if (held > 0 || windowBytes > 0) this.#raise(held, windowBytes);
   }
 
   /** Called by the connection when this many bytes of the receive window were consumed. */
@@ -172,9 +174,9 @@ export class Stream {
     if (listeners !== null) for (const listener of listeners) listener();
   }
 
-  #raise(bytes: number): void {
+  #raise(bytes: number, windowBytes = 0): void {
     if (this.#isClosed || this.isRemoteEnded) return;
-    const raise = this.receiveWindow.consume(bytes);
+    const raise = this.receiveWindow.consume(bytes, windowBytes);
     if (raise > 0) this.session.raiseWindow(this, raise);
   }
 }

@@ -2,9 +2,11 @@
  * Copies a member's current state into the metrics on each scrape, so that nothing needs updating between scrapes.
  * Gauges are set directly, and totals counted elsewhere go through `setTotals`.
  */
+
 import type { Counter, LabelValues } from 'prom-client';
 import type { ParkedReason } from '../../client/types.ts';
 import type { Admission } from '../admission/admission.ts';
+import type { LimitName } from '../admission/limit-table.ts';
 import type { MemberCounts } from '../server/member.ts';
 import type { MemberStatus, RunningStatus } from '../server/member-status.ts';
 import type { PrefixStatus } from '../server/writes/quota-guard.ts';
@@ -95,10 +97,20 @@ function collectStatus(metrics: Metrics, status: MemberStatus): void {
 }
 
 function collectAdmission(metrics: Metrics, admission: Admission): void {
-  const { clients, memory, smallReads, largeReads, writes, logins, snapshots, scrapes } = admission;
+  const { clients, limits, memory, smallReads, largeReads, writes, logins, snapshots, scrapes } = admission;
   metrics.memoryBudgetBytes.set(memory.limitBytes);
-  for (const [use, bytes] of Object.entries(memory.bytesByUse)) metrics.memoryUsedBytes.set({ use }, bytes);
-  setTotals(metrics.memoryRefusals, [[{}, memory.refusedCount]]);
+  const { body, request, ...otherUses } = memory.bytesByUse;
+  for (const [use, bytes] of Object.entries({ request: request + body, ...otherUses }))
+    metrics.memoryUsedBytes.set({ use }, bytes);
+  const refusalsOf = (limit: LimitName): number => limits.states.get(limit)!.refusedCount;
+  setTotals(metrics.memoryRefusals, [[{}, refusalsOf('memory') + refusalsOf('request_bodies')]]);
+  metrics.limitRefusals.reset();
+  for (const { name: limit, usage, refusedCount } of limits.states.values()) {
+    metrics.limitRefusals.inc({ limit }, refusedCount);
+    if (usage === null) continue;
+    metrics.limitUsage.set({ limit }, usage().used);
+    metrics.limitCapacity.set({ limit }, usage().limit);
+  }
   const queues = { memory, small_reads: smallReads, large_reads: largeReads, writes, logins, snapshots, scrapes };
   for (const [queue, { waitingCount }] of Object.entries(queues)) metrics.queuedRequests.set({ queue }, waitingCount);
   metrics.openRequests.set(admission.requests.size);

@@ -395,7 +395,7 @@ test('saturation, the backlog of RocksDB and clock skew are exported', async () 
   const admission = testAdmission({ budgetBytes: 1000, maxConnections: 7 });
   const client = testClient(admission);
   admission.begin(client, '/Range').hold(300);
-  admission.memory.refuse();
+  admission.memory.refuse(admission.clients.internal);
   admission.largeReads.tryAcquire(100);
   admission.largeReads.enqueue(client, () => {});
   const text = await scrape(createMetrics(false), { ...leading, admission });
@@ -403,6 +403,10 @@ test('saturation, the backlog of RocksDB and clock skew are exported', async () 
     'memory_budget_bytes 1000',
     'memory_budget_used_bytes{use="request"} 300',
     'memory_budget_refusals_total 1',
+    'limit_usage{limit="memory"} 300',
+    'limit_capacity{limit="watches"} 1250',
+    'limit_refusals_total{limit="memory"} 1',
+    'limit_refusals_total{limit="quotas"} 0',
     'queued_requests{queue="large_reads"} 1',
     'open_requests 1',
     'client_connections 1',

@@ -220,6 +220,9 @@ function declareMetrics(registry: Registry) {
       ['use'],
     ),
 
+    limitUsage: gauge('limit_usage', 'Usage of a resource limit. Reserves let it exceed the capacity.', ['limit']),
+    limitCapacity: gauge('limit_capacity', 'Capacity of a resource limit, in bytes or as a count.', ['limit']),
+    limitRefusals: counter('limit_refusals_total', 'Number of refusals at a resource limit.', ['limit']),
     memoryBudgetBytes: gauge('memory_budget_bytes', 'Size of the memory budget that all clients of this member share.'),
     memoryUsedBytes: gauge(
       'memory_budget_used_bytes',

@@ -67,6 +67,7 @@ import type {
   Watch,
   WatchOptions,
 } from './types.ts';
+import { maxLeases } from './writes/lease-limit.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 import { WriteAdmission } from './writes/write-admission.ts';
 
@@ -118,6 +119,15 @@ export class LocalMember implements Member {
       batchAgeMs: () => this.replica?.state.batchAgeMs ?? 0,
       isLagging: () => this.replica?.backpressure.isLagging ?? false,
     });
+    const { limits, memory } = this.admission;
+    limits.track('leases', () => ({
+      used: this.replica?.state.store?.leaseCount ?? 0,
+      limit: maxLeases(memory.limitBytes),
+    }));
+    limits.track('pending_writes', () => ({
+      used: this.replica?.writes.pendingCount ?? 0,
+      limit: dependencies.options.limits.maxProposalsInFlight,
+    }));
     this.#writes = new WriteAdmission(this, {
       ...dependencies,
       serving: () => this.#serving(),

@@ -2,10 +2,12 @@
  * A member's client port. The HTTP API, the etcd API (gRPC and JSON gateway), the web UI and the metrics share the
  * same listeners and one member.
  */
+
 import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
 import type { ApiReadiness } from '../../client/types.ts';
 import type { Config } from '../config/config.ts';
+import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { logSlowRequests } from '../diagnostics/slow-log.ts';
 import { type EtcdLimits, fixedLimits } from '../etcd/context.ts';
 import { createEtcdApi } from '../etcd/etcd-api.ts';
@@ -14,7 +16,7 @@ import { createHttpApi } from '../http-api/http-api.ts';
 import { type AdminAuth, adminCredentialsOf } from '../http-api/server/admin-auth.ts';
 import type { Drain } from '../http-api/server/drain.ts';
 import type { HttpServer } from '../http-api/server/http-server.ts';
-import { type ApiLimits, defaultApiLimits } from '../http-api/server/limits.ts';
+import { type ApiLimits, fixedApiLimits } from '../http-api/server/limits.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { statusOverHttp } from '../http-api/server/status-over-http.ts';
 import { Http2Server, type Http2Service, http2Limits } from '../http2/server.ts';
@@ -82,6 +84,7 @@ export async function startClientPort({
     engineBacklog: () => member.engineBacklog(),
   });
   logAuthFailures(member.admission, log);
+  logRefusals(member.admission, log);
   logSlowRequests(member.admission, config.slowRequestMs, log);
   health?.watch({ member, metrics: shownMetrics });
   const logger = { error: (fields: object, event: string) => log('error', event, { ...fields }) };
@@ -165,7 +168,7 @@ export async function startClientPort({
 
 function apiLimits(config: Config): ApiLimits {
   return {
-    ...defaultApiLimits,
+    ...fixedApiLimits,
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOperations: config.maxTxnOperations,
     maxJsonBytes: Math.ceil(config.maxRequestBytes * JSON_OVERHEAD),

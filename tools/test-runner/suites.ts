@@ -37,6 +37,7 @@ const slow: Suite = {
   'client/login.test.ts': [],
   'node/http-api/routes/diagnostics.test.ts': [],
   'node/http-api/routes/maintenance.test.ts': [],
+  'node/etcd/bursts.test.ts': [],
   'node/etcd/http-over-http2.test.ts': [],
   'node/etcd/large-responses.test.ts': [],
   'node/etcd/services/auth/every-call.test.ts': [],

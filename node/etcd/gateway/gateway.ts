@@ -9,9 +9,9 @@ import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, ST
 import { isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
-import { Transfer } from '../../admission/transfer.ts';
+import { Upload } from '../../admission/upload.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
-import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
+import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { documentText } from '../../text/utf8.ts';
 import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
@@ -62,7 +62,8 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#options = options;
-    this.#calls = new SharedLimit('calls', options.etcd.limits.maxCalls);
+    this.#calls = new SharedLimit('calls', () => options.etcd.limits.maxCalls);
+    options.etcd.member.admission.limits.track('gateway_calls', () => this.#calls);
   }
 
   /** Serves a request. Returns false if it is not for the gateway, which includes OPTIONS on any path. */
@@ -135,7 +136,7 @@ export class Gateway {
     let code: Code = Code.Ok;
     try {
       assertSameOrigin(request.headers);
-      if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests');
+      if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests', 'gateway_calls');
       call.request.hold(requestOverheadBytes(request));
       const messages = await this.#read(route, request, response, call);
       before(call, method.kind);
@@ -214,9 +215,9 @@ export class Gateway {
 
   /** Reads the messages of a request body, up to the size limit. */
   async #read(route: GatewayRoute, request: IncomingMessage, response: ServerResponse, call: Call): Promise<Buffer[]> {
-    if (request.headers.expect !== undefined) response.writeContinue();
     const { limits, member } = this.#options.etcd;
-    const transfer = new Transfer(member.admission.memory, call.request.client, 'request', () => {
+    const maxBytes = limits.maxRequestBytes * JSON_OVERHEAD;
+    const upload = new Upload(call.request, () => {
       request.destroy();
       // This marks the call as canceled. Otherwise the failed read would be logged as an internal error.
       response.destroy();
@@ -225,19 +226,20 @@ export class Gateway {
     const chunks: Buffer[] = [];
     let bytes = 0;
     try {
+      if (Number(request.headers['content-length']) <= maxBytes) await reserveBody(request, upload);
+      if (request.headers.expect !== undefined) response.writeContinue();
       for await (const chunk of request as AsyncIterable<Buffer>) {
         chunks.push(chunk);
         bytes += chunk.length;
-        if (bytes > limits.maxRequestBytes * JSON_OVERHEAD) throw etcdError('requestTooLarge');
-        transfer.advance(chunk.length);
-        transfer.resize(bytes);
+        if (bytes > maxBytes) throw etcdError('requestTooLarge', 'request_size');
+        upload.advance(chunk.length);
+        upload.resize(bytes);
         if (!request.complete) await input.turn(call.request.client);
       }
     } finally {
-      transfer.resize(0);
+      upload.resize(0);
     }
-    call.request.requestBytes = bytes;
-    call.request.hold(bytes);
+    upload.complete(bytes);
     await input.turn(call.request.client);
     const messages: Buffer[] = [];
     for (const document of documentsOf(chunks)) {

@@ -72,6 +72,7 @@ export class MessageReader {
       throw new GrpcError(
         Code.ResourceExhausted,
         `grpc: received message larger than max (${length} vs. ${this.#maxBytes})`,
+        'request_size',
       );
     }
     const end = start + length;
@@ -93,6 +94,16 @@ export class MessageReader {
     this.#meter?.resize(this.#bytes.length);
   }
 
+  /** The size of the incomplete message with its prefix, or 0 if the prefix is incomplete too. */
+  get announcedBytes(): number {
+    return this.#end - this.#start < HEAD_BYTES ? 0 : HEAD_BYTES + this.#bytes.readUInt32BE(this.#start + 1);
+  }
+
+  /** Allocates the whole incomplete message, once its memory is reserved. */
+  allocateAnnounced(): void {
+    if (this.announcedBytes > this.#bytes.length) this.#moveTo(this.announcedBytes);
+  }
+
   /** Drops the remaining bytes when no more messages will be read. */
   release(): void {
     this.#bytes = EMPTY;
@@ -106,7 +117,7 @@ export class MessageReader {
    * allows, to reduce copying.
    */
   #bufferFor(bytes: number): number {
-    const announced = bytes < HEAD_BYTES ? 0 : HEAD_BYTES + this.#bytes.readUInt32BE(this.#start + 1);
+    const announced = this.announcedBytes;
     return announced > bytes && announced <= MAX_GROWTH_FACTOR * bytes ? announced : 2 * bytes;
   }
 
@@ -138,6 +149,7 @@ function decompressed(message: Buffer, maxBytes: number): Buffer {
     throw new GrpcError(
       Code.ResourceExhausted,
       `grpc: received message after decompression larger than max ${maxBytes}`,
+      'request_size',
     );
   }
 }

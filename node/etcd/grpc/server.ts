@@ -77,7 +77,8 @@ export class GrpcServer implements Http2Service {
     const { limits } = options;
     this.#options = options;
     this.#methods = new Map(Object.entries(options.methods));
-    this.#calls = new SharedLimit('calls', limits.maxCalls);
+    this.#calls = new SharedLimit('calls', () => limits.maxCalls);
+    options.admission.limits.track('grpc_calls', () => this.#calls);
     this.#aborted = encodeTrailers(options.overloaded);
     this.#unary = this.#handlerOf((stream, call, method, message) => this.#runUnary(stream, call, method, message));
     this.#each = {
@@ -111,7 +112,10 @@ export class GrpcServer implements Http2Service {
     request.isStream = method.kind !== 'Unary';
     const call = new Call(request, headers, stream, timeoutMs, limits.maxTimeoutMs);
     this.#options.onStart?.(path, call.metadata('client-api-version'));
-    if (!this.#calls.allows(client, 1)) return this.#fail(stream, call, method.kind === 'Unary' ? tooMany : overloaded);
+    if (!this.#calls.allows(client, 1)) {
+      request.noteFailure({ limit: 'grpc_calls', message: `${this.#calls.used} calls are open` });
+      return this.#fail(stream, call, method.kind === 'Unary' ? tooMany : overloaded);
+    }
     try {
       request.hold(CALL_BYTES);
       before(call, method.kind);
@@ -203,7 +207,6 @@ export class GrpcServer implements Http2Service {
   #handlerOf<M>(take: UnaryRequestHandler<M>['take']): UnaryRequestHandler<M> {
     return {
       maxMessageBytes: this.#options.limits.maxMessageBytes,
-      readerOf: this.#readerOf,
       take,
       fail: (stream, call, error) => this.#fail(stream, call, this.#options.errorOf(error, call)),
       closed: this.#callClosed,

@@ -1,4 +1,5 @@
 /** gRPC status codes, and the error type that carries one to the client. */
+import type { LimitName } from '../../admission/limit-table.ts';
 
 export const Code = {
   Ok: 0,
@@ -32,11 +33,14 @@ export function codeName(code: Code): string {
 /** An error whose code and message are sent to the client verbatim. */
 export class GrpcError extends Error {
   readonly code: Code;
+  /** The limit that has refused the request, if any. */
+  readonly limit: LimitName | undefined;
 
-  constructor(code: Code, message: string) {
+  constructor(code: Code, message: string, limit?: LimitName) {
     super(message);
     this.name = 'GrpcError';
     this.code = code;
+    this.limit = limit;
   }
 }
 

@@ -73,7 +73,7 @@ export function toCompact(revision: number): Compact {
 /** @param budget the number of operations left for this transaction, including nested ones */
 export function toTxn({ compare, success, failure }: TxnRequest, budget: number): Txn {
   const size = Math.max(compare.length, success.length, failure.length);
-  if (size > budget) throw etcdError('tooManyOperations');
+  if (size > budget) throw etcdError('tooManyOperations', 'request_size');
   const toOperation = (operation: RequestOp): TxnOperation => toTxnOperation(operation, budget - size);
   return {
     kind: 'Txn',

@@ -120,7 +120,7 @@ async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call
 
 /** Rejects an invalid command early. The store would reject it too, but only after it took up space in the log. */
 function checked<C extends Command>(etcd: EtcdContext, command: C): C {
-  if (payloadBytes(command) > etcd.limits.maxRequestBytes) throw etcdError('requestTooLarge');
+  if (payloadBytes(command) > etcd.limits.maxRequestBytes) throw etcdError('requestTooLarge', 'request_size');
   const refusal = validate(command, etcd.limits.maxTxnOperations);
   if (refusal !== null) throw errorOfCode(refusal.code, refusal.message);
   return command;

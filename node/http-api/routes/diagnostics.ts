@@ -1,5 +1,7 @@
 /** `GET /v1/top` reports this member's load, `DELETE /v1/top` disconnects a client, and `POST /v1/profile` profiles. */
+
 import type { ApiDisconnected, ApiTop } from '../../../client/types.ts';
+import { LIMITS } from '../../admission/limit-table.ts';
 import { recordCpuProfile } from '../../diagnostics/cpu-profile.ts';
 import { describeRequest, isOpenEnded } from '../../diagnostics/describe-request.ts';
 import { displayRange, displayUser } from '../../diagnostics/display-text.ts';
@@ -23,12 +25,21 @@ export async function top(exchange: Exchange): Promise<void> {
   const depth = query.integer('depth', 1) ?? 2;
   const { member, loadSampler } = exchange.api;
   const load = await loadSampler.measure({ depth, limit }, () => waitFor(exchange, seconds));
-  const { clients, clock, memory, requests } = member.admission;
+  const { clients, clock, limits, memory, requests } = member.admission;
   const running = [...requests].filter((request) => !isOpenEnded(request));
   const reply: ApiTop = {
     connections: clients.size,
     memory_bytes: memory.usedBytes,
     memory_budget_bytes: memory.limitBytes,
+    limits: [...limits.states.values()].map(({ name, usage, refusedCount, lastRefusedAddress }) => ({
+      name,
+      unit: LIMITS[name].unit,
+      used: usage?.().used ?? null,
+      capacity: usage?.().limit ?? null,
+      refusals: refusedCount,
+      last_refused_client: lastRefusedAddress,
+      remedy: LIMITS[name].remedy,
+    })),
     ...load,
     running_requests: running.slice(0, limit).map((request) => describeRequest(request, clock.nowMs())),
     lagging_watches: exchange.member.laggingWatches(limit).map((watch) => ({
@@ -73,6 +84,7 @@ function assertMayDiagnose(exchange: Exchange): void {
   // This throws while the member has no store, and so cannot know whether authentication is enabled.
   if (!exchange.member.isAdministrator) exchange.api.member.position();
   exchange.member.require('administer');
+  exchange.clientRequest.client.isAdministrator = true;
 }
 
 function integerUpTo(query: Query, name: string, most: number): number | null {

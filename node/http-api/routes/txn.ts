@@ -1,5 +1,6 @@
 /** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
 
+import { LimitError } from '../../admission/limit-error.ts';
 import { decodedTxnBytes } from '../../admission/request-memory.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
@@ -96,7 +97,11 @@ class TxnDecoder {
       ['else', weightOf(failure)],
     ] as const) {
       if (size > this.#maxOperations)
-        throw invalid(`${at}.${name} has ${size} entries, including nested ones; the limit is ${this.#maxOperations}`);
+        throw new LimitError(
+          'invalid_request',
+          `${at}.${name} has ${size} entries, including nested ones; the limit is ${this.#maxOperations}`,
+          'request_size',
+        );
     }
     return { kind: 'Txn', compares, success, failure };
   }

@@ -5,7 +5,8 @@
 
 import type { z } from 'zod';
 import { parsedJsonBytes } from '../../admission/request-memory.ts';
-import { Transfer } from '../../admission/transfer.ts';
+import { Upload } from '../../admission/upload.ts';
+import { reserveBody } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { documentText, NotUtf8 } from '../../text/utf8.ts';
 import { ClientGone, invalid } from './errors.ts';
@@ -14,19 +15,22 @@ import { DRAINABLE_BYTES, sendContinue } from './unread-body.ts';
 
 const empty = Buffer.alloc(0);
 
-/** Reads a request's body. Throws `too_large`, `overloaded`, or `ClientGone`. */
-export function readBody(exchange: Exchange, maxBytes: number): Promise<Buffer> {
+/**
+ * Reads a request's body. Throws `too_large`, `overloaded`, or `ClientGone`.
+ * @param costFactor the memory that each byte needs, including its parsed form
+ */
+export function readBody(exchange: Exchange, maxBytes: number, costFactor = 1): Promise<Buffer> {
   const { request } = exchange;
   const declared = request.headers['content-length'];
   const isChunked = request.headers['transfer-encoding'] !== undefined;
   if (!isChunked && (declared === undefined || declared === '0')) return Promise.resolve(empty);
   const declaredBytes = Number(declared ?? 0);
   if (declaredBytes > maxBytes) throw tooLarge(maxBytes);
-  return collect(exchange, maxBytes, declaredBytes);
+  return collect(exchange, maxBytes, declaredBytes, costFactor);
 }
 
-function collect(exchange: Exchange, maxBytes: number, declaredBytes: number): Promise<Buffer> {
-  const { api, request, response, clientRequest } = exchange;
+function collect(exchange: Exchange, maxBytes: number, declaredBytes: number, costFactor: number): Promise<Buffer> {
+  const { request, response, clientRequest } = exchange;
   return new Promise((resolve, reject) => {
     let chunks: Buffer[] = [];
     let sizeBytes = 0;
@@ -34,14 +38,12 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number): P
     const refuse = (error: unknown): void => {
       isRefused = true;
       chunks = [];
-      transfer.resize(0);
+      upload.resize(0);
       reject(error);
     };
     if (request.destroyed) throw new ClientGone();
-    const transfer = new Transfer(api.member.admission.memory, clientRequest.client, 'request', refuse);
-    transfer.resize(declaredBytes);
-    sendContinue(request, response);
-    request.on('data', (chunk: Buffer) => {
+    const upload = new Upload(clientRequest, refuse);
+    const take = (chunk: Buffer): void => {
       sizeBytes += chunk.length;
       if (isRefused) {
         if (sizeBytes > DRAINABLE_BYTES) request.destroy();
@@ -49,20 +51,23 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number): P
       }
       if (sizeBytes > maxBytes) return refuse(tooLarge(maxBytes));
       try {
-        transfer.advance(chunk.length);
-        transfer.resize(Math.max(declaredBytes, sizeBytes));
+        upload.advance(chunk.length);
+        upload.resize(Math.max(declaredBytes, sizeBytes));
         chunks.push(chunk);
       } catch (error) {
         refuse(error);
       }
-    });
-    if (!request.complete) exchange.receiveBodyInTurns();
+    };
+    const receive = (): void => {
+      upload.resize(declaredBytes);
+      sendContinue(request, response);
+      request.on('data', take);
+      if (!request.complete) exchange.receiveBodyInTurns();
+    };
     request.on('end', () => {
       if (isRefused) return;
-      transfer.resize(0);
       try {
-        clientRequest.requestBytes = sizeBytes;
-        clientRequest.hold(sizeBytes);
+        upload.complete(sizeBytes);
         resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, sizeBytes));
         chunks = [];
       } catch (error) {
@@ -74,6 +79,13 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number): P
     });
     // An error means that the client disconnected. A 'close' event follows and is handled above.
     request.on('error', () => undefined);
+    try {
+      const waiting = reserveBody(request, upload, costFactor);
+      if (waiting === undefined) receive();
+      else waiting.then(receive).catch(refuse);
+    } catch (error) {
+      refuse(error);
+    }
   });
 }
 
@@ -83,7 +95,7 @@ export async function readJson(
   ifEmpty?: unknown,
   maxBytes: number = exchange.api.limits.maxJsonBytes,
 ): Promise<{ body: Buffer; json: unknown }> {
-  const body = await readBody(exchange, maxBytes);
+  const body = await readBody(exchange, maxBytes, 1 + parsedJsonBytes(1));
   if (body.length === 0) {
     if (ifEmpty === undefined) throw invalid('the request body is empty; it must be JSON');
     return { body, json: ifEmpty };

@@ -214,6 +214,7 @@ export class Exchange {
 
   fail(error: unknown): void {
     if (error instanceof RequestError) {
+      this.clientRequest.noteFailure(error);
       this.refuse(error.code, error.message, error.detail);
     } else if (error instanceof ClientGone) {
       this.response.destroy();

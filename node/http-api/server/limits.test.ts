@@ -113,21 +113,22 @@ test('requests over the in-flight limit are rejected immediately, but health che
   assert.equal((await put('/v1/kv/c', '3')).status, 200, 'there is room again');
 });
 
-test('bodies over the memory budget are rejected before they are buffered', async (t) => {
+test('a body waits for memory before it is read, and is refused only if it cannot even wait', async (t) => {
   const { put, member } = await startTestApi(t);
   const { admission } = member;
-  admission.memory.reserve(testClient(admission), 'request').add(admission.memory.limitBytes - 1_600_000);
+  const { memory } = admission;
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
-  const first = put('/v1/kv/a', 'x'.repeat(1_000_000));
-  while (member.calls.length < 1) await new Promise(setImmediate);
-  assert.equal((await errorOf(await put('/v1/kv/b', 'x'.repeat(600_000)))).code, 'overloaded');
-  assert.equal(member.calls.length, 1);
-  const second = put('/v1/kv/b', 'x'.repeat(500_000));
-  while (member.calls.length < 2) await new Promise(setImmediate);
+  const puts = ['a', 'b', 'c'].map((key) => put(`/v1/kv/${key}`, 'x'.repeat(1_200_000)));
+  while (member.calls.length < 2 || memory.waitingCount < 1) await new Promise(setImmediate);
+  const other = memory.reserve(testClient(admission), 'request');
+  other.add(memory.limitBytes);
+  assert.equal((await errorOf(await put('/v1/kv/d', 'x'.repeat(600_000)))).code, 'overloaded');
+  assert.equal(member.calls.length, 2);
+  other.release();
   resolve();
-  assert.deepEqual([(await first).status, (await second).status], [200, 200]);
-  assert.equal((await put('/v1/kv/c', 'x'.repeat(1_500_000))).status, 200, 'what was held was given back');
+  for (const response of puts) assert.equal((await response).status, 200);
+  assert.equal(memory.bytesByUse.body, 0);
 });
 
 test('a client that disconnects during its body releases its reservation', async (t) => {
@@ -135,8 +136,9 @@ test('a client that disconnects during its body releases its reservation', async
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.write('PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf');
-  let status = 200;
-  while (status !== 429) status = (await put('/v1/kv/b', 'v')).status;
+  while (member.admission.memory.usedBytes === 0) await new Promise(setImmediate);
+  let { status } = await put('/v1/kv/b', 'v');
+  assert.equal(status, 429);
   socket.destroy();
   while (status !== 200) status = (await put('/v1/kv/b', 'x'.repeat(1000))).status;
   const values = member.calls.map(([, what]) => String((what as { command: { value: Buffer } }).command.value));

@@ -1,4 +1,6 @@
 /** Size, concurrency and time limits of the API. */
+import { LIMITS } from '../../admission/limit-table.ts';
+
 export type ApiLimits = {
   /** Maximum size of one value, and of all keys and values in a transaction. */
   readonly maxRequestBytes: number;
@@ -27,21 +29,16 @@ export type ApiLimits = {
   readonly viewIntervalMs: number;
 };
 
-const mebibyte = 1024 * 1024;
-
-export const defaultApiLimits: ApiLimits = {
-  maxRequestBytes: 1.5 * mebibyte,
-  maxTxnOperations: 128,
-  maxJsonBytes: 2.5 * mebibyte,
-  maxRequestsInFlight: 5000,
-  maxStreams: 10_000,
-  maxSnapshotStreams: 2,
-  maxLogStreams: 8,
+/** The limits that no setting controls. The others, such as the default timeout, are in node/config/settings.ts. */
+export const fixedApiLimits = {
+  maxRequestsInFlight: LIMITS.http_requests.capacity,
+  maxStreams: LIMITS.event_streams.capacity,
+  maxSnapshotStreams: LIMITS.snapshot_downloads.capacity,
+  maxLogStreams: LIMITS.log_readers.capacity,
   maxStallMs: 5 * 60_000,
   maxPageItems: 10_000,
-  maxPageBytes: 4 * mebibyte,
-  requestTimeoutMs: 5000,
+  maxPageBytes: 4 << 20,
   maxTimeoutMs: 60_000,
   heartbeatIntervalMs: 5_000,
   viewIntervalMs: 250,
-};
+} as const satisfies Partial<ApiLimits>;

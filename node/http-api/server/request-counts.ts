@@ -1,4 +1,5 @@
 /** Counts in-flight requests, event streams, snapshots and log readers, and rejects new ones at the limit. */
+import type { Admission } from '../../admission/admission.ts';
 import type { Client } from '../../admission/client.ts';
 import { overloaded } from '../../admission/limit-error.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
@@ -6,19 +7,29 @@ import type { ApiLimits } from './limits.ts';
 
 export class RequestCounts {
   readonly #limits: ApiLimits;
+  readonly #clients: Admission['clients'];
   readonly #requests: SharedLimit;
   readonly #streams: SharedLimit;
   snapshotStreams = 0;
   logStreams = 0;
 
-  constructor(limits: ApiLimits) {
+  constructor(limits: ApiLimits, admission: Admission) {
+    this.#clients = admission.clients;
     this.#limits = limits;
-    this.#requests = new SharedLimit('httpRequests', limits.maxRequestsInFlight);
-    this.#streams = new SharedLimit('eventStreams', limits.maxStreams);
+    this.#requests = new SharedLimit('httpRequests', () => limits.maxRequestsInFlight);
+    this.#streams = new SharedLimit('eventStreams', () => limits.maxStreams);
+    admission.limits.track('http_requests', () => this.#requests);
+    admission.limits.track('event_streams', () => this.#streams);
+    admission.limits.track('snapshot_downloads', () => ({
+      used: this.snapshotStreams,
+      limit: limits.maxSnapshotStreams,
+    }));
+    admission.limits.track('log_readers', () => ({ used: this.logStreams, limit: limits.maxLogStreams }));
   }
 
   enterRequest(client: Client): void {
-    if (!this.#requests.allows(client, 1)) throw overloaded(`${this.#requests.used} requests are in flight`);
+    if (!this.#requests.allows(client, 1))
+      throw overloaded('http_requests', `${this.#requests.used} requests are in flight`);
     this.#requests.add(client, 1);
   }
 
@@ -27,7 +38,9 @@ export class RequestCounts {
   }
 
   enterStream(client: Client): void {
-    if (!this.#streams.allows(client, 1)) throw overloaded(`${this.#streams.used} event streams are open`);
+    this.#clients.admitStream(client);
+    if (!this.#streams.allows(client, 1))
+      throw overloaded('event_streams', `${this.#streams.used} event streams are open`);
     this.#streams.add(client, 1);
   }
 
@@ -37,7 +50,7 @@ export class RequestCounts {
 
   enterSnapshot(): void {
     if (this.snapshotStreams >= this.#limits.maxSnapshotStreams) {
-      throw overloaded(`${this.snapshotStreams} snapshots are being sent`);
+      throw overloaded('snapshot_downloads', `${this.snapshotStreams} snapshots are being sent`);
     }
     this.snapshotStreams += 1;
   }
@@ -47,7 +60,8 @@ export class RequestCounts {
   }
 
   enterLog(): void {
-    if (this.logStreams >= this.#limits.maxLogStreams) throw overloaded(`${this.logStreams} log streams are open`);
+    if (this.logStreams >= this.#limits.maxLogStreams)
+      throw overloaded('log_readers', `${this.logStreams} log streams are open`);
     this.logStreams += 1;
   }
 

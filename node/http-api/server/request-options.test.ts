@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { defaultApiLimits as limits } from './limits.ts';
+import { testApiLimits as limits } from '../testing/start-test-api.ts';
 import { parseQuery } from './query.ts';
 import { type RequestIdentity, readOptions, readParameters, writeOptions } from './request-options.ts';
 

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import type { Admission } from '../../admission/admission.ts';
 import type { Client } from '../../admission/client.ts';
 import type { InputScheduler } from '../../admission/input-scheduler.ts';
-import type { Reservation } from '../../admission/memory-budget.ts';
+import type { MemoryBudget, Reservation } from '../../admission/memory-budget.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 
 const HEALTH_CHECK_URL = /^\/(?:health|livez|readyz|version|$)/;
@@ -40,6 +40,7 @@ class ConnectionQueue {
   readonly #socket: Socket;
   readonly #client: Client;
   readonly #input: InputScheduler;
+  readonly #memory: MemoryBudget;
   readonly #serve: RequestListener;
   readonly #reservation: Reservation;
   #waiting: (() => void)[] = [];
@@ -49,6 +50,7 @@ class ConnectionQueue {
     this.#socket = socket;
     this.#client = client;
     this.#input = input;
+    this.#memory = memory;
     this.#serve = serve;
     this.#reservation = memory.reserve(client, 'request');
     // Node's parser resumes the socket after each request.
@@ -77,7 +79,10 @@ class ConnectionQueue {
   addPipelined(request: IncomingMessage, response: ServerResponse): void {
     const bytes = waitingBytes(request);
     // An error response would free nothing, because it would wait behind the earlier responses too.
-    if (!this.#reservation.tryAdd(bytes)) return this.#client.disconnect();
+    if (!this.#reservation.tryAdd(bytes)) {
+      this.#memory.refuse(this.#client);
+      return this.#client.disconnect();
+    }
     response.once('socket', () => this.#reservation.add(-bytes));
     if (this.#waiting.length === 0 && this.#input.admits(this.#client)) return this.#serve(request, response);
     this.#wait(() => this.#serve(request, response));

@@ -9,8 +9,16 @@ import { type Authorize, createHttpApi, type HttpApi } from '../http-api.ts';
 import type { HttpApiOptions } from '../server/context.ts';
 import { Drain } from '../server/drain.ts';
 import { type HttpServer, type ServerTls, startHttpServer } from '../server/http-server.ts';
-import { type ApiLimits, defaultApiLimits } from '../server/limits.ts';
+import { type ApiLimits, fixedApiLimits } from '../server/limits.ts';
 import { startTestMember, type TestMember } from './test-member.ts';
+
+export const testApiLimits: ApiLimits = {
+  ...fixedApiLimits,
+  maxRequestBytes: 1.5 * 2 ** 20,
+  maxTxnOperations: 128,
+  maxJsonBytes: 2.5 * 2 ** 20,
+  requestTimeoutMs: 5000,
+};
 
 export type TestApi = {
   readonly member: TestMember;
@@ -63,7 +71,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
       },
       adminAuth: { tokenFile: null, certificateNames: null },
       tokens: new SimpleTokens(),
-      limits: { ...defaultApiLimits, ...limits },
+      limits: { ...testApiLimits, ...limits },
       logger: { error: (fields, event) => void logged.push({ fields: fields as Record<string, unknown>, event }) },
       audit: (event, fields) => void logged.push({ fields, event }),
       drain: new Drain(),

@@ -11,23 +11,25 @@ const BUDGET_BYTES_PER_LEASE = 256;
 const RESERVE_SHARE = 1 / 8;
 const LIGHT_CLIENT_SHARE = 1 / 256;
 
+export function maxLeases(budgetBytes: number): number {
+  return Math.floor(budgetBytes / BUDGET_BYTES_PER_LEASE);
+}
+
 export class LeaseLimit {
-  readonly #maxLeases: number;
   readonly #grantCounts = new WeakMap<Client, number>();
 
-  constructor(budgetBytes: number) {
-    this.#maxLeases = Math.floor(budgetBytes / BUDGET_BYTES_PER_LEASE);
-  }
-
   /** @throws LimitError */
-  admitGrant(client: Client, leaseCount: number): void {
-    const limit = this.#maxLeases;
+  admitGrant(client: Client, leaseCount: number, budgetBytes: number): void {
+    const limit = maxLeases(budgetBytes);
     // Grants in normal operation do not count against a long-lived connection.
     if (leaseCount < limit / 2) return;
     const grantCount = this.#grantCounts.get(client) ?? 0;
     const reserve = grantCount < limit * LIGHT_CLIENT_SHARE ? limit * RESERVE_SHARE : 0;
     if (leaseCount >= limit + reserve) {
-      throw overloaded(`the cluster has reached the limit of ${limit} leases (revoke some, or raise --memory-limit)`);
+      throw overloaded(
+        'leases',
+        `the cluster has reached the limit of ${limit} leases (revoke some, or raise --memory-limit)`,
+      );
     }
     this.#grantCounts.set(client, grantCount + 1);
   }

@@ -41,6 +41,7 @@ export function withIndexLimit(writes: Submitter, currentEngine: () => Engine | 
 function assertIndexesFit(indexBytes: number, limitBytes: number): void {
   if (indexBytes <= limitBytes) return;
   throw overloaded(
+    'key_indexes',
     `its key indexes exceed ${limitBytes} bytes, so it accepts no keys longer than ${LONG_KEY_BYTES} bytes ` +
       '(delete long keys, compact and defragment, or raise --memory-limit)',
   );

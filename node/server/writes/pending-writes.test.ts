@@ -251,7 +251,7 @@ test('a write whose result cannot be read is not reported as safe to repeat, and
 test('a result that a limit keeps from being read fails with that limit, and not as a retryable write', async () => {
   const { proposals, add } = setUp();
   const { pending, outcome } = add();
-  const refused = Promise.reject(overloaded('too many large reads are queued'));
+  const refused = Promise.reject(overloaded('memory', 'too many large reads are queued'));
   proposals.respond(proposalOf(ORIGIN, pending.sequence), { read: () => refused, discard() {} });
   await assert.rejects(refused);
   assert.ok(outcome.error instanceof LimitError);

@@ -23,7 +23,7 @@ export type Pending = {
   readonly deadlineMs: number;
   /**
    * How long the write may wait without progress. Any applied write counts as progress. Once the write is handed to a
-   * leader, it waits at most twice this long.
+   * leader, it waits at most twice this long. The default is `--request-timeout` (node/config/settings.ts).
    */
   readonly timeoutMs: number;
   /** When the write arrived, or when it was handed to a leader. */

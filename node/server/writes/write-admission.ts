@@ -27,13 +27,12 @@ export class WriteAdmission {
   readonly quotas: QuotaGuard = new QuotaGuard();
   readonly #member: Member;
   readonly #deps: WriteAdmissionDependencies;
-  readonly #leaseLimit: LeaseLimit;
+  readonly #leaseLimit = new LeaseLimit();
   readonly #backendQuota: BackendQuota | null;
 
   constructor(member: Member, dependencies: WriteAdmissionDependencies) {
     this.#member = member;
     this.#deps = dependencies;
-    this.#leaseLimit = new LeaseLimit(dependencies.options.admission.budgetBytes);
     const { backendQuotaBytes } = dependencies.options.limits;
     this.#backendQuota =
       backendQuotaBytes === null
@@ -59,6 +58,7 @@ export class WriteAdmission {
         this.#leaseLimit.admitGrant(
           options.request?.client ?? this.#member.admission.clients.internal,
           store.leaseCount,
+          this.#member.admission.memory.limitBytes,
         );
       }
       if (store !== null && this.#backendQuota?.isExceededBy(whole, store.retainedBytes)) {
@@ -115,7 +115,7 @@ export class WriteAdmission {
 
   #submit(replica: Replica, command: Command, options: ProposalOptions): Promise<Result> {
     const writes = putsLongKey(command)
-      ? withIndexLimit(replica.writes, this.#deps.engine, this.#deps.options.admission.budgetBytes)
+      ? withIndexLimit(replica.writes, this.#deps.engine, this.#member.admission.memory.limitBytes)
       : replica.writes;
     const withCost = withSplitCost(options, command, replica.state.store);
     return submitInTurn(this.#member.admission.writes, writes, command, withCost, replica.backpressure.delayTurn);

@@ -86,7 +86,7 @@ test('a client with too many watches is refused, and other clients are not', asy
   const [subject, admission] = [await StoreUnderTest.create(), testAdmission({ budgetBytes: 1 << 20 })];
   const open = streamOf(subject, admission);
   const large = span('k'.repeat(100_000), null);
-  const watches = Array.from({ length: 5 }, () => open(large));
+  const watches = Array.from({ length: 6 }, () => open(large));
   assert.throws(() => open(large), { code: 'overloaded', message: /open watches/ });
   assert.throws(() => Array.from({ length: 100 }, () => open()), { code: 'overloaded' });
   streamOf(subject, admission)().close();

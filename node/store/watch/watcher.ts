@@ -15,8 +15,9 @@ import { QueuedBatch, type SharedBatch } from './queued-batch.ts';
 import { batchesOf, nextOf } from './watch-batches.ts';
 import { WatchQueue } from './watch-queue.ts';
 
-/** The memory of an idle watch in all layers, without its keys. */
-const WATCH_BYTES = 2048;
+/** The measured memory of an idle watch in all layers, without its keys, and of the buffer for a range's end. */
+const WATCH_BYTES = 1984;
+const RANGE_END_BYTES = 192;
 /** A watch is slow if its consumer has not emptied the queue for this long. */
 const SLOW_MS = 1000;
 /** The owner of watches that have no account. */
@@ -222,7 +223,8 @@ export class Watcher implements Watch, AccountedWatch {
 
   /** The index holds a second copy of the keys. */
   get #ownBytes(): number {
-    return WATCH_BYTES + 2 * (this.keys.key.length + (this.keys.rangeEnd?.length ?? 0));
+    const { key, rangeEnd } = this.keys;
+    return WATCH_BYTES + 2 * key.length + (rangeEnd === null ? 0 : RANGE_END_BYTES + 2 * rangeEnd.length);
   }
 
   get #needsCatchUp(): boolean {

@@ -1,4 +1,5 @@
 /** One `Watch` call, which multiplexes many store watches on one stream. */
+import { LimitError } from '../../../admission/limit-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
@@ -129,11 +130,13 @@ export class WatchStream {
     this.#deliveries.add(watching);
   }
 
-  /** Starts a watch. Returns the cancel reason if the caller may not read the whole range. */
+  /** Starts a watch. Returns the cancel reason if the caller may not read the whole range, or at the limit. */
   async #watch(options: WatchOptions): Promise<Watch | string> {
     try {
       return await this.#member.watch(options);
     } catch (error) {
+      // Ending the stream would make clientv3 recreate all its watches, and reach the limit again.
+      if (error instanceof LimitError && error.limit === 'watches') return requestErrorOf(error, this.#call).message;
       const reason = this.#cancelReason(error);
       if (reason === null) throw error;
       return reason;

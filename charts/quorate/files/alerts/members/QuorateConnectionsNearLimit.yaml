@@ -13,6 +13,6 @@ groups:
           summary: "{{ $labels.pod }} of {{ $labels.namespace }}/{{
             $labels.quorate_dev_cluster }} uses {{ $value | humanizePercentage
             }} of its connections or file descriptors"
-          description: At the limit, the member closes connections of the host that has
-            the most. A client may be leaking connections.
+          description: At the limit, new clients cannot open watches or keep-alive
+            streams. A client may be leaking connections.
           runbook: docs/runbooks/QuorateConnectionsNearLimit.md
