@@ -382,7 +382,10 @@ function parkingCauseOf(error: unknown): ParkingCause | null {
 }
 
 function durablyParked({ parking }: DataDirectory, { reason, message }: ParkingCause): Phase {
-  const first = reason === 'Damaged' ? 'fix the cause' : 'stop the other cluster';
+  const first =
+    reason === 'Damaged'
+      ? 'fix the cause'
+      : 'remove this member from the other cluster (or stop that cluster, but only if this data is to replace it)';
   const override = `To use this data anyway, ${first}, delete ${parking.path} and restart this member`;
   return { ...parked(reason, `${message}. ${override}`), isDurable: true };
 }
