@@ -175,7 +175,8 @@ test('a stalled response is aborted when its memory is needed', async (t) => {
 
 /** Starts an API whose first page exceeds 4 MiB, and opens a paused connection. */
 async function startWithLargePage(t: TestContext) {
-  const api = await startTestApi(t);
+  // With a smaller budget, the page would be streamed instead of held.
+  const api = await startTestApi(t, { budgetBytes: 24_000_000 });
   for (let at = 0; at < 4; at++) await api.put(`/v1/kv/${at}`, 'x'.repeat(1_500_000));
   const socket = connect(api.port, '127.0.0.1');
   t.after(() => socket.destroy());
