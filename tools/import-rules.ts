@@ -262,6 +262,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'tools/': {
     allowed: [
       'node/config/',
+      'node/admission/limit-table.ts',
       'node/metrics/metrics.ts',
       'node/metrics/etcd/metrics.ts',
       'monitoring/',
