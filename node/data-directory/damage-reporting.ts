@@ -29,6 +29,7 @@ function reportingReader(reader: EngineReader, failed: (error: unknown) => never
     get: (key) => reader.get(key).catch(failed),
     getMany: (keys) => reader.getMany(keys).catch(failed),
     scan: (range, options) => reader.scan(range, options).catch(failed),
+    yieldTurn: () => reader.yieldTurn(),
     pages: async function* (range, options) {
       try {
         yield* reader.pages(range, options);

@@ -114,6 +114,10 @@ export class RocksDbReader implements EngineReader {
     return (await this.getMany([key]))[0]!;
   }
 
+  yieldTurn(): Promise<void> {
+    return new Promise((resolve) => setImmediate(resolve));
+  }
+
   async getMany(keys: readonly Uint8Array[]): Promise<(Buffer | null)[]> {
     if (keys.length === 0) return [];
     const batch = this.db.read({ capacity: keys.length, autoDestroy: true });

@@ -43,6 +43,7 @@ export async function startEngineProcess(directory: string): Promise<EngineProce
     flush: () => call('flush'),
     sizeBytes: () => call('sizeBytes'),
     snapshot: notAcrossProcesses,
+    yieldTurn: notAcrossProcesses,
     pages: notAcrossProcesses,
     reclaim: notAcrossProcesses,
     close: async () => {

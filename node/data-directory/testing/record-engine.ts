@@ -52,6 +52,7 @@ function reader(rows: () => Rows): EngineReader {
     get,
     getMany: (keys) => Promise.all(keys.map(get)),
     scan: async (range, options) => scan(rows(), range, options),
+    yieldTurn: async () => {},
     pages: async function* (range, options) {
       const held = rows();
       yield* pagesByScans(async (part, how) => scan(held, part, how), range, options);

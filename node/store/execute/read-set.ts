@@ -14,7 +14,6 @@ import { loadValues, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Keys, Lease, LeaseId, Prescan } from '../types.ts';
-import { yieldTurn } from '../yield-turn.ts';
 import { SizeBounds } from './size-bounds.ts';
 
 /** The state before the first command. */
@@ -71,7 +70,7 @@ export class ReadSet {
   }
 
   async yieldTurn(): Promise<void> {
-    await yieldTurn((await this.view()).reader);
+    await (await this.view()).reader.yieldTurn();
   }
 
   isLoaded(keyText: string): boolean {

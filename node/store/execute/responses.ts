@@ -13,7 +13,6 @@ import { ResultItems } from '../reads/result-items.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
 import { type HeldView, type ReadView, readAndRelease, type StoreView } from '../store-view.ts';
 import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../types.ts';
-import { yieldTurn } from '../yield-turn.ts';
 import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './idempotent-results.ts';
 import { type BatchChanges, isPlan, loadedBytes, type OperationResult, type Plan, sourceOf } from './planned-result.ts';
 
@@ -79,7 +78,7 @@ async function complete(plan: Plan, changes: BatchChanges, reading: Reading): Pr
     return { kind: 'Txn', revision, succeeded: plan.succeeded, results };
   }
   const items = itemsFor(reading, plan.isDelete, plan.range.keysOnly);
-  if (changes.events.length > ITEMS_PER_SLICE) await yieldTurn(reading.view.reader);
+  if (changes.events.length > ITEMS_PER_SLICE) await reading.view.reader.yieldTurn();
   const source = sourceOf(plan, changes, reading.view);
   const { count, more } = await selectAndCount(source, plan.range, (versions) => items.add(versions));
   if (plan.isDelete) return withItems({ kind: 'DeleteRange', revision, deleted: count, previous: [] }, items);
@@ -98,7 +97,7 @@ async function decode(fields: ByteReader, command: Command | undefined, reading:
   }
   const items = itemsFor(reading, head.kind === 'DeleteRange', command?.kind === 'Range' && command.keysOnly);
   for (let left = length; left > 0; left -= ITEMS_PER_SLICE) {
-    if (length > 1) await yieldTurn(reading.view.reader);
+    if (length > 1) await reading.view.reader.yieldTurn();
     const slice = Array.from({ length: Math.min(left, ITEMS_PER_SLICE) }, () => readKeyValue(fields));
     await items.add(slice.map((item) => ({ ...item, valueBytes: item.value.length, sub: 0 })));
   }

@@ -34,6 +34,7 @@ function counting(reader: EngineReader): { reader: EngineReader; scans: number; 
       get: (key) => reader.get(key),
       getMany: (keys) => reader.getMany(keys),
       pages: (range, options) => reader.pages(range, options),
+      yieldTurn: () => reader.yieldTurn(),
       scan: async (range, options) => {
         const rows = await reader.scan(range, options);
         counted.scans += 1;

@@ -120,6 +120,11 @@ class Attempt {
         return this.#counted(await reader.scan(range, options));
       },
       pages: (range, options) => this.#pacedPages(reader.pages(range, options)),
+      yieldTurn: async () => {
+        await this.#beforeTrip();
+        await reader.yieldTurn();
+        this.#count(0, 0);
+      },
       retain: (bytes, use) => {
         this.#retainedBytes += bytes;
         if (use === 'result') this.#resultBytes += bytes;

@@ -8,7 +8,6 @@ import { appliedRowKey, decodeApplied } from '../layout/meta.ts';
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../layout/row-values.ts';
 import { loadValues } from '../sources/row-source.ts';
 import type { Range, SortTarget } from '../types.ts';
-import { yieldTurn } from '../yield-turn.ts';
 import { pagesOf } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
 import { SortedRun } from './sorted-run.ts';
@@ -69,7 +68,7 @@ export class SortCandidates {
       await this.#spill();
       while (this.#runs.length > 1) await this.#mergeLastRuns();
       for (const run = this.#runs[0]!; run.sizeBytes > 0; this.#reserve()) {
-        await yieldTurn(this.#reader);
+        await this.#reader.yieldTurn();
         yield run.takePage();
       }
     }
@@ -138,7 +137,7 @@ export class SortCandidates {
   }
 
   async #takeReversed(run: SortedRun): Promise<Version[]> {
-    await yieldTurn(this.#reader);
+    await this.#reader.yieldTurn();
     return (await this.#comparable(run.takePage())).toReversed();
   }
 

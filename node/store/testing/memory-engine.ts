@@ -33,6 +33,8 @@ export class MemoryEngine implements Engine {
     return scanIn(rows, range, options);
   }
 
+  async yieldTurn(): Promise<void> {}
+
   async *pages(
     range: KeyRange,
     options: PageOptions,
@@ -71,6 +73,7 @@ export class MemoryEngine implements Engine {
       get: (key) => this.get(key, rows),
       getMany: (keys) => this.getMany(keys, rows),
       scan: (range, options) => this.scan(range, options, rows),
+      yieldTurn: () => this.yieldTurn(),
       pages: (range, options) => this.pages(range, options, rows),
       close: async () => {
         this.openSnapshots -= 1;

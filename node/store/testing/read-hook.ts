@@ -21,6 +21,7 @@ export function afterEachRead(engine: MemoryEngine, hook: () => Promise<unknown>
   engine.get = (...wanted) => after(get(...wanted));
   engine.getMany = (...wanted) => after(getMany(...wanted));
   engine.scan = (...wanted) => after(scan(...wanted));
+  engine.yieldTurn = () => after(undefined);
   engine.pages = async function* (...wanted) {
     for await (const rows of pages(...wanted)) yield await after(rows);
   };

@@ -472,6 +472,7 @@ export const bugs: readonly Bug[] = [
         get: async (key) => (await live()).get(key),
         getMany: async (keys) => (await live()).getMany(keys),
         scan: async (range, options) => (await live()).scan(range, options),
+        yieldTurn: async () => (await live()).yieldTurn(),
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,

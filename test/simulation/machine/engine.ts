@@ -140,6 +140,7 @@ function reader(
       return perform(() => verify(names).map((name) => valueAt(rows(), name)));
     },
     scan: (range, options) => perform(() => scan(rows(), range, options, verify)),
+    yieldTurn: () => perform(() => {}),
     pages: async function* (range, options) {
       const unmoving = held();
       const { pageBytes } = options;
