@@ -232,6 +232,7 @@ export class RaftLoop implements ComponentEvents {
     this.components.backpressure.tick(nowMs, {
       isVoter: state.membership !== null && isVoter(state.membership, this.#deps.id),
       readWaitMs: reads.readWaitMs(nowMs),
+      diskLatencyMs: this.components.log.latencyMs,
       lastAppliedMs: writes.lastAppliedMs,
     });
     leadership.tick();

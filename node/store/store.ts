@@ -362,6 +362,15 @@ export class Store {
     return mayScanLong({ bounds, revision: applied.revision, thresholds: this.thresholds }, command, isResultStored);
   }
 
+  /** The keys that the command's range deletes may remove, without the partly covered block at each end. Reads nothing. */
+  estimateDeletedKeys(command: Command): number {
+    if (!namesRange(command)) return 0;
+    const ranges = writesOf(command)
+      .filter((write) => write.kind === 'DeleteRange')
+      .filter(namesRange);
+    return ranges.reduce((keys, range) => keys + this.#storedBlocks.blocks.counts.within(range).count, 0);
+  }
+
   /** How many times applying the command may have to split a range tombstone. */
   countSplits(command: Command): number {
     if (this.#tombstones.pending.isEmpty) return 0;

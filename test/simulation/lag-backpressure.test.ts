@@ -47,3 +47,23 @@ for (const [until, stallMs] of Object.entries({ 'it has caught up': 2500, 'it st
       assert.equal(await queuedMsOfWrites(scene, leader, MIB), 0);
     }));
 }
+
+test('a voter with a slow disk that keeps up slows down no writes', () =>
+  scenario({ founders: 3, machines: 3 }, async (scene) => {
+    const leader = scene.leader()!;
+    const slow = scene.cluster.machines.find((machine) => machine !== leader)!;
+    const performSync = slow.disk.performSync.bind(slow.disk);
+    slow.disk.performSync = async (life, ...operation) => {
+      await new Promise<void>((resolve) => life.after(800, resolve));
+      return performSync(life, ...operation);
+    };
+    for (let round = 0; round < 40; round += 1) {
+      const queuedMs = await queuedMsOfWrites(scene, leader, MIB);
+      // The first writes show the voter its disk's latency.
+      if (round >= 15) {
+        assert.equal(queuedMs, 0);
+        void scene.ask(slow, (member) => member.readBarrier({ timeoutMs: 30_000 }));
+      }
+      await scene.sleep(200);
+    }
+  }));

@@ -29,8 +29,14 @@ type Job =
   | { readonly kind: 'Configuration'; readonly configuration: DurableConfiguration; readonly done: () => void }
   | { readonly kind: 'TruncatePrefix'; readonly base: LogPosition; readonly done: () => void };
 
+/** The duration of a write up to this size shows the disk's latency, not its bandwidth. */
+const SMALL_WRITE_BYTES = 256 << 10;
+
 export class LogWriter {
   readonly stall: DiskStall;
+  /** The shorter duration of the last two small writes, so that neither load nor a single stall raises it. */
+  latencyMs = 0;
+  #lastSmallWriteMs = 0;
   readonly #log: WritableLog;
   readonly #clock: Clock;
   readonly #observer: Observer;
@@ -144,7 +150,12 @@ export class LogWriter {
       this.stall.writeEnded();
       let bytes = 0;
       for (const entry of entries) bytes += entry.data.length;
-      this.#observer.logAppended((this.#clock.nowMs() - startedMs) / 1000, entries.length, bytes);
+      const durationMs = this.#clock.nowMs() - startedMs;
+      this.#observer.logAppended(durationMs / 1000, entries.length, bytes);
+      if (bytes <= SMALL_WRITE_BYTES) {
+        this.latencyMs = Math.min(this.#lastSmallWriteMs, durationMs);
+        this.#lastSmallWriteMs = durationMs;
+      }
     }
     for (const job of jobs) {
       if (job.kind === 'Append') this.#events.appended(job.append.token, job.append.replies);

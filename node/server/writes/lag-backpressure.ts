@@ -21,10 +21,16 @@ type Progress = {
   readonly isVoter: boolean;
   /** The age of the oldest linearizable read that waits for this member to apply entries. */
   readonly readWaitMs: number;
+  readonly diskLatencyMs: number;
   readonly lastAppliedMs: number;
 };
 
-const MAX_READ_WAIT_MS = 500;
+/**
+ * On a member that keeps up, an entry waits for the log write in progress and for its own, and for two more if the
+ * leader's window of appends is full. Throttling would not shorten that wait. Only a growing backlog makes it longer.
+ */
+const WRITES_PER_ENTRY = 4;
+const MAX_BACKLOG_MS = 500;
 /** A member that applies nothing has a hung disk or receives a snapshot. Fewer writes would not help it. */
 const MAX_STANDSTILL_MS = 5000;
 const REPORT_INTERVAL_MS = 250;
@@ -52,9 +58,10 @@ export class LagBackpressure {
     return this.#isLagging;
   }
 
-  tick(nowMs: number, { isVoter, readWaitMs, lastAppliedMs }: Progress): void {
+  tick(nowMs: number, { isVoter, readWaitMs, diskLatencyMs, lastAppliedMs }: Progress): void {
+    const backlogMs = readWaitMs - WRITES_PER_ENTRY * diskLatencyMs;
     // A learner may be in another region, and must not limit the cluster.
-    this.#isLagging = isVoter && readWaitMs > MAX_READ_WAIT_MS && nowMs - lastAppliedMs < MAX_STANDSTILL_MS;
+    this.#isLagging = isVoter && backlogMs > MAX_BACKLOG_MS && nowMs - lastAppliedMs < MAX_STANDSTILL_MS;
     if (!this.#isLagging || nowMs < this.#nextReportMs) return;
     this.#nextReportMs = nowMs + REPORT_INTERVAL_MS;
     this.#deps.report(this.#nextReportMs);

@@ -14,7 +14,7 @@ import { LeaseLimit } from './lease-limit.ts';
 import { putsLongKey, withIndexLimit } from './long-keys.ts';
 import { prescanWrite } from './prescan-write.ts';
 import { QuotaGuard } from './quota-guard.ts';
-import { submitInTurn, withSplitCost } from './write-cost.ts';
+import { submitInTurn, withStoreCost } from './write-cost.ts';
 
 type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock' | 'random' | 'observer'> & {
   /** @throws RequestError if the member does not serve requests */
@@ -117,7 +117,7 @@ export class WriteAdmission {
     const writes = putsLongKey(command)
       ? withIndexLimit(replica.writes, this.#deps.engine, this.#member.admission.memory.limitBytes)
       : replica.writes;
-    const withCost = withSplitCost(options, command, replica.state.store);
+    const withCost = withStoreCost(options, command, replica.state.store);
     return submitInTurn(this.#member.admission.writes, writes, command, withCost, replica.backpressure.delayTurn);
   }
 }

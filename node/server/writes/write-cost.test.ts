@@ -7,7 +7,7 @@ import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { replayOf } from '../../store/testing/replays.ts';
 import { del, put as putKey, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
-import { submitInTurn, withSplitCost } from './write-cost.ts';
+import { submitInTurn, withStoreCost } from './write-cost.ts';
 
 function put(bytes: number): Put {
   return { kind: 'Put', key: Buffer.from('k'), value: Buffer.alloc(bytes), lease: 0n, returnPrevious: false };
@@ -71,13 +71,30 @@ test('small puts take turns while their range is being deleted', async () => {
     for (let n = 0; n < 50; n += 1) {
       const command = putKey(`${prefix}${n}`, '');
       const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Put'), proposer: BY_MEMBER };
-      void submitInTurn(admission.writes, writes, command, withSplitCost(options, command, subject.store));
+      void submitInTurn(admission.writes, writes, command, withStoreCost(options, command, subject.store));
     }
     return writes.pendingCount;
   };
   assert.deepEqual([countAdmitted('k'), countAdmitted('m')], [16, 50]);
   await subject.store.settle();
   assert.equal(countAdmitted('k'), 50);
+});
+
+test('a range delete costs more the more keys it covers', async () => {
+  const subject = await StoreUnderTest.create(STORE_OPTIONS);
+  await subject.applyAll(Array.from({ length: 2000 }, (_, n) => putKey(`k${String(n).padStart(4, '0')}`, '')));
+  while (await subject.store.learnKeysStep(1000));
+  const countAdmitted = (command: Command): number => {
+    const admission = testAdmission();
+    const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
+    for (let n = 0; n < 100; n += 1) {
+      const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Delete'), proposer: BY_MEMBER };
+      void submitInTurn(admission.writes, writes, command, withStoreCost(options, command, subject.store));
+    }
+    return writes.pendingCount;
+  };
+  const inTxn: Command = { kind: 'Txn', compares: [], success: [], failure: [del('k', 'l')] };
+  assert.deepEqual([del('k0010', 'k0011'), del('k00', 'k02'), del('k', 'l'), inTxn].map(countAdmitted), [64, 16, 4, 4]);
 });
 
 test("a standby's replays keep their order when the queue is full", () => {

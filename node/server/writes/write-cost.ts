@@ -6,15 +6,17 @@
 import type { FairQueue } from '../../admission/fair-queue.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, Keys, Result } from '../../store/types.ts';
+import type { Command, Result } from '../../store/types.ts';
 import type { ProposalOptions } from '../types.ts';
 
 /** Costs are in bytes. Applying an operation takes about as long as replicating this many. */
 const OPERATION_COST = 1 << 10;
-/** A guess, because the number of keys in a range is unknown until the write is applied. */
-const RANGE_COST = 256 * OPERATION_COST;
-/** A range read normally runs after its write is applied. */
-const RANGE_READ_COST = 64 * OPERATION_COST;
+/** A range read normally runs after its write is applied. A range delete also pays for its keys. */
+const RANGE_COST = 64 * OPERATION_COST;
+/** A guess for a comparison over a range, and for a put that converts keys of a range tombstone. */
+const SCAN_COST = 256 * OPERATION_COST;
+/** A large delete leaves a range tombstone, and its keys are removed in the background. */
+const MAX_CHARGED_KEYS = 1024;
 /** A small write skips the queue, unless its client has many requests open and the member has many writes pending. */
 const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32, pendingWrites: 64 };
 
@@ -53,10 +55,12 @@ export function submitInTurn(
   });
 }
 
-/** A put into a large range that was just deleted first converts hundreds of its keys (large-deletes/range-tombstones.ts). */
-export function withSplitCost(options: ProposalOptions, command: Command, store: Store | null): ProposalOptions {
-  const splits = store?.countSplits(command) ?? 0;
-  return splits === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + splits * RANGE_COST };
+/** Adds the costs that depend on the store's keys. */
+export function withStoreCost(options: ProposalOptions, command: Command, store: Store | null): ProposalOptions {
+  if (store === null) return options;
+  const deletedKeys = Math.min(store.estimateDeletedKeys(command), MAX_CHARGED_KEYS);
+  const cost = deletedKeys * OPERATION_COST + store.countSplits(command) * SCAN_COST;
+  return cost === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + cost };
 }
 
 function skipsQueue(cost: number, requestCount: number, pendingCount: number): boolean {
@@ -64,14 +68,12 @@ function skipsQueue(cost: number, requestCount: number, pendingCount: number): b
 }
 
 function operationsCost(command: Command): number {
-  if (command.kind === 'Range' && command.rangeEnd !== null) return RANGE_READ_COST;
-  if (command.kind !== 'Txn') return 'rangeEnd' in command ? keysCost(command) : OPERATION_COST;
+  if (command.kind !== 'Txn') return 'rangeEnd' in command && command.rangeEnd !== null ? RANGE_COST : OPERATION_COST;
   const branchCost = (branch: readonly Command[]): number =>
     branch.reduce((cost, operation) => cost + operationsCost(operation), 0);
-  const comparesCost = command.compares.reduce((cost, compare) => cost + keysCost(compare), 0);
+  const comparesCost = command.compares.reduce(
+    (cost, { rangeEnd }) => cost + (rangeEnd ? SCAN_COST : OPERATION_COST),
+    0,
+  );
   return comparesCost + Math.max(OPERATION_COST, branchCost(command.success), branchCost(command.failure));
-}
-
-function keysCost({ rangeEnd }: Keys): number {
-  return rangeEnd === null ? OPERATION_COST : RANGE_COST;
 }
