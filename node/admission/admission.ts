@@ -5,12 +5,11 @@ import type { AdmissionLimits } from './admission-limits.ts';
 import type { Client } from './client.ts';
 import { ClientRequest } from './client-request.ts';
 import { type ClientSocket, Clients } from './clients.ts';
-import { ConnectionBurst } from './connection-burst.ts';
 import { FairQueue } from './fair-queue.ts';
-import { InputScheduler } from './input-scheduler.ts';
 import { Limits } from './limits.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { RunningRequests } from './running-requests.ts';
+import { type ApplyProgress, Scheduler } from './scheduler.ts';
 import { WatchResources } from './watch-account.ts';
 
 /** Enough to keep the storage engine's threads busy. */
@@ -23,22 +22,6 @@ const CONCURRENT_WRITE_COST = 4 << 20;
 const CONCURRENT_SNAPSHOTS = 4;
 /** Password hashing leaves most of libuv's threads to the storage engine and to large writes of the log. */
 const CONCURRENT_LOGINS = 2;
-/**
- * A batch of entries can need hundreds of round trips to the storage engine, each of which waits for an iteration of the
- * event loop. All clients wait for the batch, so once it is this slow, queued work pauses for as long between its turns.
- */
-const SLOW_BATCH_MS = 100;
-/** On a member that is short of CPU time, one iteration can outlast the pause. Each step needs an iteration of its own. */
-const PAUSE_STEPS = 5;
-/** While the member is behind, the input of a client that holds more memory pauses too. */
-const HEAVY_CLIENT_BYTES = 256 << 10;
-
-type ApplyProgress = {
-  /** How long the member has been applying its current batch of entries. */
-  batchAgeMs(): number;
-  /** Whether the member has fallen behind the cluster. */
-  isLagging(): boolean;
-};
 
 const UP_TO_DATE: ApplyProgress = { batchAgeMs: () => 0, isLagging: () => false };
 
@@ -48,7 +31,7 @@ export class Admission {
   readonly clients: Clients;
   readonly memory: MemoryBudget;
   readonly watches: WatchResources;
-  readonly input: InputScheduler;
+  readonly scheduler: Scheduler;
   readonly smallReads: FairQueue;
   readonly largeReads: FairQueue;
   readonly snapshots: FairQueue;
@@ -58,44 +41,28 @@ export class Admission {
   readonly logins: FairQueue;
   readonly writes: FairQueue;
   readonly requests: RunningRequests = new RunningRequests();
-  readonly #burst: ConnectionBurst;
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
   constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {
-    const pausingWhile = (shouldPause: () => boolean): Pick<Clock, 'soon'> => {
-      const pause = (resume: () => void, steps: number): void => {
-        if (steps > 0 && shouldPause()) clock.after(SLOW_BATCH_MS / PAUSE_STEPS, () => pause(resume, steps - 1));
-        else this.#burst.soon(resume);
-      };
-      return { soon: (resume) => pause(resume, PAUSE_STEPS) };
-    };
-    const isBatchSlow = (): boolean => progress.batchAgeMs() > SLOW_BATCH_MS;
-    // Lag can also come from a slow disk and last long, so it does not pause the queue of small reads.
-    const isBehind = (): boolean => isBatchSlow() || progress.isLagging();
-    const afterApply = pausingWhile(isBehind);
     this.clock = clock;
     this.clients = new Clients(clock, limits.maxConnections, this.limits);
-    this.#burst = new ConnectionBurst(clock);
+    this.scheduler = new Scheduler(clock, this.clients.internal, progress);
+    const expensive = this.scheduler.roundsOf('expensiveRequests');
     this.memory = new MemoryBudget(limits, clock, this.limits);
-    this.watches = new WatchResources(this.memory);
-    this.input = new InputScheduler(
-      clock,
-      afterApply,
-      (client) => this.#burst.hasTurn || (client.usage.memory > HEAVY_CLIENT_BYTES && isBehind()),
-    );
-    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, pausingWhile(isBatchSlow));
-    this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, afterApply);
+    this.watches = new WatchResources(this.memory, this.scheduler);
+    this.smallReads = new FairQueue('small reads', CONCURRENT_SMALL_READS, this.scheduler.roundsOf('smallReads'));
+    this.largeReads = new FairQueue('large reads', CONCURRENT_LARGE_READS, expensive);
     this.snapshots = new FairQueue('snapshots', CONCURRENT_SNAPSHOTS, clock);
     this.quorumHashes = new FairQueue('hashes', 1, clock);
-    this.scrapes = new FairQueue('metrics scrapes', 1, afterApply);
-    this.logins = new FairQueue('logins', CONCURRENT_LOGINS, afterApply);
+    this.scrapes = new FairQueue('metrics scrapes', 1, expensive);
+    this.logins = new FairQueue('logins', CONCURRENT_LOGINS, expensive);
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }
 
   /** Registers a connection that a listener has just accepted. */
   accept(socket: ClientSocket): void {
     this.clients.of(socket);
-    this.#burst.recordAccept();
+    this.scheduler.recordAccept();
   }
 
   /** Registers a request. The caller must end it. */

@@ -66,17 +66,6 @@ for (const [when, progress] of Object.entries({
   });
 }
 
-test('while the member lags, only the input of a heavy client waits, for several iterations', () => {
-  const clock = new ManualClock();
-  const progress = { batchAgeMs: () => 0, isLagging: () => true };
-  const admission = new Admission({ budgetBytes: MIB, maxOversizedBytes: MIB, maxConnections: 1 }, clock, progress);
-  const client = testClient(admission);
-  admission.begin(client, 'Put').hold(MIB / 2);
-  assert.notEqual(admission.input.turn(client), undefined);
-  assert.deepEqual(clock.delaysMs, [20]);
-  assert.equal(admission.input.turn(testClient(admission)), undefined);
-});
-
 test('turns alternate between hosts, and then between their connections', async () => {
   const admission = testAdmission();
   const queue = new FairQueue('jobs', 1, admission.clock);

@@ -5,13 +5,10 @@
 import type { Client } from './client.ts';
 import { FairQueue } from './fair-queue.ts';
 import { overloaded } from './limit-error.ts';
-import { LoopShare } from './loop-share.ts';
 import type { MemoryBudget, Reservation } from './memory-budget.ts';
+import type { Scheduler, WorkClass } from './scheduler.ts';
 import { SharedLimit } from './shared-limit.ts';
 
-/** The allowances for one iteration of the event loop. */
-const DELIVERY_MS = 25;
-const CATCH_UP_EVENTS = 4096;
 const EVENTS_PER_TURN = 256;
 /** Leaves a thread of libuv's pool for other work. */
 const CONCURRENT_LOOKUPS = 3;
@@ -34,16 +31,14 @@ export class WatchResources {
   readonly memory: MemoryBudget;
   /** The bytes of the watches themselves. They cannot be evicted, so in the budget they would crowd out requests. */
   readonly open: SharedLimit;
-  readonly deliveries: LoopShare;
-  readonly catchUps: LoopShare;
+  readonly scheduler: Scheduler;
   readonly lookups: FairQueue;
 
-  constructor(memory: MemoryBudget) {
+  constructor(memory: MemoryBudget, scheduler: Scheduler) {
     this.memory = memory;
     this.open = new SharedLimit('watches', () => Math.floor(memory.limitBytes * OPEN_SHARE));
     memory.limits.track('watches', () => this.open);
-    this.deliveries = new LoopShare(DELIVERY_MS, memory.clock);
-    this.catchUps = new LoopShare(CATCH_UP_EVENTS, memory.clock);
+    this.scheduler = scheduler;
     this.lookups = new FairQueue('watch lookups', CONCURRENT_LOOKUPS, memory.clock);
   }
 
@@ -126,35 +121,24 @@ export class WatchAccount {
   /** Calls `watch.catchUp` in the client's turn. An urgent watch does not wait for the stream's other watches. */
   requestCatchUp(watch: AccountedWatch, isUrgent: boolean): void {
     if (isUrgent) {
-      this.#runLater(this.#resources.catchUps, () => watch.catchUp());
+      this.#runLater('watchCatchUp', () => watch.catchUp());
       return;
     }
     this.#lagging.add(watch);
     this.#requestTurn();
   }
 
-  /**
-   * Sends events in the client's turns. The time is measured, because it depends on the API and on the values.
-   *
-   * @param send returns whether it needs another turn
-   */
+  /** Sends events in the client's turns, for as long as `send` returns true. */
   deliver(send: () => boolean): void {
-    const { deliveries } = this.#resources;
-    const job = (): number => {
-      const startedMs = this.nowMs();
-      if (send()) deliveries.run(this.client, job);
-      return this.nowMs() - startedMs;
+    const job = (): void => {
+      if (send()) this.#resources.scheduler.defer('watchEvents', this.client, job);
     };
-    this.#runLater(deliveries, job);
+    this.#runLater('watchEvents', job);
   }
 
-  /** Sends events that cannot wait because they have left the budget, and charges the time to a later turn. */
+  /** Sends events that cannot wait, because they have left the memory budget. */
   deliverNow<T>(send: () => T): T {
-    const startedMs = this.nowMs();
-    const result = send();
-    const spentMs = this.nowMs() - startedMs;
-    this.#resources.deliveries.run(this.client, () => spentMs);
-    return result;
+    return this.#resources.scheduler.runNow('watchEvents', send);
   }
 
   /** Runs a read of previous values in the client's turn. */
@@ -173,8 +157,8 @@ export class WatchAccount {
   }
 
   /** Never runs the job synchronously, because the store may be in the middle of publishing events. */
-  #runLater(share: LoopShare, job: () => number): void {
-    void Promise.resolve().then(() => share.run(this.client, job));
+  #runLater(workClass: WorkClass, job: () => void): void {
+    void Promise.resolve().then(() => this.#resources.scheduler.run(workClass, this.client, job));
   }
 
   get #isWindowFull(): boolean {
@@ -183,14 +167,13 @@ export class WatchAccount {
 
   #requestTurn(): void {
     if (this.#lagging.size === 0 || this.#isTurnRequested || this.#isWindowFull) return;
-    const { memory, catchUps } = this.#resources;
-    const request = (): void => this.#runLater(catchUps, () => this.#catchUpSome());
+    const request = (): void => this.#runLater('watchCatchUp', () => this.#catchUpSome());
     this.#isTurnRequested = true;
-    if (this.#wasRefused) memory.clock.after(RETRY_MS, request);
+    if (this.#wasRefused) this.#resources.memory.clock.after(RETRY_MS, request);
     else request();
   }
 
-  #catchUpSome(): number {
+  #catchUpSome(): void {
     let cost = 0;
     this.#wasRefused = false;
     for (const watch of this.#lagging) {
@@ -200,6 +183,5 @@ export class WatchAccount {
     }
     this.#isTurnRequested = false;
     this.#requestTurn();
-    return cost;
   }
 }

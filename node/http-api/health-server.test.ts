@@ -115,7 +115,7 @@ test('only the first request of a connection skips its turn', async (t) => {
   const { server } = await start(t);
   const { member } = await startTestApi(t);
   server.watch({ member, metrics });
-  const admits = t.mock.method(member.admission.input, 'admits', () => false);
+  const admits = t.mock.method(member.admission.scheduler, 'admits', () => false);
   const socket = connect(server.address.port, '127.0.0.1');
   for (const turns of [0, 1]) {
     socket.write('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n');

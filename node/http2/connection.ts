@@ -165,7 +165,7 @@ export class Connection implements StreamOwner {
     } catch (error) {
       return this.#fail(error);
     }
-    if (this.#options.admission.input.admits(this.client)) this.#takeFrames();
+    if (this.#options.admission.scheduler.admits(this.client)) this.#takeFrames();
     else this.#defer();
   }
 
@@ -191,7 +191,7 @@ export class Connection implements StreamOwner {
   #defer(): void {
     this.#isDeferred = true;
     this.socket.pause();
-    this.#options.admission.input.defer(this.client, this.#takeFrames);
+    this.#options.admission.scheduler.defer('input', this.client, this.#takeFrames);
   }
 
   #needsMemory(): boolean {

@@ -4,6 +4,7 @@
  * components (raft-loop.ts).
  */
 
+import type { Scheduler } from '../admission/scheduler.ts';
 import type { ClusterId, DataDirectory } from '../data-directory/types.ts';
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';
@@ -41,6 +42,7 @@ export type ComponentDependencies = {
   readonly directory: DataDirectory;
   readonly network: Network;
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly options: MemberOptions;
@@ -110,7 +112,7 @@ function diskParts(
   { raft, membership }: StateAtStart,
   loop: ComponentEvents,
 ): DiskParts {
-  const { id, clusterId, directory, clock, observer, options } = given;
+  const { id, clusterId, directory, clock, scheduler, observer, options } = given;
   const log = new LogWriter(directory.log, raft.hardState, clock, observer, loop);
   const state = new AppliedState(
     {
@@ -136,7 +138,7 @@ function diskParts(
     lowBytes: options.limits.minFreeBytes,
     resumeBytes: options.limits.resumeFreeBytes,
   });
-  const scrubber = new Scrubber({ directory, clock, observer, intervalMs: options.scrubIntervalMs });
+  const scrubber = new Scrubber({ directory, clock, scheduler, observer, intervalMs: options.scrubIntervalMs });
   return { log, state, space, scrubber };
 }
 
@@ -258,7 +260,7 @@ function requestParts(
   { raft, state, space, peers, calls, leader, scrubber }: DiskParts & AgreementParts,
   loop: ComponentEvents,
 ): RequestParts {
-  const { id, network, clock, random, options, observer } = given;
+  const { id, network, clock, scheduler, random, options, observer } = given;
   const { electionTimeoutMs } = options.timing;
   const schedule = (): void => loop.schedule();
   const writes = new WritePath({
@@ -282,7 +284,7 @@ function requestParts(
     isStateStalled: () => state.isStalled,
     schedule,
   });
-  const hashes = new StateHashes({ self: id, state, reads, calls, peers, clock, electionTimeoutMs });
+  const hashes = new StateHashes({ self: id, state, reads, calls, peers, clock, scheduler, electionTimeoutMs });
   const leadership = new Leadership({
     raft,
     state,

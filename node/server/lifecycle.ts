@@ -5,6 +5,7 @@
  */
 
 import type { ParkedReason } from '../../client/types.ts';
+import type { Scheduler } from '../admission/scheduler.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../data-directory/errors.ts';
 import { clusterIdOf } from '../data-directory/grants.ts';
 import type {
@@ -58,6 +59,7 @@ export type LifecycleDependencies = {
 /** Calls and events that the lifecycle delegates to its owner. */
 export type LifecycleHooks = {
   readonly callHandlers: LeaderCallHandlers;
+  readonly scheduler: Scheduler;
   /** The state has changed, so waiting calls must check their conditions again. */
   changed(): void;
 };
@@ -224,6 +226,7 @@ export class Lifecycle {
       options,
       observer,
       callHandlers: this.#hooks.callHandlers,
+      scheduler: this.#hooks.scheduler,
       events: {
         changed: () => this.#replicaChanged(),
         raft: (event) => this.#raftEvent(event),

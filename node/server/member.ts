@@ -144,6 +144,7 @@ export class LocalMember implements Member {
     });
     this.#lifecycle = new Lifecycle(dependencies, {
       callHandlers: this.#leaderCalls.handlers,
+      scheduler: this.admission.scheduler,
       changed: () => this.#conditions.changed(),
     });
     this.#renewals = new LeaseRenewals(dependencies.clock, (name, body, timeoutMs) =>

@@ -32,6 +32,11 @@ export class ManualClock implements Clock {
     this.#soon.push(callback);
   }
 
+  /** Ends one iteration of the event loop. */
+  runSoon(): void {
+    for (const callback of this.#soon.splice(0)) callback();
+  }
+
   /** The remaining times of all timers, shortest first. */
   get delaysMs(): number[] {
     return [...this.#timers].map(({ atMs }) => atMs - this.#nowMs).sort((a, b) => a - b);
@@ -41,7 +46,7 @@ export class ManualClock implements Clock {
   advance(ms: number): void {
     const endMs = this.#nowMs + ms;
     for (;;) {
-      for (const callback of this.#soon.splice(0)) callback();
+      this.runSoon();
       const [next] = [...this.#timers].filter(({ atMs }) => atMs <= endMs).sort((a, b) => a.atMs - b.atMs);
       if (next === undefined) break;
       this.#timers.delete(next);

@@ -222,7 +222,7 @@ export class Gateway {
       // This marks the call as canceled. Otherwise the failed read would be logged as an internal error.
       response.destroy();
     });
-    const { input } = member.admission;
+    const { scheduler } = member.admission;
     const chunks: Buffer[] = [];
     let bytes = 0;
     try {
@@ -234,17 +234,17 @@ export class Gateway {
         if (bytes > maxBytes) throw etcdError('requestTooLarge', 'request_size');
         upload.advance(chunk.length);
         upload.resize(bytes);
-        if (!request.complete) await input.turn(call.request.client);
+        if (!request.complete) await scheduler.turn(call.request.client);
       }
     } finally {
       upload.resize(0);
     }
     upload.complete(bytes);
-    await input.turn(call.request.client);
+    await scheduler.turn(call.request.client);
     const messages: Buffer[] = [];
     for (const document of documentsOf(chunks)) {
       messages.push(encodeJson(route.request, document));
-      if (messages.length % MESSAGES_PER_TURN === 0) await input.turn(call.request.client);
+      if (messages.length % MESSAGES_PER_TURN === 0) await scheduler.turn(call.request.client);
     }
     return messages;
   }

@@ -11,8 +11,8 @@ for (const [name, target, declaredBytes] of [
 ] as const) {
   test(`${name} is received in its client's turns`, async (t) => {
     const { url, member } = await startTestEtcd(t);
-    const { input } = member.admission;
-    const turn = t.mock.method(input, 'turn', () => new Promise<void>((resolve) => setImmediate(resolve)));
+    const { scheduler } = member.admission;
+    const turn = t.mock.method(scheduler, 'turn', () => new Promise<void>((resolve) => setImmediate(resolve)));
     const socket = connect(Number(new URL(url).port), '127.0.0.1');
     try {
       socket.write(`${target} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${declaredBytes}\r\n\r\n`);

@@ -88,7 +88,7 @@ export class Exchange {
 
   /** Call before parsing or other work on the request's input. */
   takeTurn(): Promise<void> | undefined {
-    return this.api.member.admission.input.turn(this.clientRequest.client);
+    return this.api.member.admission.scheduler.turn(this.clientRequest.client);
   }
 
   /** Lets the body flow, in the client's turns. Otherwise hundreds of uploads would fill one event loop iteration. */

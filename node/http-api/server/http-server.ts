@@ -14,7 +14,7 @@ import type { Duplex } from 'node:stream';
 import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../../client/types.ts';
 import type { Admission } from '../../admission/admission.ts';
-import { LISTEN_BACKLOG } from '../../admission/connection-burst.ts';
+import { LISTEN_BACKLOG } from '../../admission/scheduler.ts';
 import {
   alpnOptions,
   type Http2Acceptor,

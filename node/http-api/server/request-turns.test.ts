@@ -108,19 +108,19 @@ test('the listen queue holds a thousand connections', { skip: process.platform !
 
 test('a probe that half-closes its connection while it waits gets its response', async (t) => {
   const { admission, open } = await start(t);
-  t.mock.method(admission.input, 'admits', () => false);
-  t.mock.method(admission.input, 'defer', () => {});
+  t.mock.method(admission.scheduler, 'admits', () => false);
+  t.mock.method(admission.scheduler, 'defer', () => {});
   assert.match(String(await open().end(get('/health')).toArray()), /^HTTP\/1.1 200/);
 });
 
 test('a watch that gets its turn during the shutdown is ended cleanly', async (t) => {
   const { member, server, request } = await startTestApi(t);
-  t.mock.method(member.admission.input, 'admits', () => false);
-  const defer = t.mock.method(member.admission.input, 'defer', () => {});
+  t.mock.method(member.admission.scheduler, 'admits', () => false);
+  const defer = t.mock.method(member.admission.scheduler, 'defer', () => {});
   const watch = request('/v1/watch?key=a');
   await until('the watch to wait', () => defer.mock.callCount() === 1);
   const closed = server.close(20_000);
-  defer.mock.calls[0]!.arguments[1]!();
+  defer.mock.calls[0]!.arguments[2]!();
   assert.match(await (await watch).text(), /^retry:/);
   await closed;
 });

@@ -1,13 +1,13 @@
 /**
- * Starts every HTTP request in its client's turn (admission/input-scheduler.ts). No path is exempt, because a flood of
+ * Starts every HTTP request in its client's turn (admission/scheduler.ts). No path is exempt, because a flood of
  * even the cheapest requests, such as probes or unknown paths, would fill whole iterations of the event loop.
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Admission } from '../../admission/admission.ts';
 import type { Client } from '../../admission/client.ts';
-import type { InputScheduler } from '../../admission/input-scheduler.ts';
 import type { MemoryBudget, Reservation } from '../../admission/memory-budget.ts';
+import type { Scheduler } from '../../admission/scheduler.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 
 const HEALTH_CHECK_URL = /^\/(?:health|livez|readyz|version|$)/;
@@ -16,7 +16,7 @@ export function serveInTurns(admission: Admission, serve: RequestListener): Requ
   const queues = new WeakMap<Socket, ConnectionQueue>();
   return (request, response) => {
     const client = admission.clients.of(clientConnectionOf(request));
-    if (!isPipelined(response) && admission.input.admits(client)) return serve(request, response);
+    if (!isPipelined(response) && admission.scheduler.admits(client)) return serve(request, response);
     // Otherwise the connection would look long idle, and be the first to go at the connection limit.
     client.lastActiveMs = admission.clock.nowMs();
     const queue = queues.get(request.socket) ?? new ConnectionQueue(request.socket, client, admission, serve);
@@ -39,17 +39,17 @@ function waitingBytes(request: IncomingMessage): number {
 class ConnectionQueue {
   readonly #socket: Socket;
   readonly #client: Client;
-  readonly #input: InputScheduler;
+  readonly #scheduler: Scheduler;
   readonly #memory: MemoryBudget;
   readonly #serve: RequestListener;
   readonly #reservation: Reservation;
   #waiting: (() => void)[] = [];
   #isPaused = false;
 
-  constructor(socket: Socket, client: Client, { input, memory }: Admission, serve: RequestListener) {
+  constructor(socket: Socket, client: Client, { scheduler, memory }: Admission, serve: RequestListener) {
     this.#socket = socket;
     this.#client = client;
-    this.#input = input;
+    this.#scheduler = scheduler;
     this.#memory = memory;
     this.#serve = serve;
     this.#reservation = memory.reserve(client, 'request');
@@ -84,14 +84,14 @@ class ConnectionQueue {
       return this.#client.disconnect();
     }
     response.once('socket', () => this.#reservation.add(-bytes));
-    if (this.#waiting.length === 0 && this.#input.admits(this.#client)) return this.#serve(request, response);
+    if (this.#waiting.length === 0 && this.#scheduler.admits(this.#client)) return this.#serve(request, response);
     this.#wait(() => this.#serve(request, response));
     if (!this.#isPaused) this.#socket.pause();
     this.#isPaused = true;
   }
 
   #wait(start: () => void): void {
-    if (this.#waiting.push(start) === 1) this.#input.defer(this.#client, this.#takeTurn);
+    if (this.#waiting.push(start) === 1) this.#scheduler.defer('input', this.#client, this.#takeTurn);
   }
 
   readonly #startNext = (): void => this.#waiting.shift()?.();
@@ -99,7 +99,7 @@ class ConnectionQueue {
   readonly #takeTurn = (): void => {
     const start = this.#waiting.shift();
     if (start === undefined || this.#socket.destroyed) return;
-    if (this.#waiting.length > 0) this.#input.defer(this.#client, this.#takeTurn);
+    if (this.#waiting.length > 0) this.#scheduler.defer('input', this.#client, this.#takeTurn);
     else if (this.#isPaused) {
       this.#isPaused = false;
       this.#socket.resume();

@@ -6,16 +6,18 @@
  *
  * Every member stores when each check last finished, so neither an election nor a restart postpones one.
  */
+
+import type { Scheduler } from '../../admission/scheduler.ts';
 import { allRows } from '../../data-directory/all-rows.ts';
 import type { DataDirectory, ScrubCheck, ScrubTimes } from '../../data-directory/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { Observer } from '../observer.ts';
-import { throttle } from '../throttle.ts';
 
 export type ScrubberDependencies = {
   readonly directory: Pick<DataDirectory, 'engine' | 'scrubTimes'>;
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly observer: Observer;
   readonly intervalMs: number;
 };
@@ -71,7 +73,7 @@ export class Scrubber {
   async #checkBlocks(engine: Engine): Promise<void> {
     const { clock, observer, intervalMs } = this.#deps;
     const startedMs = clock.nowMs();
-    const pause = throttle(clock);
+    const pause = this.#deps.scheduler.throttle();
     this.#notBeforeMs = Number.POSITIVE_INFINITY;
     let rows = 0;
     try {

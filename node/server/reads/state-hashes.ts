@@ -3,6 +3,7 @@
  * compares them with each other, and backup verification compares a backup with the quorum's hash.
  */
 
+import { REST_PER_WORK, type Scheduler } from '../../admission/scheduler.ts';
 import type { MemberId, Position } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
@@ -11,7 +12,6 @@ import type { Calls } from '../peers/calls.ts';
 import type { CallBody, CallName, CallResult, HashRequest } from '../peers/member-calls.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { AppliedState } from '../state/applied-state.ts';
-import { PAUSE_PER_WORK, throttle } from '../throttle.ts';
 import { agreedHash } from './quorum-hash.ts';
 import type { ReadPath } from './read-path.ts';
 
@@ -22,6 +22,7 @@ export type StateHashesDependencies = {
   readonly calls: Calls;
   readonly peers: Peers;
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly electionTimeoutMs: number;
 };
 
@@ -44,7 +45,7 @@ export class StateHashes {
   }
 
   of(member: MemberId, request: HashRequest): Promise<string> {
-    return this.#ask(member, 'hash', request, HASH_TIMEOUT_MS * (request.isThrottled ? 1 + PAUSE_PER_WORK : 1));
+    return this.#ask(member, 'hash', request, HASH_TIMEOUT_MS * (request.isThrottled ? 1 + REST_PER_WORK : 1));
   }
 
   /** Rejects with `UnknownCall` if the member's release has no checksums. */
@@ -100,9 +101,9 @@ export class StateHashes {
 
   /** This member's own hash. */
   async own({ revision, isThrottled }: HashRequest): Promise<string> {
-    const { state, clock } = this.#deps;
+    const { state, scheduler } = this.#deps;
     await this.#catchUp();
-    return (await state.hash(revision, isThrottled ? throttle(clock) : undefined)).hash;
+    return (await state.hash(revision, isThrottled ? scheduler.throttle() : undefined)).hash;
   }
 
   async ownChecksum(revision: number): Promise<CompactionChecksum | null> {

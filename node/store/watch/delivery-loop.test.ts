@@ -26,7 +26,7 @@ test('batches that wait for a lookup count toward the time for deliveries', asyn
   const { sent, open } = setUp();
   open('127.0.0.1', Promise.resolve(BATCH));
   await setImmediate();
-  assert.equal(sent.length, 25);
+  assert.equal(sent.length, 15);
 });
 
 test('a client with one stream gets as much time as a client with many', async () => {

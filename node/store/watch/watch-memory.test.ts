@@ -95,7 +95,9 @@ test('a client with too many watches is refused, and other clients are not', asy
 });
 
 test("fan-out to one client's watches is deferred, while another client's watch stays up to date", async () => {
-  const [subject, admission] = [await StoreUnderTest.create(), testAdmission({ budgetBytes: 1 << 30 })];
+  let nowMs = 0;
+  const admission = testAdmission({ budgetBytes: 1 << 30 }, { ...systemClock, nowMs: () => (nowMs += 0.25) });
+  const subject = await StoreUnderTest.create();
   const open = streamOf(subject, admission);
   const many = Array.from({ length: 1500 }, () => open());
   const other = streamOf(subject, admission)();
