@@ -271,7 +271,7 @@ export class Machine {
  * at its own pace.
  */
 function isInCommon(rowKey: string): boolean {
-  return !'chit'.includes(rowKey[0]!) && rowKey !== 'mcompaction';
+  return !'chitu'.includes(rowKey[0]!) && rowKey !== 'mcompaction';
 }
 
 export const DATA_DIRECTORY = '/var/lib/quorate';
