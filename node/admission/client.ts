@@ -31,6 +31,8 @@ export class Client {
   user: string | null = null;
   /** Whether the client has run a diagnostic command, which requires an administrator. */
   isAdministrator = false;
+  /** Until when the connection has kept up with sending its large bodies (upload.ts). */
+  uploadDueMs = 0;
   /** When the latest request arrived. */
   lastActiveMs: number;
 

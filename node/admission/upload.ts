@@ -4,11 +4,12 @@
  */
 import type { ClientRequest } from './client-request.ts';
 import type { LimitError } from './limit-error.ts';
-import type { MemoryBudget } from './memory-budget.ts';
 import { Transfer } from './transfer.ts';
 
 /** A client may send this much of a request before the member has reserved memory for it. */
 export const UNRESERVED_BODY_BYTES: number = 16 << 10;
+/** A body can be late because others are ahead of it on its connection. It has stalled only if they are slower than this. */
+const CONNECTION_PACE = { bytesPerMs: 64, maxDelayMs: 5000 };
 
 export class Upload {
   readonly #request: ClientRequest;
@@ -22,7 +23,7 @@ export class Upload {
   constructor(request: ClientRequest, onAbort: (error: LimitError) => void) {
     this.#request = request;
     this.#onAbort = onAbort;
-    this.#transfer = new Transfer(this.#budget, request.client, 'request', onAbort);
+    this.#transfer = new Transfer(request.budget, request.client, 'request', onAbort);
   }
 
   /** Reserves memory until the request ends. Returns a promise if the body must wait. @throws LimitError */
@@ -42,10 +43,14 @@ export class Upload {
     if (this.#reservedBytes === 0) this.#transfer.resize(bytes);
   }
 
-  /** Records that the client has sent this many bytes. The bodies of one host share its pace. */
+  /** Records that the client has sent this many bytes. */
   advance(bytes: number): void {
-    const shares = this.#reservedBytes === 0 ? 1 : this.#request.client.host.usage.bodies / this.#reservedBytes;
-    this.#transfer.advance(bytes * shares);
+    this.#transfer.advance(bytes);
+    if (this.#reservedBytes === 0) return;
+    const { client } = this.#request;
+    const nowMs = this.#request.budget.clock.nowMs();
+    const dueMs = Math.max(client.uploadDueMs, nowMs) + bytes / CONNECTION_PACE.bytesPerMs;
+    client.uploadDueMs = Math.min(dueMs, nowMs + CONNECTION_PACE.maxDelayMs);
   }
 
   /** Passes the body on to its request. @throws LimitError */
@@ -56,14 +61,15 @@ export class Upload {
     this.#request.hold(bytes);
   }
 
-  get #budget(): MemoryBudget {
-    return this.#request.budget;
-  }
-
   readonly #evict = (): void => {
     if (!this.#transfer.hasStalled) return;
-    // A request that runs for long, such as a campaign, keeps its memory but must not hold up other bodies.
-    this.#request.settleBody(this.#isComplete);
-    if (!this.#isComplete) this.#onAbort(this.#budget.refuse(this.#request.client));
+    const { budget, client } = this.#request;
+    if (this.#isComplete) {
+      // A request that runs for long, such as a campaign, must not hold up other bodies while there is room for both.
+      if (budget.bytesByUse.request < budget.limitBytes / 2) this.#request.settleBody(true);
+    } else if (budget.clock.nowMs() >= client.uploadDueMs) {
+      this.#request.settleBody(false);
+      this.#onAbort(budget.refuse(client));
+    }
   };
 }
