@@ -5,7 +5,7 @@ import { LIMIT_OF_CODE, LIMITS, type LimitName } from './limit-table.ts';
 /** An error, which is a refusal if it names a limit or has a limit's code. */
 export type Failure = { readonly message: string; readonly limit?: LimitName | undefined; readonly code?: unknown };
 
-export type LimitState = {
+type LimitState = {
   readonly name: LimitName;
   /** Null if the limit has no single total. */
   usage: (() => { readonly used: number; readonly limit: number }) | null;

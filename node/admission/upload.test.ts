@@ -38,7 +38,10 @@ test('a body that is late because its connection sends other bodies is not abort
   }
   assert.ok(!bodies.some(({ isAborted }) => isAborted));
   await advance(4000);
-  assert.deepEqual(bodies.map(({ isAborted }) => isAborted), [true, true, true, true, false]);
+  assert.deepEqual(
+    bodies.map(({ isAborted }) => isAborted),
+    [true, true, true, true, false],
+  );
   assert.ok(bodies[4]!.isReserved, 'the wait does not count as a stall');
 });
 

@@ -1,14 +1,15 @@
 /** Encodes data that is already in memory a page at a time, so that other requests run in between. */
+
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
 import { type EncodeItems, encodePage, pagesOf } from '../../store/reads/encoded-pages.ts';
 import { itemBytes, responseBytes, resultBytes } from '../../store/reads/result-bytes.ts';
+import { MAX_UNPACED_BYTES } from '../../store/reads/store-reads.ts';
 import type { HeldPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
 
 type OperationResult = TxnResult['results'][number];
 
-const MAX_UNPACED_BYTES = 128 << 10;
 /** How many times more memory an item's fields take as objects than in a response. */
 const OBJECT_OVERHEAD = 6;
 

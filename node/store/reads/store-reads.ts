@@ -51,7 +51,7 @@ type Dependencies = {
 };
 
 /** A cached result up to this size is returned without waiting for a turn. */
-const MAX_UNPACED_BYTES = 128 << 10;
+export const MAX_UNPACED_BYTES: number = 128 << 10;
 /** A cached result is encoded in one piece. Only a transaction that repeats ranges can exceed this size. */
 const MAX_CACHED_BYTES = 4 << 20;
 
