@@ -7,6 +7,7 @@ export type Finding = {
     | 'CheckedClientFailed'
     | 'HistoryViolated'
     | 'WrongResponse'
+    | 'Refused'
     | 'KeepsGrowing';
   readonly detail: string;
 };

@@ -16,8 +16,9 @@ const MEMORY_LIMIT_MIB = 512;
 export class Members {
   readonly #cluster: ProcessCluster;
 
-  constructor(directory: string) {
-    this.#cluster = new ProcessCluster(directory, { logsToFiles: true });
+  /** @param peerDelayMs the one-way latency between members */
+  constructor(directory: string, peerDelayMs?: number) {
+    this.#cluster = new ProcessCluster(directory, { logsToFiles: true, peerDelayMs });
   }
 
   get all(): readonly Member[] {

@@ -16,7 +16,7 @@ export type SoakOptions = {
 
 /** Well above the members' request timeout, so that queued requests reach it. */
 const EPISODE_SECONDS = 10;
-const THIS_CHECKOUT = resolve(import.meta.dirname, '../..');
+export const THIS_CHECKOUT: string = resolve(import.meta.dirname, '../..');
 
 /** Exits with a message if the arguments are invalid. */
 export function parseOptions(args: readonly string[]): SoakOptions {
@@ -48,7 +48,7 @@ function operationFilter(text: string): string {
   throw new InvalidArgumentError('No operation matches. Use a part of a name, such as KV/Range or /v1/watch.');
 }
 
-function integerFrom(least: number): (text: string) => number {
+export function integerFrom(least: number): (text: string) => number {
   return (text) => {
     if (/^\d+$/.test(text) && Number(text) >= least) return Number(text);
     throw new InvalidArgumentError(`Use a whole number of at least ${least}.`);

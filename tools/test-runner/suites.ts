@@ -104,6 +104,7 @@ const integration: Suite = {
   'test/processes/lost-data.test.ts': ['mount'],
   'test/simulation/bugs/': [],
   'test/simulation/event-coverage.test.ts': [],
+  'test/soak/ordinary/': ['go', 'etcd'],
   'test/soak/soak.test.ts': [],
   'test/standby/bugs/': [],
   'test/ui/': ['chromium'],
