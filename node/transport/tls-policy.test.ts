@@ -82,6 +82,16 @@ for (const [name, [reason, ...profiles]] of Object.entries(unloadableChains)) {
   });
 }
 
+for (const name of ['an expired intermediate', 'a CA for another purpose']) {
+  test(`rejects ${name} that is trusted without its root`, async (t) => {
+    const [reason, root, intermediate] = invalidChains[name]!;
+    const pems = await issueChain([root!, intermediate!, {}]);
+    for (const outcome of await outcomes(t, { ...pems, ca: parsed(pems.cert)[1]!.toString() })) {
+      assert.match(outcome, reason);
+    }
+  });
+}
+
 test('the search for a chain ends although many certificates sign each other', () => {
   const presented = parsed([ordinary.cert, ...Array<string>(40).fill(ordinary.ca)].join('\n'));
   assert.match(new TrustedCas([]).chainProblem(presented, 'clientAuth', Date.now())!, /not issued by a trusted CA/);

@@ -54,8 +54,9 @@ export function verifiedCertificate(
     const chain: X509Certificate[] = [];
     for (let one = socket.getPeerX509Certificate(); one !== undefined; one = one.issuerCertificate) chain.push(one);
     if (chain[0] === undefined) return new Error('no certificate was presented');
+    const isValid = socket.authorized && !cas().hasUncheckedAnchor(chain, usage, Date.now());
     const problem =
-      (socket.authorized ? null : cas().chainProblem(chain, usage, Date.now())) ?? restrictionProblem(policy, chain);
+      (isValid ? null : cas().chainProblem(chain, usage, Date.now())) ?? restrictionProblem(policy, chain);
     return problem === null ? chain[0] : new Error(problem);
   } catch (error) {
     // For example, the revocation list is unreadable.

@@ -7,9 +7,12 @@ export const Tag = {
   Integer: 0x02,
   BitString: 0x03,
   OctetString: 0x04,
+  Null: 0x05,
   ObjectId: 0x06,
   Sequence: 0x30,
 } as const;
+
+export const CONSTRUCTED = 0x20;
 
 export class MalformedDer extends Error {}
 
@@ -36,4 +39,28 @@ export function elementsOf(der: Buffer): Element[] {
     at = end;
   }
   return elements;
+}
+
+/** The content that Go accepts for each type, as Latin-1. OpenSSL tolerates more. */
+const CONTENT: Readonly<Record<number, RegExp>> = {
+  [Tag.Boolean]: /^[\0\xff]$/,
+  [Tag.Integer]: /^(?!\0[\0-\x7f]|\xff[\x80-\xff])./s,
+  [Tag.ObjectId]: /^(?:(?!\x80)[\x80-\xff]*[\0-\x7f])+$/,
+  18: /^[\d ]*$/, // NumericString
+  19: /^[a-z\d &-/:=?]*$/i, // PrintableString
+  22: /^\p{ASCII}*$/u, // IA5String
+  23: /^\d{12}Z$/, // UTCTime
+  24: /^\d{14}Z$/, // GeneralizedTime
+  30: /^(?:(?!\xff[\xfe\xff]|\xfd[\xd0-\xef])..)*$/s, // BMPString
+};
+
+/** Checks that each element down to the given depth has valid content, and the shortest encoding of its length. */
+export function assertStrict(der: Buffer, depth: number): void {
+  let shortestBytes = 0;
+  for (const { tag, content } of elementsOf(der)) {
+    shortestBytes += 2 + (content.length < 0x80 ? 0 : 4 - (Math.clz32(content.length) >> 3)) + content.length;
+    if (CONTENT[tag]?.test(content.toString('latin1')) === false) throw new MalformedDer();
+    if ((tag & CONSTRUCTED) !== 0 && depth > 1) assertStrict(content, depth - 1);
+  }
+  if (shortestBytes !== der.length) throw new MalformedDer();
 }

@@ -1,46 +1,69 @@
 /** Applies a CA's name constraints (RFC 5280, section 4.2.1.10) to subject alternative names. */
 import { isIP } from 'node:net';
-import type { CertificateFields } from './certificate-fields.ts';
-import type { Element } from './der.ts';
+import { CONSTRUCTED, type Element } from './der.ts';
 
-/** Whether a name is within a constraint. Null if that is uncertain, which satisfies no permission and no exclusion. */
-type Matcher = (name: Buffer, constraint: Buffer) => boolean | null;
+export type NameConstraints = Readonly<Record<'permittedNames' | 'excludedNames', readonly Element[]>>;
 
-const textual =
-  (match: (name: string, constraint: string) => boolean | null): Matcher =>
-  (name, constraint) =>
-    match(name.toString('latin1'), constraint.toString('latin1'));
+/** Names and constraints are their bytes as Latin-1. */
+type NameType = Readonly<Record<'name' | 'constraint', (text: string) => boolean>> & {
+  /** Whether a name is within a constraint. Null if that is uncertain, which satisfies no permission and no exclusion. */
+  readonly match: (name: string, constraint: string) => boolean | null;
+};
 
-const CONSTRUCTED = 0x20;
 /** Limits the time that one connection can block the event loop. */
 const MAX_COMPARISONS = 10_000;
+const MAILBOX = /^(?!\.|.*\.[.@])([\w!#-'*+/=?^`{-~.-]+)@([\w-]+(?:\.[\w-]+)*)$/;
+const URI_HOST = /^[a-z][a-z\d+.-]*:\/\/(?:[\w.:-]+@)?([\w*-]+(?:\.[\w*-]+)*|\[[\da-f:]+\]|)(?::\d+)?(?:[/?#]|$)/i;
+const URI_WITHOUT_HOST = /^(?:[a-z][a-z\d+.-]*:|(?!.*:))(?!\/\/)/i;
+
+const isAscii = (text: string): boolean => /^\p{ASCII}*$/u.test(text);
+const isDomain = (text: string): boolean => !/[^!-~]|\.\.|\.$/.test(text);
+const isUri = (text: string) =>
+  !/[^!-~]|%(?![\da-f]{2})/i.test(text) && (URI_HOST.test(text) || URI_WITHOUT_HOST.test(text));
 
 /** By the tag of a GeneralName. */
-const matchers: ReadonlyMap<number, Matcher> = new Map([
-  [0x81, textual(matchEmail)],
-  [0x82, textual(matchDomain)],
-  [0x86, textual(matchUri)],
-  [0x87, matchAddress],
+const types: ReadonlyMap<number, NameType> = new Map<number, NameType>([
+  [
+    0x81,
+    {
+      name: isAscii,
+      constraint: (text) => (text.includes('@') ? MAILBOX.test(text) : isDomain(text)),
+      match: matchEmail,
+    },
+  ],
+  [0x82, { name: isAscii, constraint: isDomain, match: matchDomain }],
+  [0x86, { name: isUri, constraint: (text) => isDomain(text) && isIP(text) === 0, match: matchUri }],
+  [0x87, { name: ({ length }) => length === 4 || length === 16, constraint: isNetwork, match: matchAddress }],
 ]);
+
+/** @param needsKnownType whether at least one of the elements must be of a type that Go reads */
+export function isWellFormed(
+  elements: readonly Element[],
+  kind: 'name' | 'constraint',
+  needsKnownType = false,
+): boolean {
+  if (needsKnownType && !elements.some(({ tag }) => types.has(tag))) return false;
+  // DER forbids a string in several parts, but OpenSSL would read it as a name.
+  return elements.every((one) => types.get(one.tag)?.[kind](textOf(one)) ?? !types.has(one.tag ^ CONSTRUCTED));
+}
 
 /** Completes a sentence about the CA. Null if the CA may issue all of the names. */
 export function nameConstraintProblem(
-  { permittedNames, excludedNames }: CertificateFields,
+  { permittedNames, excludedNames }: NameConstraints,
   names: readonly Element[],
 ): string | null {
-  if (![...permittedNames, ...excludedNames].every(({ tag }) => matchers.has(tag))) {
+  if (![...permittedNames, ...excludedNames].every(({ tag }) => types.has(tag))) {
     return 'has name constraints other than for DNS names, IP addresses, email addresses and URIs';
   }
   const comparisons = names.length * (permittedNames.length + excludedNames.length);
   if (comparisons === 0) return null;
   if (comparisons > MAX_COMPARISONS) return 'has too many name constraints for the number of names in the chain';
   const isAllowed = (name: Element): boolean => {
-    // DER forbids a string in several parts, but OpenSSL would read it as a name.
-    if (matchers.has(name.tag ^ CONSTRUCTED)) return false;
+    const [match, text] = [types.get(name.tag)?.match, textOf(name)];
+    // Once a CA has any constraint, Go rejects a name that it could not compare with one.
+    if (match?.(text, '') === null) return false;
     const matches = (constraints: readonly Element[]) =>
-      constraints
-        .filter(({ tag }) => tag === name.tag)
-        .map(({ tag, content }) => matchers.get(tag)!(name.content, content));
+      constraints.filter(({ tag }) => tag === name.tag).map((constraint) => match!(text, textOf(constraint)));
     const permitted = matches(permittedNames);
     return (
       (permitted.length === 0 || permitted.includes(true)) && matches(excludedNames).every((match) => match === false)
@@ -58,20 +81,26 @@ function matchDomain(name: string, constraint: string): boolean | null {
 }
 
 function matchEmail(name: string, constraint: string): boolean | null {
-  const [, user, host] = /^([^@"\\]+)@([^@]+)$/.exec(name) ?? [];
+  const [, user, host] = MAILBOX.exec(name) ?? [];
   if (host === undefined) return null;
   if (!constraint.includes('@')) return matchDomain(host, constraint);
   return constraint.startsWith(`${user}@`) && name.toLowerCase() === constraint.toLowerCase();
 }
 
 function matchUri(name: string, constraint: string): boolean | null {
-  const host = URL.parse(name)?.hostname ?? '';
+  const host = URI_HOST.exec(name)?.[1] ?? '';
   return isIP(host) === 0 ? matchDomain(host, constraint) : null;
 }
 
-/** The constraint is an address followed by its mask. */
-function matchAddress(address: Buffer, constraint: Buffer): boolean | null {
-  if (![4, 16].includes(address.length) || ![8, 32].includes(constraint.length)) return null;
-  if (constraint.length !== 2 * address.length) return false;
-  return address.every((byte, at) => ((byte ^ constraint[at]!) & constraint[address.length + at]!) === 0);
+/** A network is an address followed by its mask, which must be a prefix. */
+function isNetwork(text: string): boolean {
+  return [8, 32].includes(text.length) && /^\xff*[\x80\xc0\xe0\xf0\xf8\xfc\xfe]?\0*$/.test(text.slice(text.length / 2));
 }
+
+function matchAddress(address: string, network: string): boolean {
+  const differs = (at: number) =>
+    (address.charCodeAt(at) ^ network.charCodeAt(at)) & network.charCodeAt(address.length + at);
+  return network.length === 2 * address.length && address.split('').every((_, at) => differs(at) === 0);
+}
+
+const textOf = ({ content }: Element): string => content.toString('latin1');
