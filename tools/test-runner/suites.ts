@@ -131,6 +131,7 @@ const compat: Suite = {
   'test/etcd/kube-apiserver.test.ts': ['kube-apiserver', 'kubectl'],
   'test/etcd/python.test.ts': ['python'],
   'test/etcd/systemd.test.ts': ['python'],
+  'test/etcd/x509.test.ts': ['go'],
   'test/etcd/suite/': ['go', 'iproute2', 'namespaces'],
   'test/gitops/': ['go'],
   'test/upgrade/': ['git-history'],
