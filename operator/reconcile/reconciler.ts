@@ -99,14 +99,14 @@ export class Reconciler {
         return { againAfterMs: SECRETS_CHECK_MS };
       }
       if (isKubeError(error, 'TooLate')) {
-        log.write('warn', 'not_sent', { message: error.message });
+        log.write('warn', 'request_deadline_passed', { message: error.message });
         // The leader lease that was valid when this reconciliation started has expired. Requeue the cluster anyway: if
         // the lease was renewed in the meantime, this process is still responsible for the cluster.
         return { againAfterMs: STALE_VIEW_MS };
       }
       const staleViewMs = isStaleView(error) ? memory.requeueBackoff.afterStaleView() : null;
       if (staleViewMs !== null) {
-        log.write('info', 'view_was_old', { message: (error as Error).message });
+        log.write('info', 'reconcile_stale', { message: (error as Error).message });
         return { againAfterMs: staleViewMs };
       }
       log.write('error', 'pass_failed', { message: error instanceof Error ? error.message : String(error) });

@@ -89,7 +89,7 @@ export async function runAction(
     return { againAfterMs: requeueBackoff.afterAction(action) };
   }
   log.write('info', 'act', { kind: action.kind, subject: plan.subject, reason: plan.reason });
-  log.write('debug', 'act_in_full', { act: action });
+  log.write('debug', 'action_details', { act: action });
   let outcome: Awaited<ReturnType<typeof perform>>;
   try {
     const members = await observer.membersOf(cluster);

@@ -760,7 +760,8 @@ class Run {
     const log: Log = {
       write: (_, event, fields) => {
         this.#trace.push(`  ${event} ${JSON.stringify(fields ?? {})}`);
-        if (['not_sent', 'view_was_old', 'act_superseded'].includes(event)) audit.wasReconcileInterrupted();
+        if (['request_deadline_passed', 'reconcile_stale', 'act_superseded'].includes(event))
+          audit.wasReconcileInterrupted();
       },
       child: () => log,
       flush: () => undefined,
