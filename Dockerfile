@@ -37,6 +37,10 @@ RUN mkdir -p /image/etc/ssl/certs /image/usr/local/bin /image/tmp /image/data \
  && cp /usr/local/bin/node /usr/bin/tini /image/usr/local/bin/ \
  && cp /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ \
  && chmod 1777 /image/tmp && chown 65532:65532 /image/data
+# Vulnerability scanners identify the libraries by these files.
+RUN mkdir -p /image/var/lib/dpkg/status.d && cp -L /etc/os-release /etc/debian_version /image/etc/ \
+ && for name in base-files ca-certificates libatomic1 libc6 libgcc-s1 libstdc++6 tini; do \
+      dpkg-query --status "$name" > "/image/var/lib/dpkg/status.d/$name" || exit 1; done
 
 FROM scratch AS root
 COPY --from=build /image /

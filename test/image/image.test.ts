@@ -9,10 +9,12 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { memberNodeFlags } from '../../cli/memory-flags.ts';
+import { shellFiles } from '../../tools/image/etcd/shell-files.ts';
 import { defaultVariant, type ImageParts, writeImage } from '../../tools/image/image.ts';
 import { fetchImageParts } from '../../tools/image/image-parts.ts';
 import { linkedLibraries } from '../../tools/image/libraries.ts';
 import type { ImageMetadata } from '../../tools/image/oci-layout.ts';
+import { packagesOf, readPins } from '../../tools/image/pinned-packages.ts';
 import { platforms } from '../../tools/image/platforms.ts';
 import { runCommand } from '../../tools/run-command.ts';
 import { indexOf, unpackImage } from './unpack-image.ts';
@@ -70,6 +72,31 @@ describe('the image', () => {
           name,
         );
       }
+    });
+
+    test(`for ${platform.npm} tells scanners its distribution and its packages, with BusyBox only in the shell's layer`, () => {
+      const root = path.join(directory, platform.npm);
+      const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
+      assert.match(read('etc/os-release'), /^VERSION_ID="12"$.*^ID=debian$/ms);
+      assert.match(read('etc/debian_version'), /^12\./);
+      const records = 'var/lib/dpkg/status.d';
+      const recorded = readdirSync(path.join(root, records)).map((name) =>
+        ['Package', 'Version', 'Architecture'].map(
+          (field) => RegExp(`^${field}: (.+)`, 'm').exec(read(`${records}/${name}`))?.[1],
+        ),
+      );
+      const pinned = packagesOf(platform, readPins()).filter(({ name }) => name !== 'busybox');
+      assert.deepEqual(
+        recorded.sort(),
+        pinned.map(({ name, version, architecture }) => [name, version, architecture]).sort(),
+      );
+      // Debian's advisories name the source package.
+      assert.match(read(`${records}/libc6`), /^Source: glibc$.*^Status: install ok installed$/ms);
+      const { debian } = parts.platforms.find((own) => own.platform === platform)!;
+      const shellRecords = shellFiles(platform, debian)
+        .map((file) => file.path)
+        .filter((file) => file.startsWith(records));
+      assert.deepEqual(shellRecords, [`${records}/busybox`]);
     });
   }
 

@@ -1,11 +1,14 @@
 /** Downloads pinned Debian packages and unpacks them. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { runCommand } from '../run-command.ts';
 import { configuredMirrors } from './apt-mirrors.ts';
 import { type DebianPackage, readPins } from './pinned-packages.ts';
 
 /** apt's download helper, which uses the machine's proxies and credentials and verifies the hash. */
 export const APT_HELPER = '/usr/lib/apt/apt-helper';
+
+/** Vulnerability scanners read one record per package from this directory, as in distroless images. */
+export const PACKAGE_RECORDS = 'var/lib/dpkg/status.d';
 
 const ARCHIVES = ['debian', 'debian-security'];
 
@@ -26,7 +29,7 @@ export function defaultMirrors(
 }
 
 /**
- * Unpacks packages into `directory` without running any of their programs.
+ * Unpacks packages into `directory` without running any of their programs, and writes their `PACKAGE_RECORDS`.
  * @param mirrors the URLs to try, in order
  */
 export function unpackDebianPackages(
@@ -34,11 +37,13 @@ export function unpackDebianPackages(
   directory: string,
   mirrors: readonly string[],
 ): void {
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(`${directory}/${PACKAGE_RECORDS}`, { recursive: true });
   for (const wanted of packages) {
     const file = `${directory}.${wanted.name}.deb`;
     download(wanted, file, mirrors);
     runCommand('dpkg-deb', ['--extract', file, directory]);
+    const control = runCommand('dpkg-deb', ['--field', file]).trimEnd();
+    writeFileSync(`${directory}/${PACKAGE_RECORDS}/${wanted.name}`, `${control}\nStatus: install ok installed\n`);
   }
 }
 

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { importsOf } from '../imports-of.ts';
 import { entryPoints } from '../package/bundle.ts';
+import { readPins, SHELL_PACKAGES } from './pinned-packages.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 const linesOf = (file: string): string[] => readFileSync(path.join(root, file), 'utf8').split('\n');
@@ -21,4 +22,13 @@ test('the Dockerfile copies every directory that the program imports from', () =
     assert.ok(linesOf('Dockerfile').includes(`COPY ${directory} ${directory}`), `Dockerfile: ${directory}`);
     assert.ok(linesOf('.dockerignore').includes(`!${directory}`), `.dockerignore: ${directory}`);
   }
+});
+
+test('the Dockerfile records the same Debian packages as the release image', () => {
+  const names = new Set(
+    readPins()
+      .packages.map(({ name }) => name)
+      .filter((name) => !SHELL_PACKAGES.includes(name)),
+  );
+  assert.ok(linesOf('Dockerfile').some((line) => line.includes(`for name in ${[...names].sort().join(' ')}; do`)));
 });

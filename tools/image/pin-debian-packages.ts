@@ -10,8 +10,8 @@ import { configuredMirrors, packagesIn, SUITE } from './apt-mirrors.ts';
 import { type PinnedPackages, pinsFile, SHELL_PACKAGES } from './pinned-packages.ts';
 import { platforms } from './platforms.ts';
 
-/** The init process (tini), the libraries that Node and the RocksDB binding link to, and the shell. */
-const ofEachPlatform = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6', 'tini', ...SHELL_PACKAGES];
+/** The distribution's name, the libraries that Node and the RocksDB binding link to, the init process, and the shell. */
+const ofEachPlatform = ['base-files', 'libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6', 'tini', ...SHELL_PACKAGES];
 const ofAllPlatforms = ['ca-certificates'];
 
 const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-apt-'));

@@ -21,8 +21,8 @@ export type PinnedPackages = {
   readonly packages: readonly DebianPackage[];
 };
 
-/** Only the etcd-compatible image has files of these packages: BusyBox, and the text of its license. */
-export const SHELL_PACKAGES: readonly string[] = ['busybox', 'base-files'];
+/** Only the etcd-compatible image has files of these packages. */
+export const SHELL_PACKAGES: readonly string[] = ['busybox'];
 
 export const pinsFile: string = path.join(import.meta.dirname, 'debian-packages.json');
 

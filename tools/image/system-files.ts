@@ -2,7 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
+import { PACKAGE_RECORDS } from './debian-packages.ts';
 import { librariesOf } from './libraries.ts';
+import { SHELL_PACKAGES } from './pinned-packages.ts';
 import type { Platform } from './platforms.ts';
 
 /** A directory with files for the image's root. The Dockerfile also uses it. */
@@ -31,9 +33,23 @@ export function systemFiles(
     ...filesBelow(path.join(ROOT, 'usr'), 'usr'),
     { path: 'etc/ssl/certs/ca-certificates.crt', content: { text: caBundle(debian) } },
     ...filesBelow(path.join(ROOT, 'etc'), 'etc'),
+    { path: 'etc/os-release', content: { copyOf: path.join(debian, 'usr/lib/os-release') } },
+    { path: 'etc/debian_version', content: { copyOf: path.join(debian, 'etc/debian_version') } },
+    ...packageRecords(debian, (name) => !SHELL_PACKAGES.includes(name)),
     { path: 'tmp', content: 'Folder', mode: 0o1777 },
     { path: 'data', content: 'Folder', owner: USER },
   ];
+}
+
+/** The records by which scanners identify the Debian packages that a layer has files of. */
+export function packageRecords(debian: string, isInLayer: (name: string) => boolean): readonly ArchiveEntry[] {
+  return readdirSync(path.join(debian, PACKAGE_RECORDS))
+    .filter(isInLayer)
+    .sort()
+    .map((name) => ({
+      path: `${PACKAGE_RECORDS}/${name}`,
+      content: { copyOf: path.join(debian, PACKAGE_RECORDS, name) },
+    }));
 }
 
 /** The shared libraries that the programs need. */

@@ -1,9 +1,9 @@
 /** A minimal shell for probes and startup scripts: Debian's BusyBox. */
 import path from 'node:path';
 import type { ArchiveEntry } from '../../archive/entries.ts';
-import { packagesOf, readPins } from '../pinned-packages.ts';
+import { packagesOf, readPins, SHELL_PACKAGES } from '../pinned-packages.ts';
 import type { Platform } from '../platforms.ts';
-import { libraryFiles } from '../system-files.ts';
+import { libraryFiles, packageRecords } from '../system-files.ts';
 
 /** The commands that get a link in /bin. BusyBox cannot list its own, because it may be built for another platform. */
 const COMMANDS = `
@@ -20,6 +20,7 @@ export function shellFiles(platform: Platform, debian: string): readonly Archive
   return [
     { path: 'bin/busybox', content: { copyOf: busybox }, mode: 0o755 },
     ...libraryFiles(platform, debian, [busybox]),
+    ...packageRecords(debian, (name) => SHELL_PACKAGES.includes(name)),
     ...COMMANDS.map((name) => ({ path: `bin/${name}`, content: { linkTo: 'busybox' } })),
     { path: 'usr/bin/env', content: { linkTo: '../../bin/busybox' } },
     ...licenses.map((file) => ({ path: file, content: { copyOf: path.join(debian, file) } })),
