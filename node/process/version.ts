@@ -4,10 +4,10 @@ import packageJson from '../../package.json' with { type: 'json' };
 
 /**
  * The two etcd fields exist because etcd clients check the server version, and some reject old ones. They name the etcd
- * version that test/etcd/differential compares against. 3.7 is the first version with `RangeStream`.
+ * version of the image's etcdctl (tools/image/etcd/go.mod). 3.7 is the first version with `RangeStream`.
  */
 export const VERSION: ApiVersion = {
-  etcdserver: '3.7.4',
+  etcdserver: '3.7.5',
   etcdcluster: '3.7.0',
   quorate: packageJson.version,
 };
