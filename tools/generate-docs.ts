@@ -1,7 +1,9 @@
-/** `npm run docs`: generates the configuration, etcd flag, limits and metrics references. `--check` only verifies them. */
+/** `npm run docs`: generates the references that derive from the code. `--check` only verifies them. */
+import { cliPage } from './cli-page.ts';
 import { etcdFlagsPage } from './etcd-flags-page.ts';
 import { writeGeneratedFile } from './generated-file.ts';
 import { LIMITS_PAGE, limitsPage } from './limits-page.ts';
+import { logEventsPage } from './log-events/page.ts';
 import { metricsPage } from './metrics-page.ts';
 import { settingsPage } from './settings-page.ts';
 
@@ -17,3 +19,5 @@ writeGeneratedFile(
   await metricsPage(),
   'does not match the declarations in node/metrics/, operator/ and monitoring/',
 );
+writeGeneratedFile('docs/reference/cli.md', await cliPage(), 'does not match the commands in cli/ and kubectl/');
+writeGeneratedFile('docs/reference/log-events.md', logEventsPage(), 'does not match the log calls in the code');

@@ -271,6 +271,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'cli/compile-cache.ts',
       'cli/memory-flags.ts',
       'cli/etcd/',
+      'cli/program.ts',
+      'kubectl/program.ts',
     ],
   },
 };
