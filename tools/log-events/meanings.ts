@@ -46,6 +46,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   hash_request_failed: 'A member did not return its hash or checksum for a comparison.',
   joining: 'Progress of joining an existing cluster.',
   leader_transferred_before_removal: 'The leader transferred leadership, because it is being removed.',
+  limit_exceeded: 'A client reached one of the [resource limits](limits.md).',
   listener_without_tls: 'Certificate checks are configured, but these URLs do not use TLS.',
   login_failed: 'A login was rejected.',
   member_not_renamed: "The membership could not be updated with this member's name.",
