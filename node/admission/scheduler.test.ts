@@ -97,7 +97,7 @@ for (const [jobMs, skipped] of [
   [100, 4],
   [60_000, 8],
 ] as const) {
-  test(`after a job of ${jobMs} ms, only its own class sits out, for ${skipped} iterations`, () => {
+  test(`after a watch job of ${jobMs} ms, only its own class sits out, for ${skipped} iterations`, () => {
     const { scheduler, client, flood, iterate } = setUp();
     flood('watchEvents', jobMs);
     iterate();
@@ -110,6 +110,12 @@ for (const [jobMs, skipped] of [
     assert.deepEqual([count, hasRead], [skipped, true]);
   });
 }
+
+test('input runs in every round, however long its jobs take', () => {
+  const { flood, iterate } = setUp();
+  flood('input', 200);
+  assert.deepEqual([iterate(), iterate(), iterate()], [200, 200, 200]);
+});
 
 test('a round ends although the clock stands still', () => {
   const { flood, iterate } = setUp();

@@ -12,8 +12,11 @@ import { RoundRobin } from './round-robin.ts';
 /** The time for all classes together in one iteration. A job that has started is never interrupted. */
 const BUDGET_MS = 30;
 const SLICE_MS = BUDGET_MS / 2;
-/** A class that overruns sits out up to 8 iterations, because replication needs several for each entry. */
-const MAX_SPENT_MS = BUDGET_MS + 7 * SLICE_MS;
+/**
+ * After an overrun, watches sit out up to 8 iterations, because replication needs several for each entry. Requests never
+ * do: on a member that is short of CPU time, most jobs overrun, and keep-alives would starve.
+ */
+const MAX_WATCH_DEBT_MS = BUDGET_MS + 7 * SLICE_MS;
 /** Ends a round even if the clock stands still, as it does in the simulation. */
 const MIN_JOB_MS = 0.005;
 const MAX_INPUT_JOBS_PER_ROUND = 128;
@@ -46,12 +49,13 @@ type Queue = {
   readonly jobs: RoundRobin<{ readonly client: Client; readonly job: () => void }>;
   readonly weight: number;
   readonly shouldPause: () => boolean;
+  readonly maxDebtMs: number;
   /** The time that the class has recently had. It decays with each iteration. */
   spentMs: number;
 };
 
-function newQueue(weight: number, shouldPause = (): boolean => false): Queue {
-  return { jobs: new RoundRobin(), weight, shouldPause, spentMs: 0 };
+function newQueue({ weight = 1, shouldPause = (): boolean => false, maxDebtMs = SLICE_MS }): Queue {
+  return { jobs: new RoundRobin(), weight, shouldPause, maxDebtMs, spentMs: 0 };
 }
 
 export class Scheduler {
@@ -78,13 +82,13 @@ export class Scheduler {
     this.#clock = clock;
     this.#member = member;
     this.#classes = {
-      input: newQueue(1, isBehind),
-      watchEvents: newQueue(3),
-      watchCatchUp: newQueue(1),
+      input: newQueue({ shouldPause: isBehind }),
+      watchEvents: newQueue({ weight: 3, maxDebtMs: MAX_WATCH_DEBT_MS }),
+      watchCatchUp: newQueue({ maxDebtMs: MAX_WATCH_DEBT_MS }),
       // Lag can last long, so it does not pause small reads.
-      smallReads: newQueue(1, isBatchSlow),
-      expensiveRequests: newQueue(1, isBehind),
-      background: newQueue(1),
+      smallReads: newQueue({ shouldPause: isBatchSlow }),
+      expensiveRequests: newQueue({ shouldPause: isBehind }),
+      background: newQueue({}),
     };
     this.#queues = Object.values(this.#classes);
   }
@@ -205,7 +209,7 @@ export class Scheduler {
     else this.#acceptingSinceMs = null;
     this.#hasAccepted = false;
     for (const queue of this.#queues) {
-      queue.spentMs = Math.min(MAX_SPENT_MS, Math.max(queue.spentMs - SLICE_MS, queue.spentMs / 2));
+      queue.spentMs = Math.min(queue.maxDebtMs, Math.max(queue.spentMs - SLICE_MS, queue.spentMs / 2));
       if (queue.jobs.size === 0) continue;
       if (this.#isPaused(queue)) this.#continuePause();
       else this.#scheduleRound();
