@@ -110,7 +110,7 @@ function optionRow({
   argChoices,
   mandatory,
 }: Option): string {
-  const value: unknown = typeof defaultValue === 'boolean' ? '' : defaultValue;
+  const value: string | number | string[] | undefined = typeof defaultValue === 'boolean' ? '' : defaultValue;
   const fallback = defaultValueDescription ?? [value ?? ''].flat().join(',');
   const notes = [
     sentence(description),

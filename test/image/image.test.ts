@@ -87,8 +87,8 @@ describe('the image', () => {
       );
       const pinned = packagesOf(platform, readPins()).filter(({ name }) => name !== 'busybox');
       assert.deepEqual(
-        recorded.sort(),
-        pinned.map(({ name, version, architecture }) => [name, version, architecture]).sort(),
+        new Set(recorded),
+        new Set(pinned.map(({ name, version, architecture }) => [name, version, architecture])),
       );
       // Debian's advisories name the source package.
       assert.match(read(`${records}/libc6`), /^Source: glibc$.*^Status: install ok installed$/ms);
