@@ -529,6 +529,8 @@ export class Connection implements StreamOwner {
   }
 
   #settingsTimeout(): void {
+    // The acknowledgement may be among the frames that wait for their turn.
+    if (this.#isDeferred) return void this.#timer.refresh();
     this.#fail(new ConnectionError(ErrorCode.SettingsTimeout, 'SETTINGS were not acknowledged'));
   }
 
