@@ -45,9 +45,11 @@ export type BootstrapRecord = {
   readonly isStandby?: true;
   /** Set by an import from etcd. `clusterId` must still be unique. */
   readonly etcdCluster?: EtcdCluster;
+  /** Set by an import with `--force-new-cluster`, which is a quorum recovery of etcd's cluster. */
+  readonly ancestry?: Ancestry;
 };
 
-export type PeerHint = { readonly id: number; readonly peerAddress: string; readonly incarnation: Incarnation };
+export type PeerHint = Pick<InitialMember, 'id' | 'peerAddress' | 'peerUrls' | 'incarnation'>;
 
 /** Permission to join, issued by the cluster that added this member. */
 export type JoinRecord = {
@@ -74,6 +76,11 @@ export type Ancestry = {
   /** Newest first. There are several if the same member has survived repeatedly. */
   readonly clusterIds: readonly ClusterId[];
   readonly formerPeers: readonly PeerHint[];
+  /**
+   * The survivor's ID in the etcd cluster that it has replaced. The other members may import that cluster under any
+   * cluster ID, but they keep this member ID.
+   */
+  readonly etcdId?: EtcdId;
   /** Whether the survivor had the peer address that its cluster listed. Otherwise it may be a test copy. */
   readonly isInPlace: boolean;
   /** Sorts the recoveries of one cluster by time, without ties. */

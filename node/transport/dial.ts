@@ -43,7 +43,7 @@ export function dial(
   handler: DialHandler,
   calledFrom: string | null = null,
 ): DialAttempt {
-  const { address, usesTls, ...expected } = peer;
+  const { address, otherAddresses: _, usesTls, ...expected } = peer;
   let isOver = false;
   let wasReached = false;
   let socket: Socket | null = null;

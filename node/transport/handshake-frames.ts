@@ -51,7 +51,7 @@ const claim = z.discriminatedUnion('kind', [
 const opening = z.object({
   purpose: z.enum(['Stream', 'Snapshot']),
   hello,
-  expected: z.object({ id, incarnation: z.string(), claim: claim.optional() }),
+  expected: z.object({ id, incarnation: z.string(), etcdId: z.exactOptional(z.string()), claim: claim.optional() }),
 });
 const refused = z.object({
   code: z.enum([

@@ -42,6 +42,8 @@ export function createTcpNetwork(options: TcpNetworkOptions): TcpNetwork {
   return new SocketNetwork(options);
 }
 
+const addressesOf = ({ address, otherAddresses = [] }: Peer): string => [address, ...otherAddresses].join();
+
 type Running = {
   readonly hello: Hello;
   readonly events: NetworkEvents;
@@ -100,8 +102,7 @@ class SocketNetwork implements TcpNetwork {
     if (this.#running === null || link === undefined) throw new Error(`member ${to} is not a peer of this one`);
     if (this.#transfers.has(to)) throw new Error(`a snapshot is already being sent to member ${to}`);
     const { hello } = this.#running;
-    const peer = { ...link.peer, usesTls: link.usesTls };
-    const transfer = new SnapshotTransfer(this.#options, hello, peer, link.traffic, this.#bucket, offer, chunks);
+    const transfer = new SnapshotTransfer(this.#options, hello, link.dialed, link.traffic, this.#bucket, offer, chunks);
     this.#transfers.set(to, transfer);
     try {
       await transfer.run();
@@ -157,7 +158,7 @@ class SocketNetwork implements TcpNetwork {
         this.#drop(id, link, hello);
       } else if (peer !== undefined) {
         link.isListed = true;
-        if (peer.address !== link.peer.address) link.redial(peer);
+        if (addressesOf(peer) !== addressesOf(link.peer)) link.redial(peer);
       }
     }
     for (const [id, peer] of listed) {

@@ -34,6 +34,10 @@ export class OutgoingStream {
   /** The address that the peer advertises, if it differs from the listed one. Attempts alternate between the two. */
   #otherAddress: string | null = null;
   #isOtherNext = false;
+  /** The listed addresses, beginning with the one to try next. */
+  readonly #listed: string[];
+  /** The address at which the peer last responded. */
+  address: string;
   /** Whether a member without a TLS listener takes the peer to have one. Each failed handshake reverses this. */
   #expectsTls = false;
   /** The last logged reason with and without TLS, so that a long outage does not fill the log. */
@@ -45,6 +49,8 @@ export class OutgoingStream {
     this.#peer = peer;
     this.#traffic = traffic;
     this.#handler = handler;
+    this.#listed = [peer.address, ...(peer.otherAddresses ?? [])];
+    this.address = peer.address;
     this.#state = this.#dial();
   }
 
@@ -76,7 +82,7 @@ export class OutgoingStream {
    */
   reconnectNow(calledFrom: string | null, advertised: string): void {
     const state = this.#state;
-    if (advertised === this.#peer.address) this.#otherAddress = null;
+    if (this.#listed.includes(advertised)) this.#otherAddress = null;
     else if (advertised !== this.#otherAddress) this.#noticeMove(advertised);
     this.#isOtherNext = true;
     if (state.kind === 'Waiting') state.timer.cancel();
@@ -98,15 +104,19 @@ export class OutgoingStream {
 
   #dial(calledFrom: string | null = null): State {
     const handler: DialHandler = {
-      connected: (connection, hello) => this.#connected(connection, hello),
+      connected: (connection, hello) => {
+        this.address = address;
+        this.#connected(connection, hello);
+      },
       failed: (reason, refusal, wasReached) => {
-        this.#logOnce(reason);
+        if (address === this.#peer.address || !this.#listed.includes(address)) this.#logOnce(reason);
+        if (address === this.#listed[0]) this.#listed.push(this.#listed.shift()!);
         if (wasReached && refusal === null) this.#expectsTls = !peer.usesTls;
         this.#state = this.#wait();
         if (refusal !== null) this.#handler.refused(refusal);
       },
     };
-    const address = (this.#isOtherNext ? this.#otherAddress : null) ?? this.#peer.address;
+    const address = (this.#isOtherNext ? this.#otherAddress : null) ?? this.#listed[0]!;
     this.#isOtherNext = !this.#isOtherNext;
     const peer = { ...this.#peer, address, usesTls: this.usesTls, claim: this.#handler.claim() };
     return { kind: 'Dialing', attempt: dial(this.#options, this.#own, peer, 'Stream', handler, calledFrom) };
@@ -140,7 +150,7 @@ export class OutgoingStream {
     this.#state = { kind: 'Connected', connection, hello, sinceMs };
     connection.messageFormat = hello.messageFormat;
     this.#loggedReasons.clear();
-    log.info({ peer: this.#peer.id, address: this.#peer.address }, 'peer_connected');
+    log.info({ peer: this.#peer.id, address: this.address }, 'peer_connected');
     connection.established(
       {
         frame: (body) => {

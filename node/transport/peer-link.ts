@@ -43,8 +43,9 @@ export class PeerLink {
     return this.#peer;
   }
 
-  get usesTls(): boolean {
-    return this.#outgoing.usesTls;
+  /** The peer as the outgoing stream reaches it, for further connections. */
+  get dialed(): Peer {
+    return { ...this.#peer, address: this.#outgoing.address, usesTls: this.#outgoing.usesTls };
   }
 
   get reached(): Hello | undefined {

@@ -57,7 +57,7 @@ export type Claim =
     };
 
 /** The member that the caller wants to reach. */
-export type Expected = { readonly id: MemberId; readonly incarnation: string; readonly claim?: Claim | undefined };
+export type Expected = Pick<Peer, 'id' | 'incarnation' | 'etcdId'> & { readonly claim?: Claim | undefined };
 
 export interface ForkHandler {
   /** Called for each attempt to connect to a peer. */
@@ -73,10 +73,12 @@ export interface ForkHandler {
 export type Peer = {
   readonly id: MemberId;
   readonly address: string;
+  /** Further listed addresses, which are tried in turn while `address` fails. */
+  readonly otherAddresses?: readonly string[];
   readonly incarnation: string;
   /** Overrides this member's own choice between TLS and plaintext. */
   readonly usesTls?: boolean;
-  /** The ID that etcdctl knows, for messages. */
+  /** The ID that etcdctl knows. */
   readonly etcdId?: string;
 };
 

@@ -69,9 +69,10 @@ export class Peers {
   /** @param hints the peers to connect to until this member has a membership */
   use(membership: Membership | null, hints: readonly PeerHint[]): void {
     const members = membership?.members ?? hints;
-    const peers = members.map(({ id, peerAddress, incarnation }) => ({
+    const peers = members.map(({ id, peerAddress, peerUrls = [], incarnation }) => ({
       id,
       address: peerAddress,
+      otherAddresses: peerUrls.map((url) => url.replace(/^\w+:\/\//, '')).filter((other) => other !== peerAddress),
       incarnation,
       etcdId: etcdMemberId(membership, id).toString(16),
     }));
