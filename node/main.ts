@@ -41,6 +41,7 @@ import { type Addresses, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
 import { startClientPort } from './startup/client-port.ts';
 import { ImportProbes } from './startup/import-probes.ts';
+import { importSettings } from './startup/import-settings.ts';
 import { lockOwnDirectory } from './startup/lock-own-directory.ts';
 import { memberOptions, RECONNECT } from './startup/member-options.ts';
 import { peerEndpoints } from './startup/peer-endpoints.ts';
@@ -290,22 +291,14 @@ async function importEtcd(
   probes: ImportProbes,
   signal: AbortSignal,
 ): Promise<void> {
-  if (config.etcdImport === null) return;
-  const { dataDirectory, walDirectory, peers } = config.etcdImport;
+  const settings = importSettings(config, addresses, directory);
+  if (settings === null) return;
   const clientCertificates = config.clientTls?.requireClientCert ? 'Require' : 'None';
   const { importEtcdData } = await import('./migration/import-etcd.ts');
   return importEtcdData({
-    peers,
+    ...settings,
     network: networkOptions(config, addresses, peerTls, log),
     onStart: () => probes.open(addresses.listeners, clientTls && { files: clientTls, clientCertificates }, log),
-    dataDirectory: resolve(dataDirectory),
-    walDirectory: walDirectory === null ? null : resolve(walDirectory),
-    directory,
-    forceNewCluster: config.membership.forceNewCluster,
-    bootstrap: addresses.formation.kind === 'Peers' ? addresses.formation : null,
-    self: { name: addresses.name, peerAddress: addresses.advertisePeer },
-    electionTimeoutMs: config.electionTimeoutMs,
-    reserveBytes: config.minFreeBytes,
     freeBytes: () => systemDisk.freeBytes(directory),
     log,
     signal,

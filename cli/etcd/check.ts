@@ -8,11 +8,15 @@ import { checkStart, warningOf } from '../../node/startup/check-start.ts';
  * @returns the exit code
  * @throws UserError or ConfigError for invalid flags, exactly as the start does
  */
-export async function checkEtcd(flags: Flags, parserWarnings: readonly Warning[]): Promise<number> {
+export async function checkEtcd(
+  flags: Flags,
+  parserWarnings: readonly Warning[],
+  allowsEmpty: boolean,
+): Promise<number> {
   const { config, warnings } = translate(flags, process.env, thisMachine());
   const findings = [
     ...[...parserWarnings, ...warnings].map(({ event, fields }) => warningOf('flags', event, fields)),
-    ...(await checkStart(config, process.env)),
+    ...(await checkStart(config, process.env, allowsEmpty)),
   ];
   process.stdout.write(
     findings.map(({ status, topic, text }) => `${status.padEnd(9)}${topic.padEnd(14)}${text}\n`).join(''),

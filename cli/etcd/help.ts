@@ -26,11 +26,12 @@ export function helpText(): string {
   };
   const ignored = flagsHandled('Ignored').map((name) => `--${name}`);
   return `Usage: quorate etcd [options]
-       quorate etcd check [options]
+       quorate etcd check [--allow-empty] [options]
 
 Run one cluster member with etcd's flags, ETCD_* variables or configuration file.
-"check" only reports on the flags, certificates, disk space and import time. It changes nothing,
-and can run while etcd is running.
+"check" only reports on the flags, certificates, data, disk space and import time. It changes
+nothing, and can run while etcd is running. It fails if it finds no data, unless you pass
+--allow-empty for a new member.
 
 Options:
 ${flagsHandled('Mapped').map(described).join('\n')}

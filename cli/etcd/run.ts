@@ -12,19 +12,24 @@ import { documentText } from '../../node/text/utf8.ts';
 import { endWhileLoading } from '../end-while-loading.ts';
 import { helpText, versionText } from './help.ts';
 
+const ALLOW_EMPTY = '--allow-empty';
+
 /** @throws UserError or ConfigError before anything is written, if the settings are invalid */
 export async function runEtcd(args: readonly string[]): Promise<void> {
   const isCheck = args[0] === 'check';
-  const invocation = parseInvocation(args.slice(isCheck ? 1 : 0), process.env, (file) =>
-    documentText(readFileSync(file), 'it'),
-  );
+  const etcdArgs = isCheck ? args.slice(1).filter((arg) => arg !== ALLOW_EMPTY) : args;
+  const invocation = parseInvocation(etcdArgs, process.env, (file) => documentText(readFileSync(file), 'it'));
   if (invocation.kind !== 'Run') {
     process.stdout.write(invocation.kind === 'Help' ? helpText() : versionText);
     return;
   }
   const { flags } = invocation;
   if (isCheck) {
-    process.exitCode = await (await import('./check.ts')).checkEtcd(flags, invocation.warnings);
+    process.exitCode = await (await import('./check.ts')).checkEtcd(
+      flags,
+      invocation.warnings,
+      args.includes(ALLOW_EMPTY),
+    );
     return;
   }
   nameProcess();

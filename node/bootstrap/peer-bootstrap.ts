@@ -109,7 +109,10 @@ export class PeerBootstrapper implements InquiryHandler {
     let majoritySinceMs: number | null = null;
     for (let logged = ''; hasNoData(member); await sleep(POLL_MS, undefined, { signal })) {
       const views = await Promise.all(
-        others.map(async (peer) => ({ peer, response: await ask(network, peer, { kind: 'Status' }) })),
+        others.map(async (peer) => ({
+          peer,
+          response: await ask(network, peer, { kind: 'Status', format: NEWEST_FORMAT }),
+        })),
       );
       signal.throwIfAborted();
       this.#empty = emptyStatus(self, coordinatorOf(self, views));
@@ -173,16 +176,22 @@ async function askToJoin(
   return {
     kind: 'Wait',
     message:
-      `waiting for the existing cluster to have a quorum${reason}. If most members have lost their data, start a ` +
-      'member that still has data with --force-new-cluster',
+      `waiting for the existing cluster to have a quorum${reason}. If this member should have data, check ` +
+      '--data-dir. If most members have lost their data, start one member that still has data with ' +
+      '--force-new-cluster, which removes all other members and can lose the latest writes',
   };
 }
 
 async function ask(network: TcpNetworkOptions, peer: InitialPeer, question: Question): Promise<PeerView['response']> {
-  const outcome = await inquire(network, peerAddressesOf(peer)[0]!, question);
-  if (outcome.kind === 'Etcd') return outcome;
-  if (outcome.kind === 'Failed') return { kind: 'Unavailable', reason: outcome.reason };
-  return replySchema.safeParse(outcome.response).data ?? { kind: 'Unavailable', reason: 'its answer is invalid' };
+  let reason = '';
+  for (const address of peerAddressesOf(peer)) {
+    const outcome = await inquire(network, address, question);
+    if (outcome.kind === 'Etcd') return outcome;
+    if (outcome.kind === 'Answered')
+      return replySchema.safeParse(outcome.response).data ?? { kind: 'Unavailable', reason: 'its answer is invalid' };
+    reason ||= outcome.reason;
+  }
+  return { kind: 'Unavailable', reason };
 }
 
 /**

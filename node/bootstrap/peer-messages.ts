@@ -2,7 +2,8 @@
 import * as z from 'zod';
 import type { InitialMember } from '../data-directory/types.ts';
 
-export type Question = { readonly kind: 'Status' } | JoinQuestion;
+/** A status inquiry has the caller's newest data format since release 0.4.0. */
+export type Question = { readonly kind: 'Status'; readonly format?: number } | JoinQuestion;
 
 /** Asks for the current membership. */
 export type JoinQuestion = {
@@ -70,7 +71,7 @@ export const members: z.ZodType<readonly InitialMember[]> = z.array(
 );
 
 export const questionSchema: z.ZodType<Question> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('Status') }),
+  z.object({ kind: z.literal('Status'), format: z.exactOptional(z.int()) }),
   z.object({
     kind: z.literal('Join'),
     name: z.string(),

@@ -56,9 +56,9 @@ export function clusterStatus(
   settings: PeerBootstrap,
   clusterId: string,
   founders: ClusterStatus['founders'],
-): ClusterStatus {
   // A member with data ignores its token, so the token may be outdated or the default.
-  const isVerified = founders !== null && clusterId === clusterIdOf(settings, founders);
+  isVerified: boolean = founders !== null && clusterId === clusterIdOf(settings, founders),
+): ClusterStatus {
   return { kind: 'InCluster', clusterId, founders, ...(isVerified && { tokenHash: hash(settings.token) }) };
 }
 
@@ -166,7 +166,12 @@ export function joinRecordOf({ clusterId, members }: Omit<Members, 'kind'>, inca
   if (own === undefined) return null;
   const peers = members
     .filter((member) => member !== own && !isUnclaimed(member))
-    .map((member) => ({ id: member.id, peerAddress: member.peerAddress, incarnation: member.incarnation }));
+    .map(({ id, peerAddress, peerUrls = [], incarnation }) => ({
+      id,
+      peerAddress,
+      incarnation,
+      ...(peerUrls.length > 1 && { peerUrls }),
+    }));
   return { clusterId, memberId: own.id, incarnation, peers };
 }
 

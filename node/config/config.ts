@@ -154,7 +154,10 @@ function assemble(all: Settings): Config {
     etcdAccess: null,
     advertisePeer: all.advertisePeer ?? all.listenPeer,
     formation: bootstrapModeOf(all),
-    etcdImport: importEtcd === null ? null : { dataDirectory: importEtcd, walDirectory: null, peers: importEtcdPeers },
+    etcdImport:
+      importEtcd === null
+        ? null
+        : { dataDirectory: importEtcd, walDirectory: null, peers: importEtcdPeers, servesV2: false },
     membership: NODE_MEMBERSHIP_POLICY,
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null

@@ -22,14 +22,17 @@ import { MalformedMessage } from '../etcd/proto/reader.ts';
 import { digestBackend } from './etcd-directory/backend.ts';
 import { fenceEtcd, keepFenced } from './etcd-directory/fence.ts';
 import { type Fingerprint, fingerprintOf, isUnchanged } from './etcd-directory/fingerprint.ts';
-import { ImportRefused } from './etcd-directory/import-refused.ts';
-import { planImport } from './etcd-directory/plan.ts';
-import { type EtcdFiles, findEtcdFiles, openEtcdData } from './etcd-directory/source.ts';
+import { ImportRefused, REPLACE_OR_RESTORE } from './etcd-directory/import-refused.ts';
+import { type EtcdFiles, findEtcdFiles } from './etcd-directory/source.ts';
 import { removeTemporaryFiles } from './import/convert.ts';
 import { importSpaceBytes, importSpaceProblem } from './import/cost.ts';
 import { Importer } from './import/importer.ts';
+import { type EtcdData, inspectEtcdData } from './import/inspect.ts';
 import type { ImportOptions } from './import/options.ts';
 import { withRegisteredTls } from './import/peer-poller.ts';
+import { PeerPort } from './import/peer-port.ts';
+
+type Directories = Pick<ImportOptions, 'dataDirectory' | 'directory' | 'signal'>;
 
 const FINGERPRINT_FORMAT = 1;
 const MARKER_PATH = 'member/quorate.imported';
@@ -64,9 +67,31 @@ export async function assertImportFinished(directory: string): Promise<void> {
 }
 
 async function importUnlessDone(files: EtcdFiles | null, options: ImportOptions): Promise<void> {
-  if (await hasOwnData(options.directory)) {
-    if (files !== null) await markImported(await assertUnchanged(files, options), options);
+  const { directory, log } = options;
+  if (await hasStartedBefore(files, options)) {
+    if (files !== null) await markImported((await readFingerprint(join(directory, FINGERPRINT_NAME)))!, options);
     return;
+  }
+  await rm(join(directory, FINGERPRINT_NAME), { force: true });
+  if (files === null) return;
+  await options.onStart();
+  log('info', 'etcd_import_progress', { phase: "checking etcd's files" });
+  const data = await inspectEtcdData(files, options, log);
+  const withTls = { ...options, network: withRegisteredTls(options.network, data.plan.peers) };
+  // Open the port before reading the whole database, or members without data would take this one to be down.
+  const port = new PeerPort(data, withTls);
+  await port.during(() => importFiles(files, data, port, withTls));
+}
+
+/**
+ * Whether the member has data of its own, which takes the place of etcd's files. Writes nothing.
+ *
+ * @throws ImportRefused if it is unclear which of the two is current
+ */
+export async function hasStartedBefore(files: EtcdFiles | null, options: Directories): Promise<boolean> {
+  if (await hasOwnData(options.directory)) {
+    if (files !== null) await assertUnchanged(files, options);
+    return true;
   }
   const earlierDirectory = memberDirectoryIn(options.dataDirectory);
   if (await hasOwnData(earlierDirectory)) {
@@ -76,21 +101,13 @@ async function importUnlessDone(files: EtcdFiles | null, options: ImportOptions)
     );
   }
   if (files !== null) await assertNotImported(files, options);
-  await rm(join(options.directory, FINGERPRINT_NAME), { force: true });
-  if (files !== null) await importFiles(files, options);
+  return false;
 }
 
-async function importFiles(files: EtcdFiles, options: ImportOptions): Promise<void> {
+async function importFiles(files: EtcdFiles, data: EtcdData, port: PeerPort, options: ImportOptions): Promise<void> {
   const { directory, signal, log } = options;
-  await options.onStart();
-  log('info', 'etcd_import_progress', { phase: "checking etcd's files" });
-  const { backend, wal } = await openEtcdData(files);
-  const plan = planImport(backend, wal, options.forceNewCluster);
-  const { name } = plan.members.find(({ id }) => id === wal.memberId) ?? options.self;
-  if (plan.isRestored && plan.peers.length > 0 && options.peers === null && name !== options.self.name) {
-    throw new ImportRefused(`it was restored for the member '${name}', but --name is '${options.self.name}'`);
-  }
-  const { sha256, sizeBytes } = await digestBackend(backend.path, signal);
+  const { backend, wal, plan } = data;
+  const { sha256, sizeBytes, history } = await digestBackend(backend.path, signal);
   if (existsSync(join(directory, RECORD_NAME))) {
     // Opening removes the staged state of an interrupted import, which must not count as used space.
     await (await openDirectory(directory, 0, { log })).close();
@@ -112,8 +129,7 @@ async function importFiles(files: EtcdFiles, options: ImportOptions): Promise<vo
   await writeRecordFile(systemDisk, directory, FINGERPRINT_NAME, encodeRecord(fingerprint, FINGERPRINT_FORMAT));
   const opened = await openDirectory(directory, 0);
   try {
-    const network = withRegisteredTls(options.network, plan.peers);
-    await new Importer({ backend, wal, plan, fingerprint }, opened, { ...options, network }).run();
+    await new Importer({ ...data, fingerprint, history }, opened, port, options).run();
   } finally {
     await opened.close();
   }
@@ -133,12 +149,9 @@ async function hasOwnData(directory: string): Promise<boolean> {
   }
 }
 
-async function assertUnchanged(
-  files: EtcdFiles,
-  { dataDirectory, directory, signal }: ImportOptions,
-): Promise<Fingerprint> {
+async function assertUnchanged(files: EtcdFiles, { dataDirectory, directory, signal }: Directories): Promise<void> {
   const known = await readFingerprint(join(directory, FINGERPRINT_NAME));
-  if (known !== null && (await isUnchanged(files, known, signal))) return known;
+  if (known !== null && (await isUnchanged(files, known, signal))) return;
   const what =
     known === null
       ? `${directory} holds Quorate data that was not imported from it`
@@ -160,7 +173,7 @@ async function markImported(fingerprint: Fingerprint, options: ImportOptions): P
   await writeRecordFile(systemDisk, dirname(marker), basename(marker), encodeRecord(fingerprint, FINGERPRINT_FORMAT));
 }
 
-async function assertNotImported(files: EtcdFiles, options: ImportOptions): Promise<void> {
+async function assertNotImported(files: EtcdFiles, options: Directories): Promise<void> {
   const marker = join(options.dataDirectory, MARKER_PATH);
   const imported = await readFingerprint(marker);
   if (imported === null || !(await isUnchanged(files, imported, options.signal))) return;
@@ -169,7 +182,7 @@ async function assertNotImported(files: EtcdFiles, options: ImportOptions): Prom
       `Quorate has already imported it, but its own data in ${options.directory} is gone. etcd's files lack all ` +
         'writes since that import. Choose one, and start again:',
       `  - To rejoin a cluster or start without data, move ${files.snapDirectory} and ${files.walDirectory} elsewhere.`,
-      `  - To import etcd's outdated data again, delete ${marker}.`,
+      `  - To import etcd's outdated data again and lose those writes, delete ${marker}.`,
     ].join('\n'),
   );
 }
@@ -186,11 +199,11 @@ async function readFingerprint(path: string): Promise<Fingerprint | null> {
 }
 
 /** Returns null for an error that the user cannot act on. */
-function reasonOf(error: unknown): string | null {
+export function reasonOf(error: unknown): string | null {
   if (error instanceof ImportRefused || error instanceof DataDamaged || error instanceof NewerFormat)
     return error.message;
   if (error instanceof SnapshotDamaged || error instanceof MalformedMessage) {
-    return `it is damaged (${error.message.split('. ')[0]}). Restore a backup with "etcdutl snapshot restore"`;
+    return `it is damaged (${error.message.split('. ')[0]}). ${REPLACE_OR_RESTORE}`;
   }
   if (isDiskFull(error)) return 'the disk filled up during the import. Expand the disk, and start again';
   if (!(error instanceof Error && 'syscall' in error)) return null;

@@ -1,16 +1,26 @@
 /** Runs those checks of a member's start that can run beside a live etcd. It writes, locks and binds nothing. */
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { hostname, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/config.ts';
+import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import { nearestExisting, volumeOf } from '../config/etcd/machine.ts';
 import { ConfigError, type Environment } from '../config/parse-config.ts';
 import { readRootPassword } from '../config/root-password.ts';
-import { ImportRefused } from '../migration/etcd-directory/import-refused.ts';
-import { completeDatabase, listEtcdFiles } from '../migration/etcd-directory/source.ts';
+import { digestBackend } from '../migration/etcd-directory/backend.ts';
+import { assertDecodable } from '../migration/etcd-directory/replay.ts';
+import { type EtcdFiles, isEtcdRunning, listEtcdFiles } from '../migration/etcd-directory/source.ts';
+import { readEntries } from '../migration/etcd-directory/wal.ts';
 import { IMPORT_BYTES_PER_SECOND, importSpaceBytes, importSpaceProblem, mebibytes } from '../migration/import/cost.ts';
+import { assertImportable, assertNotCorrupt, inspectEtcdData } from '../migration/import/inspect.ts';
+import type { ImportSettings } from '../migration/import/options.ts';
+import { hasStartedBefore, reasonOf } from '../migration/import-etcd.ts';
 import { loadTls } from '../process/tls-files.ts';
 import { documentText } from '../text/utf8.ts';
+import { resolveAddresses } from './addresses.ts';
 import { authTokens } from './auth-tokens.ts';
+import { importSettings } from './import-settings.ts';
 
 export type Finding = {
   readonly status: 'ok' | 'warning' | 'failed';
@@ -18,11 +28,12 @@ export type Finding = {
   readonly text: string;
 };
 
-export async function checkStart(config: Config, env: Environment): Promise<Finding[]> {
+/** @param allowsEmpty whether the member is meant to start without data */
+export async function checkStart(config: Config, env: Environment, allowsEmpty: boolean): Promise<Finding[]> {
   return [
     ...(await guarded('flags', () => flagFindings(config, env))),
     ...(await guarded('certificates', () => certificateFindings(config))),
-    ...(await guarded('data', () => dataFindings(config))),
+    ...(await guarded('data', () => dataFindings(config, allowsEmpty))),
   ];
 }
 
@@ -35,10 +46,9 @@ async function guarded(topic: Finding['topic'], check: () => Finding[] | Promise
   try {
     return await check();
   } catch (error) {
-    if (error instanceof ConfigError || error instanceof ImportRefused)
-      return [{ status: 'failed', topic, text: error.message }];
-    if (!(error instanceof Error && 'syscall' in error)) throw error;
-    return [{ status: 'failed', topic, text: `${error.message}. Use the user and the volumes that etcd uses` }];
+    const text = error instanceof ConfigError ? error.message : reasonOf(error);
+    if (text === null) throw error;
+    return [{ status: 'failed', topic, text }];
   }
 }
 
@@ -61,22 +71,29 @@ function certificateFindings(config: Config): Finding[] {
   return problems.length > 0 ? problems : [{ status: 'ok', topic: 'certificates', text }];
 }
 
-async function dataFindings({ dataDir, etcdImport, minFreeBytes }: Config): Promise<Finding[]> {
-  const directory = resolve(dataDir);
+async function dataFindings(config: Config, allowsEmpty: boolean): Promise<Finding[]> {
+  const dataDirectory = resolve(config.dataDir);
+  const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
+  const settings = importSettings(config, addresses, memberDirectoryIn(dataDirectory))!;
   for (const written of ['member', 'member/snap'])
-    accessSync(nearestExisting(join(directory, written)), constants.W_OK);
-  const files = await listEtcdFiles(directory, etcdImport?.walDirectory ?? null);
-  if (files === null) return [{ status: 'warning', topic: 'data', text: `${directory} has no etcd data to import` }];
-  const database = completeDatabase(files);
-  if (database !== join(files.snapDirectory, 'db'))
-    return [{ status: 'warning', topic: 'data', text: `Quorate has already fenced etcd in ${directory}` }];
-  accessSync(database, constants.R_OK);
-  // A running etcd reuses pages, so the content cannot be read consistently. The file's size is an upper bound for it.
-  const { size } = statSync(database);
-  const [neededBytes, { freeBytes }] = [importSpaceBytes(size, minFreeBytes), volumeOf(directory)];
+    accessSync(nearestExisting(join(dataDirectory, written)), constants.W_OK);
+  const files = await listEtcdFiles(dataDirectory, settings.walDirectory);
+  if (await hasStartedBefore(files, { ...settings, signal: new AbortController().signal }))
+    return [data('warning', `Quorate has already fenced etcd in ${dataDirectory}`)];
+  if (files === null) {
+    const text = `${dataDirectory} has no etcd data to import`;
+    const remedy = 'Check --data-dir and the volume. For a new member, pass --allow-empty';
+    return [allowsEmpty ? data('warning', text) : data('failed', `${text}. ${remedy}`)];
+  }
+  const content = await confirmed(files, () => guarded('data', () => contentFindings(files, settings)));
+  if (files.database === null) return content;
+  // A running etcd reuses pages, so the keys cannot be read consistently. The file's size is an upper bound for them.
+  const { size } = statSync(files.database);
+  const [neededBytes, { freeBytes }] = [importSpaceBytes(size, settings.reserveBytes), volumeOf(dataDirectory)];
   const problem = importSpaceProblem(neededBytes, freeBytes);
   return [
-    { status: 'ok', topic: 'data', text: `${database} has ${mebibytes(size)}` },
+    data('ok', `${files.database} has ${mebibytes(size)}`),
+    ...content,
     {
       status: problem === null ? 'ok' : 'failed',
       topic: 'disk space',
@@ -85,3 +102,38 @@ async function dataFindings({ dataDir, etcdImport, minFreeBytes }: Config): Prom
     { status: 'ok', topic: 'import time', text: `about ${Math.ceil(size / IMPORT_BYTES_PER_SECOND)} s` },
   ];
 }
+
+/** A write of a running etcd can look like damage, so a failure counts only if the next reading repeats it. */
+async function confirmed(files: EtcdFiles, read: () => Promise<Finding[]>): Promise<Finding[]> {
+  const failuresIn = (findings: readonly Finding[]) => findings.filter(({ status }) => status === 'failed');
+  const first = await read();
+  if (failuresIn(first).length === 0 || !isEtcdRunning(files)) return first;
+  const second = await read();
+  if (failuresIn(second).length === 0 || isDeepStrictEqual(failuresIn(first), failuresIn(second))) return second;
+  return [data('warning', "etcd's files changed during the check. Run it again")];
+}
+
+async function contentFindings(files: EtcdFiles, settings: ImportSettings): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  const etcdData = await inspectEtcdData(files, settings, (_level, event, fields) => {
+    findings.push(warningOf('data', event, fields));
+  });
+  const { backend, wal, plan } = etcdData;
+  if (settings.forceNewCluster && plan.peers.length > 0) {
+    const text = '--force-new-cluster would remove all other members. Remove that setting, unless they are lost';
+    findings.push({ status: 'failed', topic: 'flags', text });
+  }
+  const checks = [() => assertImportable(etcdData, settings), () => assertNotCorrupt(backend.alarms)];
+  // A clean stop applies the remaining entries, so only a stopped etcd's entries and pages matter.
+  const readAll = async (): Promise<void> => {
+    await digestBackend(backend.path, new AbortController().signal);
+    await assertDecodable(readEntries(wal, backend.consistentIndex, plan.position.index));
+  };
+  for (const check of isEtcdRunning(files) ? checks : [...checks, readAll]) {
+    findings.push(...(await guarded('data', async () => (await check()) ?? [])));
+  }
+  const members = plan.members.map(({ id, name, isLearner }) => `${name || id}${isLearner ? ' (learner)' : ''}`);
+  return [data('ok', `member ${wal.memberId} of cluster ${wal.clusterId}, with ${members.join(', ')}`), ...findings];
+}
+
+const data = (status: Finding['status'], text: string): Finding => ({ status, topic: 'data', text });

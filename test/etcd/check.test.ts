@@ -6,6 +6,9 @@ import { run } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
+import { until } from '../harness/until.ts';
+import { GatewayClient } from './import/gateway-client.ts';
+import { Host } from './import/host.ts';
 
 test('the check runs beside a live etcd, and the start refuses what it reports before fencing etcd', async () => {
   await using resources = new AsyncDisposableStack();
@@ -37,6 +40,33 @@ test('the check runs beside a live etcd, and the start refuses what it reports b
   assert.match((await run(['etcd', ...flags, ...missing])).stderr, /--peer-cert-file: cannot use/);
   assert.match((await run(['etcd', ...flags], { env })).stderr, /the import needs/);
   assert.deepEqual(readdirSync(`${path}/member/snap`), ['db']);
+});
+
+test('the check fails without data, unless the member is new', async () => {
+  await using directory = await temporaryDirectory();
+  const check = (...flags: string[]) => run(['etcd', 'check', `--data-dir=${directory.path}`, ...flags]);
+  const [failed, passed] = [await check(), await check('--allow-empty')];
+  assert.match(failed.stdout, /^failed +data .*no etcd data to import.*--allow-empty/m);
+  assert.deepEqual([failed.code, passed.code], [1, 0]);
+});
+
+test('the check reports a leftover --force-new-cluster, a moved member, negative leases and a CORRUPT alarm', async (t) => {
+  const [host, other] = (await Host.create(t, 2)) as [Host, Host];
+  await Promise.all([host.start('etcd'), other.start('etcd')]);
+  const client = new GatewayClient();
+  const check = async (...flags: string[]): Promise<string> =>
+    (await run(['etcd', 'check', ...host.restoreFlags, ...flags])).stdout;
+  await until('the member list', async () => /^ok +data +member \w+ of cluster \w+, with m1, m2$/m.test(await check()));
+  assert.match(await check('--force-new-cluster'), /^failed +flags +--force-new-cluster would remove/m);
+  const moved = `--initial-advertise-peer-urls=http://127.0.0.2:${host.spec.peerPort}`;
+  assert.match(await check(moved), /^warning +data +etcd_member_moved/m);
+  await client.call(host, 'lease/grant', { ID: -255, TTL: 600 });
+  await client.call(host, 'maintenance/alarm', { action: 'ACTIVATE', memberID: 1, alarm: 'CORRUPT' });
+  const both = /^failed +data .*negative lease IDs such as -ff.*^failed +data .*CORRUPT/ms;
+  await until('both failures', async () => both.test(await check()));
+  await host.kill();
+  assert.match(await check(), both);
+  assert.match(await host.refusal(['--force-new-cluster']), /negative lease IDs such as -ff/);
 });
 
 test('an expired certificate fails the check if a listener uses it', async () => {

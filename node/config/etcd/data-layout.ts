@@ -11,6 +11,8 @@ export type EtcdImport = {
   readonly peers: readonly NamedAddress[] | null;
   /** etcd's `--wal-dir`. Null means `member/wal` in the data directory. */
   readonly walDirectory: string | null;
+  /** Whether etcd's settings enable the v2 API, so that clients may depend on its keys. */
+  readonly servesV2: boolean;
 };
 
 /**

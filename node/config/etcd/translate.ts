@@ -59,7 +59,12 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
       exitWhenRemoved: true,
       advertisesRegisteredAddress: !flags.given.has('initial-advertise-peer-urls'),
     },
-    etcdImport: { dataDirectory: dataDir, peers: null, walDirectory: values['wal-dir'] || null },
+    etcdImport: {
+      dataDirectory: dataDir,
+      peers: null,
+      walDirectory: values['wal-dir'] || null,
+      servesV2: values['enable-v2'],
+    },
     autoCompaction: autoCompaction(flags),
     scrubIntervalMs: values['corrupt-check-time'] > 0 ? values['corrupt-check-time'] : base.scrubIntervalMs,
     grpcGateway: values['enable-grpc-gateway'],

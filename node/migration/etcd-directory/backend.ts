@@ -6,7 +6,7 @@ import { readCompacted } from '../snapshot-file/etcd-header.ts';
 import { decodeNumber, encodeNumber } from '../snapshot-file/etcd-number.ts';
 import { entriesOf } from '../snapshot-file/etcd-users.ts';
 import { EntryHash } from './entry-hash.ts';
-import { ImportRefused } from './import-refused.ts';
+import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
 import { decodeMember, type EtcdMembership } from './members.ts';
 import { ProtoFields } from './proto-fields.ts';
 
@@ -27,8 +27,16 @@ export type Backend = {
   readonly alarms: readonly Alarm[];
   /** The users that were created with `--no-password`. */
   readonly passwordlessUsers: readonly string[];
+  /** The first few, as etcdctl shows them. */
+  readonly negativeLeaseIds: readonly string[];
 };
 
+export type BackendDigest = { readonly sha256: Buffer; readonly sizeBytes: number; readonly history: History };
+
+/** The revisions that a store can serve. */
+export type History = { readonly compactedRevision: number; readonly revision: number };
+
+const MAX_NAMED_LEASES = 10;
 const DATA_BUCKETS = ['key', 'lease', 'auth', 'authUsers', 'authRoles'];
 
 /** @throws ImportRefused if the file is not a complete bbolt database */
@@ -40,9 +48,7 @@ export async function withBuckets<T>(
   try {
     const meta = await readMeta(file);
     if (meta === null || (await file.size()) < meta.pageBytes * meta.pageCount) {
-      throw new ImportRefused(
-        `${path} is truncated or is not an etcd database. Restore a backup with "etcdutl snapshot restore"`,
-      );
+      throw new ImportRefused(`${path} is truncated or is not an etcd database. ${REPLACE_OR_RESTORE}`);
     }
     return await use(new BoltReader(file, meta), meta);
   } finally {
@@ -57,8 +63,14 @@ export function readBackend(path: string): Promise<Backend> {
       (await all(bucket)).find(({ key }) => key.toString() === name)?.value;
     const index = await setting('meta', 'consistent_index');
     const term = await setting('meta', 'term');
+    const negativeLeaseIds: string[] = [];
+    for await (const page of buckets.bucket('lease')) {
+      const ids = page.map(({ key }) => key.readBigInt64BE(0)).filter((id) => id < 0n);
+      negativeLeaseIds.push(...ids.slice(0, MAX_NAMED_LEASES - negativeLeaseIds.length).map((id) => id.toString(16)));
+    }
     return {
       path,
+      negativeLeaseIds,
       consistentIndex: index === undefined ? 0 : decodeNumber(index),
       consistentTerm: term === undefined ? 0 : decodeNumber(term),
       clusterVersion: (await setting('cluster', 'clusterVersion'))?.toString() ?? '',
@@ -80,22 +92,22 @@ export function readBackend(path: string): Promise<Backend> {
  * Hashes and measures the keys, leases and users. The result must not depend on the page layout: defragmentation
  * changes the layout, and two restores of one snapshot produce different layouts.
  */
-export function digestBackend(
-  path: string,
-  signal: AbortSignal,
-): Promise<{ readonly sha256: Buffer; readonly sizeBytes: number }> {
+export function digestBackend(path: string, signal: AbortSignal): Promise<BackendDigest> {
   return withBuckets(path, async (buckets) => {
-    const hash = new EntryHash(encodeNumber(await readCompacted(buckets)));
+    const compactedRevision = await readCompacted(buckets);
+    const hash = new EntryHash(encodeNumber(compactedRevision));
+    let revision = Math.max(1, compactedRevision);
     let sizeBytes = 0;
     for (const name of DATA_BUCKETS) {
       for await (const page of buckets.bucket(name)) {
         signal.throwIfAborted();
+        if (name === 'key' && page.length > 0) revision = Math.max(revision, decodeNumber(page.at(-1)!.key));
         for (const { key, value } of page) {
           hash.add(name, key, value);
           sizeBytes += key.length + value.length;
         }
       }
     }
-    return { sha256: hash.digest(), sizeBytes };
+    return { sha256: hash.digest(), sizeBytes, history: { compactedRevision, revision } };
   });
 }

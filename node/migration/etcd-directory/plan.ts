@@ -12,7 +12,9 @@ export type ImportPlan = {
   readonly commitIndex: number;
   /** The voters of every configuration from `commitIndex` to `position`. */
   readonly voterSets: readonly (readonly string[])[];
-  /** The other members of those configurations. */
+  /** Undefined if the log ends before this member's addition, or has its removal. It then cannot be elected. */
+  readonly self: EtcdMember | undefined;
+  /** The other members of those configurations, including those that `--force-new-cluster` removes. */
   readonly peers: readonly EtcdMember[];
   /** The members of the new cluster, if this member's data is imported. */
   readonly members: readonly EtcdMember[];
@@ -47,36 +49,48 @@ export function planImport(
   const position = { term: end.term, index: Math.max(end.index, commitIndex) };
   const changes = wal.confChanges.filter(({ index }) => index > consistentIndex && index <= position.index);
   const applied = appliedMembership(backend.membership, consistentIndex, wal);
-  const configurations = [commitIndex, ...changes.map(({ index }) => index).filter((index) => index > commitIndex)].map(
-    (last) => changes.filter(({ index }) => index <= last).reduce(applyConfChange, applied).members,
+  const memberships = [commitIndex, ...changes.map(({ index }) => index).filter((index) => index > commitIndex)].map(
+    (last) => changes.filter(({ index }) => index <= last).reduce(applyConfChange, applied),
   );
+  const configurations = memberships.map(({ members }) => members);
   const voterSets = configurations.map((members) => members.filter(({ isLearner }) => !isLearner).map(({ id }) => id));
   const self = configurations.flat().findLast(({ id }) => id === wal.memberId);
+  const peers = [...new Map(configurations.flat().map((one) => [one.id, one])).values()].filter((one) => one !== self);
+  const isRemoved = self === undefined && memberships[0]!.removedIds.includes(wal.memberId);
   if (forceNewCluster) {
+    if (self === undefined && !isRemoved) {
+      throw new ImportRefused(
+        `member ${wal.memberId} never caught up with its cluster, so --force-new-cluster would serve incomplete ` +
+          'data. Remove that flag, and start the other members too',
+      );
+    }
     const isSoleVoter = voterSets.flat().every((id) => id === wal.memberId);
     return {
       // Like etcd, discard the entries that a quorum may not have accepted.
       position: isSoleVoter ? position : { ...position, index: commitIndex },
       commitIndex,
       voterSets: [[wal.memberId]],
-      peers: [],
+      self,
+      peers,
       members: [{ id: wal.memberId, name: '', peerUrls: [], clientUrls: [], ...self, isLearner: false }],
       isRestored: false,
     };
   }
-  if (self === undefined) {
+  if (isRemoved) {
     throw new ImportRefused(
-      `member ${wal.memberId} is not in its cluster's member list, so its data may be outdated. It was removed, or ` +
-        '--wal-dir belongs to another member. To use the data anyway, start once with --force-new-cluster',
+      `member ${wal.memberId} is not in its cluster's member list, because it was removed. To join again, move its ` +
+        'data directory and WAL elsewhere, and run "etcdctl member add". Only if that cluster no longer exists, start ' +
+        "once with --force-new-cluster, which makes a separate cluster from this member's outdated data",
     );
   }
   // The importer must be a voter of the new cluster, so it disregards its own pending removal.
-  const members = configurations.at(voterSets.findLastIndex((ids) => ids.includes(self.id)))!;
+  const members = configurations.at(voterSets.findLastIndex((ids) => ids.includes(wal.memberId)))!;
   return {
     position,
     commitIndex,
     voterSets,
-    peers: [...new Set(configurations.flat())].filter(({ id }) => id !== self.id),
+    self,
+    peers,
     members: members.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     // A restore writes one entry per member and a snapshot at the last entry. The first election raises the term.
     isRestored: wal.term === 1 && wal.snapshot?.index === position.index && position.index === members.length,

@@ -23,10 +23,16 @@ export type ReplayOptions = {
   readonly backend: Pick<Backend, 'alarms' | 'clusterVersion' | 'passwordlessUsers'>;
   /** etcd raises a shorter TTL to this value. */
   readonly minLeaseTtlSeconds: number;
+  /** The indexes of the entries whose revisions to report. */
+  readonly markedIndexes?: readonly number[];
   readonly signal: AbortSignal;
 };
 
+/** The store's revision after the log entry at `index`. */
+export type RevisionMark = { readonly index: number; readonly revision: number };
+
 export type Replayed = {
+  readonly marks: readonly RevisionMark[];
   readonly revision: number;
   readonly keyCount: number;
   readonly leaseCount: number;
@@ -61,9 +67,13 @@ export async function replay(
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 });
   try {
     const replayer = new Replayer(store, options);
+    const marks: RevisionMark[] = [];
     for await (const entry of entries) {
       options.signal.throwIfAborted();
       if (entry.type === EntryType.Normal) await replayer.add(entry);
+      if (!options.markedIndexes?.includes(entry.index)) continue;
+      await replayer.flush();
+      marks.push({ index: entry.index, revision: store.revision });
     }
     await replayer.flush();
     await store.settle();
@@ -71,9 +81,20 @@ export async function replay(
     const { auth, alarms } = replayer;
     await engine.write([putAuth(auth.state)]);
     const { keyCount, leaseCount } = store.stats();
-    return { revision: store.revision, keyCount, leaseCount, userCount: auth.state.users.length, alarms };
+    return { marks, revision: store.revision, keyCount, leaseCount, userCount: auth.state.users.length, alarms };
   } finally {
     store.close();
+  }
+}
+
+/** The part of `replay` that needs no store. @throws ImportRefused */
+export async function assertDecodable(entries: AsyncIterable<WalEntry>): Promise<void> {
+  for await (const { index, type, data } of entries) {
+    try {
+      if (type === EntryType.Normal) decodeRaftRequest(data);
+    } catch (error) {
+      throw errorOfEntry(index, error);
+    }
   }
 }
 
@@ -111,9 +132,7 @@ class Replayer {
         for (const command of this.#commandsFor(request)) this.#batch.push({ walIndex: index, command });
       }
     } catch (error) {
-      const isOfEntry =
-        error instanceof NotReplayable || error instanceof MalformedMessage || error instanceof GrpcError;
-      throw isOfEntry ? notReplayable(index, error.message) : error;
+      throw errorOfEntry(index, error);
     }
     this.#batchBytes += data.length;
     if (this.#batch.length >= BATCH_ENTRIES || this.#batchBytes >= BATCH_BYTES) await this.flush();
@@ -219,6 +238,11 @@ function withoutResults(operation: TxnOperation): TxnOperation {
     case 'DeleteRange':
       return { ...operation, returnPrevious: false };
   }
+}
+
+function errorOfEntry(index: number, error: unknown): unknown {
+  const isOfEntry = error instanceof NotReplayable || error instanceof MalformedMessage || error instanceof GrpcError;
+  return isOfEntry ? notReplayable(index, error.message) : error;
 }
 
 function notReplayable(index: number, reason: string): ImportRefused {

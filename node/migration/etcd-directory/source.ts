@@ -3,9 +3,10 @@ import { statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Backend, readBackend } from './backend.ts';
-import { ImportRefused } from './import-refused.ts';
+import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
+import { appliedMembership } from './members.ts';
 import { isLockedByEtcd } from './running-etcd.ts';
-import { readV2Membership } from './v2-membership.ts';
+import { readV2Membership, snapFileOf } from './v2-membership.ts';
 import { scanWal, type Wal } from './wal.ts';
 import { listSegments, type Segment } from './wal-records.ts';
 
@@ -30,12 +31,12 @@ export async function findEtcdFiles(
   customWalDirectory: string | null,
 ): Promise<EtcdFiles | null> {
   const files = await listEtcdFiles(dataDirectory, customWalDirectory);
-  const last = files?.segments.at(-1);
-  if (last !== undefined && isLockedByEtcd(last.path)) {
-    throw new ImportRefused(`etcd is running and has locked ${last.path}. Stop etcd first`);
-  }
-  return files;
+  if (files === null || !isEtcdRunning(files)) return files;
+  throw new ImportRefused(`etcd is running and has locked ${files.segments.at(-1)!.path}. Stop etcd first`);
 }
+
+export const isEtcdRunning = ({ segments }: EtcdFiles): boolean =>
+  segments.length > 0 && isLockedByEtcd(segments.at(-1)!.path);
 
 /** Like `findEtcdFiles`, but etcd may be running. */
 export async function listEtcdFiles(
@@ -50,19 +51,20 @@ export async function listEtcdFiles(
 }
 
 /** Returns the database's path. @throws ImportRefused unless there are both a database and a WAL */
-export function completeDatabase(files: EtcdFiles): string {
+function completeDatabase(files: EtcdFiles): string {
   const { snapDirectory, walDirectory, database, segments } = files;
   if (database === null) {
     throw new ImportRefused(
       `${walDirectory} holds a write-ahead log, but ${join(snapDirectory, 'db')} does not exist. Check --data-dir. ` +
-        `To start without data, remove ${walDirectory} too`,
+        `To discard this member's data and start empty, move ${walDirectory} elsewhere`,
     );
   }
   if (segments.length === 0) {
     throw new ImportRefused(
       `${database} exists, but ${walDirectory} holds no write-ahead log, so the latest writes may be missing. ` +
-        'If etcd ran with --wal-dir, pass the same flag. To use the database alone, run "etcdutl snapshot restore ' +
-        `--skip-hash-check" on it. To start without data, remove ${dirname(snapDirectory)}`,
+        'If etcd ran with --wal-dir, pass the same flag. To start a separate cluster from the database alone, run ' +
+        `"etcdutl snapshot restore --skip-hash-check" on it. To discard this member's data and start empty, move ` +
+        `${dirname(snapDirectory)} elsewhere`,
     );
   }
   return database;
@@ -76,9 +78,39 @@ export function completeDatabase(files: EtcdFiles): string {
 export async function openEtcdData(files: EtcdFiles): Promise<{ readonly backend: Backend; readonly wal: Wal }> {
   const stored = await readBackend(completeDatabase(files));
   const wal = await scanSinceSnapshot(files, stored.consistentIndex);
+  await assertBelongTogether(files, stored, wal);
   const backend = await newestBackend(files.snapDirectory, stored, wal.snapshot?.index ?? 0);
   const membership = (await readV2Membership(files.snapDirectory, backend, wal)) ?? backend.membership;
   return { backend: { ...backend, membership }, wal };
+}
+
+/** Neither file names the other, and replaying a WAL over another database would silently change its keys. */
+async function assertBelongTogether(files: EtcdFiles, backend: Backend, wal: Wal): Promise<void> {
+  const { path, consistentIndex, consistentTerm, clusterVersion, membership } = backend;
+  const refusal = (why: string): ImportRefused =>
+    new ImportRefused(`the write-ahead log in ${files.walDirectory} does not belong to ${path}: ${why}`);
+  // Only a restore writes a snapshot in term 1. The database stays at its index until etcd runs.
+  if (existingFile(snapFileOf(files.snapDirectory, { term: 1, index: consistentIndex })) !== null) {
+    const restoredDirectory = join(dirname(files.snapDirectory), 'wal');
+    const segments = await listSegments(restoredDirectory);
+    const isUnused = segments.length > 0 && (await scanWal(segments, 0)).lastIndex === consistentIndex;
+    if ((wal.snapshot?.index ?? 0) < consistentIndex || (isUnused && wal.lastIndex > consistentIndex)) {
+      const remedy = isUnused ? `put ${restoredDirectory} in its place` : 'repeat the restore with the same --wal-dir';
+      throw refusal(
+        `the database was restored from a backup, but this log was not. Move the log elsewhere, and ${remedy}`,
+      );
+    }
+  }
+  // A restore by etcd 3.4 leaves the old members in the database, which etcd ignores before 3.6.
+  if (consistentTerm !== 1 && wal.snapshot?.index !== 0 && /^(?:3\.[0-5]\.|$)/.test(clusterVersion)) return;
+  const storedIds = [...membership.members.map(({ id }) => id), ...membership.removedIds];
+  const loggedIds = appliedMembership(membership, consistentIndex, wal).members.map(({ id }) => id);
+  if (
+    storedIds.length > 0 &&
+    loggedIds.length > 0 &&
+    ![wal.memberId, ...loggedIds].some((id) => storedIds.includes(id))
+  )
+    throw refusal('they have no member in common. Check --data-dir and --wal-dir');
 }
 
 async function newestBackend(snapDirectory: string, backend: Backend, snapshotIndex: number): Promise<Backend> {
@@ -88,7 +120,7 @@ async function newestBackend(snapDirectory: string, backend: Backend, snapshotIn
   if (existingFile(received) === null) {
     throw new ImportRefused(
       `${backend.path} ends at index ${backend.consistentIndex}, before the snapshot at index ${snapshotIndex}, ` +
-        `and ${received} does not exist. Check --wal-dir, or restore a backup with "etcdutl snapshot restore"`,
+        `and ${received} does not exist. Check --wal-dir. ${REPLACE_OR_RESTORE}`,
     );
   }
   return readBackend(received);
@@ -110,8 +142,8 @@ export async function scanSinceSnapshot(
     if (first === segments[0] || (wal.snapshot !== null && first!.firstIndex <= wal.snapshot.index + 1)) break;
     wal = await scanWal(segments, wal.snapshot?.index ?? guess);
   }
-  const { snapshot, confChanges, publications, lastIndex, lastTerm } = wal;
-  return { ...tail, snapshot, confChanges, publications, lastIndex, lastTerm };
+  const { snapshot, confChanges, publications, v2Writes, lastIndex, lastTerm } = wal;
+  return { ...tail, snapshot, confChanges, publications, v2Writes, lastIndex, lastTerm };
 }
 
 /** Unlike `existsSync`, this throws if a directory is unreadable, which must not be mistaken for an empty one. */

@@ -5,12 +5,13 @@
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { LogPosition } from '../../data-directory/types.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import type { Backend } from './backend.ts';
 import { crc32c } from './crc32c.ts';
 import { appliedChanges, applyConfChange, decodeMember, type EtcdMembership } from './members.ts';
 import { ProtoFields } from './proto-fields.ts';
-import type { Wal, WalSnapshot } from './wal.ts';
+import type { Wal } from './wal.ts';
 
 type V2Node = { readonly Value?: string; readonly Children?: Readonly<Record<string, V2Node>> | null };
 
@@ -25,7 +26,8 @@ export async function readV2Membership(
 ): Promise<EtcdMembership | null> {
   const { snapshot } = wal;
   if (snapshot === null || !/^3\.[0-5]\./.test(backend.clusterVersion)) return null;
-  const initial = snapshot.index === 0 ? { members: [], removedIds: [] } : await readSnapFile(snapDirectory, snapshot);
+  const initial =
+    snapshot.index === 0 ? { members: [], removedIds: [] } : await readSnapMembers(snapDirectory, snapshot);
   if (initial === null) return null;
   const changes = appliedChanges(backend.membership, backend.consistentIndex, wal);
   const { members, removedIds } = changes.reduce(applyConfChange, initial);
@@ -40,23 +42,40 @@ export async function readV2Membership(
   };
 }
 
-/** Returns null if the file is missing, damaged or too large. The import needs no other part of it. */
-async function readSnapFile(directory: string, { term, index }: WalSnapshot): Promise<EtcdMembership | null> {
-  const path = join(directory, `${[term, index].map((part) => part.toString(16).padStart(16, '0')).join('-')}.snap`);
+/** Whether clients have written keys through the v2 API. A key that was deleted after the last snapshot still counts. */
+export async function hasV2Keys(snapDirectory: string, { snapshot, v2Writes }: Wal): Promise<boolean> {
+  if (v2Writes.some((index) => index > (snapshot?.index ?? 0))) return true;
+  const root = snapshot && (await readSnapFile(snapDirectory, snapshot));
+  const hasKey = ({ Children }: V2Node): boolean => !Children || Object.values(Children).some(hasKey);
+  return root === 'TooLarge' || Object.values(root?.Children?.['1']?.Children ?? {}).some(hasKey);
+}
+
+export function snapFileOf(directory: string, { term, index }: LogPosition): string {
+  return join(directory, `${[term, index].map((part) => part.toString(16).padStart(16, '0')).join('-')}.snap`);
+}
+
+async function readSnapMembers(directory: string, snapshot: LogPosition): Promise<EtcdMembership | null> {
+  const root = await readSnapFile(directory, snapshot);
+  const cluster = root === 'TooLarge' ? undefined : root?.Children?.['0']?.Children;
+  const members = Object.entries(cluster?.['members']?.Children ?? {}).map(([id, { Children }]) => {
+    const json = (key: string): Buffer => Buffer.from(Children?.[key]?.Value ?? '{}');
+    const { name, clientUrls } = decodeMember(id, json('attributes'));
+    return { ...decodeMember(id, json('raftAttributes')), name, clientUrls };
+  });
+  const removedIds = Object.keys(cluster?.['removed_members']?.Children ?? {});
+  return members.length === 0 ? null : { members, removedIds };
+}
+
+/** Returns null if the file is missing or damaged. The import can do without it. */
+async function readSnapFile(directory: string, snapshot: LogPosition): Promise<V2Node | 'TooLarge' | null> {
+  const path = snapFileOf(directory, snapshot);
   const sizeBytes = statSync(path, { throwIfNoEntry: false })?.size;
-  if (sizeBytes === undefined || sizeBytes > MAX_SNAP_FILE_BYTES) return null;
+  if (sizeBytes === undefined) return null;
+  if (sizeBytes > MAX_SNAP_FILE_BYTES) return 'TooLarge';
   try {
     const file = new ProtoFields(await readFile(path));
     if (crc32c(file.bytes(2), 0) !== file.number(1)) return null;
-    const store = JSON.parse(new ProtoFields(file.bytes(2)).text(1)) as { Root?: V2Node };
-    const cluster = store.Root?.Children?.['0']?.Children;
-    const members = Object.entries(cluster?.['members']?.Children ?? {}).map(([id, { Children }]) => {
-      const json = (key: string): Buffer => Buffer.from(Children?.[key]?.Value ?? '{}');
-      const { name, clientUrls } = decodeMember(id, json('attributes'));
-      return { ...decodeMember(id, json('raftAttributes')), name, clientUrls };
-    });
-    const removedIds = Object.keys(cluster?.['removed_members']?.Children ?? {});
-    return members.length === 0 ? null : { members, removedIds };
+    return (JSON.parse(new ProtoFields(file.bytes(2)).text(1)) as { Root?: V2Node }).Root ?? null;
   } catch (error) {
     if (error instanceof MalformedMessage || error instanceof SyntaxError) return null;
     throw error;

@@ -9,7 +9,7 @@ import type { DiskFile } from '../../data-directory/disk.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { MalformedMessage, ProtoReader } from '../../etcd/proto/reader.ts';
 import { crc32c } from './crc32c.ts';
-import { ImportRefused } from './import-refused.ts';
+import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
 
 export type Segment = { readonly path: string; readonly sequence: number; readonly firstIndex: number };
 
@@ -126,7 +126,7 @@ function isZero(bytes: Buffer): boolean {
 
 function damaged(path: string, offset: number, what: string): ImportRefused {
   return new ImportRefused(
-    `${path} is damaged at byte ${offset}: ${what}. Restore a backup with "etcdutl snapshot restore". If etcd ` +
+    `${path} is damaged at byte ${offset}: ${what}. ${REPLACE_OR_RESTORE}. If etcd ` +
       'itself starts on a copy of this directory, check its data, stop it with SIGTERM, and start Quorate on that copy',
   );
 }

@@ -4,7 +4,7 @@
  * second pass stream the surviving entries.
  */
 import type { LogPosition } from '../../data-directory/types.ts';
-import { ImportRefused } from './import-refused.ts';
+import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
 import { ProtoFields, repeatedIds } from './proto-fields.ts';
 import { RecordType, readRecords, type Segment, type WalRecord } from './wal-records.ts';
 
@@ -30,6 +30,8 @@ export type Wal = {
   readonly confChanges: readonly WalEntry[];
   /** By member ID, the JSON with the name and client URLs that the member last published through the v2 API. */
   readonly publications: ReadonlyMap<string, Pick<WalEntry, 'index' | 'data'>>;
+  /** The indexes of the entries that set a key of the v2 API. */
+  readonly v2Writes: readonly number[];
   /** The indexes of the entries that replaced earlier ones, in WAL order. */
   readonly replacements: readonly number[];
   /** The size of the entries after the index given to `scanWal`. */
@@ -53,6 +55,7 @@ export async function scanWal(all: readonly Segment[], afterIndex: number): Prom
   let tailBytes = 0;
   let confChanges: WalEntry[] = [];
   const publications = new Map<string, Pick<WalEntry, 'index' | 'data'>>();
+  const v2Writes: number[] = [];
   const replacements: number[] = [];
   const snapshots: WalSnapshot[] = [];
   for await (const { type, data, start, end } of readRecords(segments)) {
@@ -65,8 +68,10 @@ export async function scanWal(all: readonly Segment[], afterIndex: number): Prom
         confChanges = confChanges.filter(({ index }) => index < entry.index);
       }
       if (entry.type !== EntryType.Normal) confChanges.push({ ...entry, data: Buffer.from(entry.data) });
-      const publication = decodePublication(entry);
-      if (publication !== null) publications.set(publication.id, { index: entry.index, data: publication.json });
+      const write = decodeV2Write(entry);
+      const publisher = write && /^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(write.path)?.[1];
+      if (publisher) publications.set(publisher, { index: entry.index, data: Buffer.from(write.value) });
+      if (write?.path.startsWith('/1/')) v2Writes.push(entry.index);
       if (entry.index > afterIndex) tailBytes += data.length;
       lastIndex = entry.index;
       lastTerm = fields.number(2);
@@ -88,6 +93,7 @@ export async function scanWal(all: readonly Segment[], afterIndex: number): Prom
     snapshot: snapshots.sort((a, b) => a.index - b.index).findLast(({ index }) => index <= commitIndex) ?? null,
     confChanges,
     publications,
+    v2Writes,
     replacements,
     tailBytes,
     lastRecord,
@@ -140,17 +146,16 @@ function decodeEntry(fields: ProtoFields): WalEntry {
   return { type: fields.number(1), index: fields.number(3), data: fields.bytes(4) };
 }
 
-function decodePublication({ type, data }: WalEntry): { readonly id: string; readonly json: Buffer } | null {
+/** The v2 store has etcd's own records under /0, and the clients' keys under /1. */
+function decodeV2Write({ type, data }: WalEntry): { readonly path: string; readonly value: Buffer } | null {
   // Only a v2 request begins with field 1, so other entries need no decoding.
   if (type !== EntryType.Normal || data[0] !== 1 << 3) return null;
   const request = new ProtoFields(data);
-  const id = /^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(request.text(3))?.[1];
-  return id === undefined || request.text(2) !== 'PUT' ? null : { id, json: Buffer.from(request.bytes(4)) };
+  return ['PUT', 'POST'].includes(request.text(2)) ? { path: request.text(3), value: request.bytes(4) } : null;
 }
 
 function unusable(segments: readonly Segment[], what: string): ImportRefused {
   return new ImportRefused(
-    `the write-ahead log that ends with ${segments.at(-1)!.path} ${what}. Check --wal-dir, or restore a backup ` +
-      'with "etcdutl snapshot restore"',
+    `the write-ahead log that ends with ${segments.at(-1)!.path} ${what}. Check --wal-dir. ${REPLACE_OR_RESTORE}`,
   );
 }

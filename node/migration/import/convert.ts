@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { putAuth, readAuth } from '../../store/auth/state-codec.ts';
 import { randomTokenKey } from '../../store/auth/token-key.ts';
 import type { Engine } from '../../store/engine.ts';
-import { AlarmType, type Backend, withBuckets } from '../etcd-directory/backend.ts';
-import { ImportRefused } from '../etcd-directory/import-refused.ts';
+import { type Backend, withBuckets } from '../etcd-directory/backend.ts';
 import { type Replayed, replay } from '../etcd-directory/replay.ts';
 import { readEntries, type Wal } from '../etcd-directory/wal.ts';
 import { loadEtcdDatabase } from '../snapshot-file/load-database.ts';
+import { assertNotCorrupt } from './inspect.ts';
 import type { ImportOptions } from './options.ts';
 
 export type ConversionSource = {
@@ -17,6 +17,7 @@ export type ConversionSource = {
   readonly sha256: Buffer;
   readonly wal: Wal;
   readonly lastIndex: number;
+  readonly markedIndexes: readonly number[];
 };
 
 /** Fields for the log. */
@@ -26,7 +27,7 @@ const PROGRESS_INTERVAL_MS = 5000;
 
 /** @throws ImportRefused, SnapshotDamaged, MalformedMessage */
 export async function convertInto(engine: Engine, source: ConversionSource, options: ImportOptions): Promise<Replayed> {
-  const { backend, wal, lastIndex } = source;
+  const { backend, wal, lastIndex, markedIndexes } = source;
   const { signal, log } = options;
   let progress: Progress = { phase: 'converting the database' };
   const timer = setInterval(() => log('info', 'etcd_import_progress', progress), PROGRESS_INTERVAL_MS);
@@ -39,13 +40,8 @@ export async function convertInto(engine: Engine, source: ConversionSource, opti
     await engine.write([putAuth({ ...(await readAuth(engine)), tokenKey: randomTokenKey(randomBytes) })]);
     const entries = readEntries(wal, backend.consistentIndex, lastIndex);
     const minLeaseTtlSeconds = Math.ceil((1.5 * options.electionTimeoutMs) / 1000);
-    const replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, signal });
-    if (replayed.alarms.some(({ type }) => type === AlarmType.Corrupt)) {
-      throw new ImportRefused(
-        'etcd has raised a CORRUPT alarm. Restore a backup with "etcdutl snapshot restore". If you trust the data, ' +
-          'start etcd and run "etcdctl alarm disarm" first',
-      );
-    }
+    const replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, markedIndexes, signal });
+    assertNotCorrupt(replayed.alarms);
     // A full disk must show before the fence.
     await engine.flush();
     return replayed;

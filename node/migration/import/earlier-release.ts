@@ -8,7 +8,7 @@ import { clusterIdOf } from '../../bootstrap/peer-steps.ts';
 import { DEFAULT_CLUSTER_TOKEN, type PeerBootstrap } from '../../config/membership.ts';
 import { hasEtcdIds } from '../../store/etcd-ids.ts';
 import type { ImportPlan } from '../etcd-directory/plan.ts';
-import { registeredAddressOf } from './initial-members.ts';
+import { registeredAddressesOf } from './initial-members.ts';
 import type { Importing, ImportStatus } from './messages.ts';
 
 /**
@@ -33,7 +33,7 @@ export function earlierReleaseStatus(
   if (founders === null || hasEtcdIds({ members: founders })) return null;
   const members = founders.flatMap((listed) =>
     plan.members
-      .filter((member) => member.name === listed.name && registeredAddressOf(member) === listed.peerAddress)
+      .filter((member) => member.name === listed.name && registeredAddressesOf(member)[0] === listed.peerAddress)
       .map(({ id }) => ({ ...listed, etcdId: id })),
   );
   const hasSameMembers = members.length === founders.length && members.length === plan.members.length;

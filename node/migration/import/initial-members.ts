@@ -5,13 +5,21 @@ import type { NamedAddress } from '../../config/values.ts';
 import type { InitialMember } from '../../data-directory/types.ts';
 import { ImportRefused } from '../etcd-directory/import-refused.ts';
 import type { EtcdMember } from '../etcd-directory/members.ts';
+import type { ImportPlan } from '../etcd-directory/plan.ts';
 import type { Importing } from './messages.ts';
+import type { ImportSettings } from './options.ts';
 
 type Present = Pick<Importing, 'etcdId' | 'incarnation' | 'name' | 'advertisedAddress'>;
 
-/** Undefined if etcd has registered neither a HOST:PORT nor the absolute path of a socket for the member. */
-export function registeredAddressOf({ name, peerUrls }: EtcdMember): string | undefined {
-  return peerAddressesOf({ name, peerUrls: peerUrls.filter((url) => /^\w+:\/\/(?:\/|[^/]+:\d+$)/.test(url)) })[0];
+/** Omits the URLs that have neither a HOST:PORT nor the absolute path of a socket. */
+export function registeredAddressesOf({ name, peerUrls }: EtcdMember): string[] {
+  return peerAddressesOf({ name, peerUrls: peerUrls.filter((url) => /^\w+:\/\/(?:\/|[^/]+:\d+$)/.test(url)) });
+}
+
+/** False if the member has moved, or runs on a copy of the data. */
+export function isAtRegisteredAddress({ self }: ImportPlan, settings: ImportSettings): boolean {
+  if (self === undefined || settings.advertisesRegisteredAddress) return true;
+  return registeredAddressesOf(self).includes(settings.self.peerAddress);
 }
 
 /**
@@ -35,7 +43,7 @@ export function initialMembers(
   return members.map((member, index) => {
     const report = reportOf(member);
     const place = report ? { name: report.name, address: report.advertisedAddress } : places.get(member);
-    const registered = registeredAddressOf(member);
+    const [registered] = registeredAddressesOf(member);
     const peerAddress = newPeers === null ? (registered ?? place?.address) : (place?.address ?? registered);
     if (peerAddress === undefined) {
       throw new ImportRefused(

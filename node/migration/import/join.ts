@@ -35,7 +35,10 @@ export async function requestJoinRecord(
     );
   }
   const listed = result.members.find((member) => member.etcdId === etcdId);
-  if (listed === undefined) throw new ImportRefused(`the imported cluster has no member ${etcdId}. ${REPLACE}`);
+  if (listed === undefined) {
+    const cause = 'It was removed, or another member was started with --force-new-cluster';
+    throw new ImportRefused(`the imported cluster has no member ${etcdId}. ${cause}. ${REPLACE}`);
+  }
   // The members that elected the importer cannot ask the cluster, because it has no quorum without them.
   const initial = joinRecordOf(result, incarnation);
   if (initial !== null) return { kind: 'Join', record: initial };

@@ -4,7 +4,7 @@ import { admit } from '../../bootstrap/peer-bootstrap.ts';
 import { questionSchema } from '../../bootstrap/peer-messages.ts';
 import type { LocalMember } from '../../server/member.ts';
 import type { InquiryHandler } from '../../transport/options.ts';
-import { type ImportStatus, isImportQuestion } from './messages.ts';
+import { type ImportStatus, importQuestionSchema } from './messages.ts';
 import { resultRecord } from './records.ts';
 
 /** @param others handles all other inquiries. `quorate node` has no such handler. */
@@ -18,7 +18,7 @@ export function lateMemberInquiries(
     respond: async (body) => {
       const member = startedMember();
       if (member === undefined) return { kind: 'Unavailable', reason: 'it is starting' };
-      if (isImportQuestion(body)) return importStatus(directory, member);
+      if (importQuestionSchema.safeParse(body).success) return importStatus(directory, member);
       if (others !== undefined) return others.respond(body);
       const { data: question } = questionSchema.safeParse(body);
       if (question?.kind === 'Join') return admit(member, question);

@@ -2,13 +2,23 @@
 import * as z from 'zod';
 import { clusterId, incarnation, members } from '../../bootstrap/peer-messages.ts';
 import type { InitialMember } from '../../data-directory/types.ts';
+import type { DataSummary } from './comparison.ts';
 import { CONVERSIONS, type Participant } from './election.ts';
 
-export const IMPORT_QUESTION = { kind: 'EtcdImport' } as const;
+export type ImportQuestion = {
+  readonly kind: 'EtcdImport';
+  /** Lets a member reach a caller that has moved, or that its outdated member list lacks. Absent before release 0.4.0. */
+  readonly caller?: { readonly etcdClusterId: string; readonly peerAddresses: readonly string[] };
+};
+
+export const importQuestionSchema: z.ZodType<ImportQuestion> = z.object({
+  kind: z.literal('EtcdImport'),
+  caller: z.exactOptional(z.object({ etcdClusterId: z.string(), peerAddresses: z.array(z.string()) })),
+});
 
 export type Importing = Participant & {
   readonly kind: 'Importing';
-  /** Identifies etcd's cluster. Log positions are comparable only within one lineage. */
+  /** etcd's cluster ID. An unused restore appends `-` and the hash of its database. */
   readonly lineage: string;
   readonly name: string;
   readonly advertisedAddress: string;
@@ -17,6 +27,9 @@ export type Importing = Participant & {
   readonly reachedIds: readonly string[];
   /** Lets a member with an outdated member list find the current members. */
   readonly peerAddresses: readonly string[];
+  /** Both are absent before release 0.4.0. */
+  readonly data?: DataSummary;
+  readonly isForced?: boolean;
 };
 
 /** The result of a committed import. Every member stores it, and reports it to members that start late. */
@@ -39,10 +52,6 @@ export function reaches(peer: Importing, { etcdId }: Importing): boolean {
   return peer.conversion === 'Running' || peer.etcdId === etcdId || peer.reachedIds.includes(etcdId);
 }
 
-export function isImportQuestion(body: unknown): boolean {
-  return typeof body === 'object' && body !== null && 'kind' in body && body.kind === IMPORT_QUESTION.kind;
-}
-
 export const importStatusSchema: z.ZodType<ImportStatus> = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('Importing'),
@@ -59,6 +68,15 @@ export const importStatusSchema: z.ZodType<ImportStatus> = z.discriminatedUnion(
     conversion: z.enum(CONVERSIONS),
     vote: z.object({ incarnation, attempt: z.string() }).nullable(),
     isFenced: z.boolean(),
+    isForced: z.exactOptional(z.boolean()),
+    data: z.exactOptional(
+      z.object({
+        history: z.object({ compactedRevision: z.int(), revision: z.int() }),
+        marks: z.array(z.object({ index: z.int(), revision: z.int() })),
+        hashes: z.record(z.string(), z.string().nullable()),
+        beginsWithRestore: z.boolean(),
+      }),
+    ),
   }),
   z.object({ kind: z.literal('Imported'), lineage: z.string(), lastIndex: z.int(), clusterId, members }),
   z.object({ kind: z.literal('Unavailable'), reason: z.string() }),

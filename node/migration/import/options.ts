@@ -6,17 +6,22 @@ import type { NewMember } from '../../server/snapshots/restore-data-directories.
 import type { TcpNetworkOptions } from '../../transport/options.ts';
 
 /** All paths are absolute. */
-export type ImportOptions = EtcdImport & {
-  /** The member's own directory. The caller holds its lock. */
+export type ImportSettings = EtcdImport & {
+  /** The member's own directory. An import requires its lock. */
   readonly directory: string;
   readonly forceNewCluster: boolean;
   /** The `--initial-cluster*` flags of `quorate etcd`. Null for `quorate node`. */
   readonly bootstrap: PeerBootstrap | null;
   readonly self: NewMember;
+  /** Whether `self.peerAddress` is only a default, which the address that etcd has registered replaces. */
+  readonly advertisesRegisteredAddress: boolean;
   readonly electionTimeoutMs: number;
-  readonly network: TcpNetworkOptions;
   /** The free space below which the member rejects writes. */
   readonly reserveBytes: number;
+};
+
+export type ImportOptions = ImportSettings & {
+  readonly network: TcpNetworkOptions;
   readonly freeBytes: () => Promise<number>;
   /** Called if there is data to import, before any slow work. */
   readonly onStart: () => Promise<void>;

@@ -1,14 +1,19 @@
 /** Asks the other members for their import status, without letting an unreachable address delay the rest. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Question, type Reply, replySchema } from '../../bootstrap/peer-messages.ts';
 import { inquire } from '../../transport/inquiry.ts';
 import type { TcpNetworkOptions } from '../../transport/options.ts';
 import type { EtcdMember } from '../etcd-directory/members.ts';
-import { IMPORT_QUESTION, type ImportStatus, importStatusSchema } from './messages.ts';
+import { type ImportQuestion, type ImportStatus, importStatusSchema } from './messages.ts';
 
 export type PeerReport = { readonly address: string; readonly status: ImportStatus };
 
-export const RUNS_ETCD = 'it still runs etcd';
+const RUNS_ETCD = 'it still runs etcd';
+/** How long the first decision waits for a member, so that it does not pass over one that is present. */
+const FIRST_RESPONSE_MS = 1000;
+
+export const runsEtcd = (status: ImportStatus): boolean => status.kind === 'Unavailable' && status.reason === RUNS_ETCD;
 
 /**
  * etcd ignores `--initial-cluster` once it has data, so that list can still have `http` for a peer that has changed to
@@ -24,13 +29,15 @@ export function withRegisteredTls(network: TcpNetworkOptions, peers: readonly Et
 
 export class PeerPoller {
   readonly #network: TcpNetworkOptions;
+  readonly #question: ImportQuestion;
   readonly #interpret: (reply: Reply) => ImportStatus | null;
   readonly #latest = new Map<string, ImportStatus>();
   readonly #inFlight = new Set<string>();
 
   /** @param interpret receives the bootstrap status of a peer that reports no import */
-  constructor(network: TcpNetworkOptions, interpret: (reply: Reply) => ImportStatus | null) {
+  constructor(network: TcpNetworkOptions, question: ImportQuestion, interpret: (reply: Reply) => ImportStatus | null) {
     this.#network = network;
+    this.#question = question;
     this.#interpret = interpret;
   }
 
@@ -40,7 +47,12 @@ export class PeerPoller {
   }
 
   async #statusOf(address: string): Promise<ImportStatus> {
-    const latest = this.#latest.get(address) ?? unavailable('no response yet');
+    const latest = this.#latest.get(address);
+    if (latest === undefined) {
+      const silent = unavailable('no response yet');
+      this.#latest.set(address, silent);
+      return Promise.race([this.#ask(address), sleep(FIRST_RESPONSE_MS, silent, { ref: false })]);
+    }
     if (latest.kind !== 'Unavailable') return this.#ask(address);
     if (!this.#inFlight.has(address)) void this.#ask(address);
     return latest;
@@ -48,7 +60,7 @@ export class PeerPoller {
 
   async #ask(address: string): Promise<ImportStatus> {
     this.#inFlight.add(address);
-    const outcome = await inquire(this.#network, address, IMPORT_QUESTION);
+    const outcome = await inquire(this.#network, address, this.#question);
     const status =
       outcome.kind === 'Answered'
         ? await this.#statusFrom(outcome.response, address)

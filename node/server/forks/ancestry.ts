@@ -15,14 +15,24 @@ export function ancestryOf(
   peerAddress: string,
   wallMs: number,
 ): Ancestry {
-  const earlier = grant.kind === 'Survivor' ? (grant.record.ancestry?.clusterIds ?? []) : [];
+  const earlier = recordedAncestry(grant);
   const self = members.find((member) => member.incarnation === incarnation);
   return {
-    clusterIds: grant.kind === 'None' ? [] : [grant.record.clusterId, ...earlier].slice(0, MAX_ANCESTORS),
+    clusterIds:
+      grant.kind === 'None' ? [] : [grant.record.clusterId, ...(earlier?.clusterIds ?? [])].slice(0, MAX_ANCESTORS),
     formerPeers: members
       .filter((member) => member !== self)
       .map((member) => ({ id: member.id, peerAddress: member.peerAddress, incarnation: member.incarnation })),
+    ...(earlier?.etcdId !== undefined && { etcdId: earlier.etcdId }),
     isInPlace: self?.peerAddress === peerAddress,
-    rank: `${wallMs.toFixed().padStart(16, '0')} ${incarnation}`,
+    rank: recoveryRank(wallMs, incarnation),
   };
+}
+
+export function recoveryRank(wallMs: number, incarnation: string): string {
+  return `${wallMs.toFixed().padStart(16, '0')} ${incarnation}`;
+}
+
+export function recordedAncestry(grant: Identity['grant']): Ancestry | undefined {
+  return grant.kind === 'Survivor' || grant.kind === 'Founder' ? grant.record.ancestry : undefined;
 }

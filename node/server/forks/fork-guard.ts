@@ -15,6 +15,7 @@ import type {
 } from '../../transport/types.ts';
 import { quorumOf } from '../leader/membership-guard.ts';
 import type { MemberOptions } from '../options.ts';
+import { recordedAncestry } from './ancestry.ts';
 import { type Called, resolveFork } from './resolve-fork.ts';
 
 /** Thrown when another cluster continues this member's cluster. The message says what to do. */
@@ -88,7 +89,7 @@ export class ForkGuard implements ForkHandler {
     };
   }
 
-  supersedes({ clusterId, peerAddress: callerAddress }: Hello, { incarnation, claim }: Expected): boolean {
+  supersedes({ clusterId, peerAddress: callerAddress }: Hello, { incarnation, etcdId, claim }: Expected): boolean {
     if (claim === undefined || this.#verdict !== null) return false;
     const { name, peerAddress, forks } = this.#deps.options;
     const called: Called = {
@@ -99,7 +100,12 @@ export class ForkGuard implements ForkHandler {
       origin: this.#origin,
       stage: this.#stage,
     };
-    const resolution = resolveFork(called, { clusterId, expectedIncarnation: incarnation, claim });
+    const resolution = resolveFork(called, {
+      clusterId,
+      expectedIncarnation: incarnation,
+      expectedEtcdId: etcdId,
+      claim,
+    });
     if (resolution === 'CalledStops') {
       this.#stop(
         `this member started a new cluster, but cluster ${clusterId} is running at ${callerAddress} and still ` +
@@ -150,9 +156,8 @@ export class ForkGuard implements ForkHandler {
 }
 
 function originOf({ grant }: Identity): Called['origin'] {
-  if (grant.kind === 'Survivor' && grant.record.ancestry !== undefined) {
-    return { kind: 'Recovery', ancestry: grant.record.ancestry };
-  }
+  const ancestry = recordedAncestry(grant);
+  if (ancestry !== undefined) return { kind: 'Recovery', ancestry };
   if (grant.kind !== 'Founder' || grant.record.founders.length > 1) return { kind: 'Other' };
   return { kind: grant.record.snapshotPath === null ? 'Empty' : 'Snapshot' };
 }

@@ -21,7 +21,12 @@ export type Called = {
   readonly stage: 'Listening' | 'Alone' | 'Grown';
 };
 
-export type Caller = { readonly clusterId: string; readonly expectedIncarnation: string; readonly claim: Claim };
+export type Caller = {
+  readonly clusterId: string;
+  readonly expectedIncarnation: string;
+  readonly expectedEtcdId?: string | undefined;
+  readonly claim: Claim;
+};
 
 export type Resolution = 'CallerStops' | 'CalledStops' | 'NeitherStops';
 
@@ -30,14 +35,19 @@ export function resolveFork(called: Called, caller: Caller): Resolution {
   const { claim } = caller;
   if (claim.listedAddress !== called.peerAddress) return 'NeitherStops';
   if (origin.kind !== 'Recovery') return hasLostItsCluster(called, claim) ? 'CalledStops' : 'NeitherStops';
-  if (caller.expectedIncarnation !== called.incarnation) return 'NeitherStops';
   const { ancestry } = origin;
+  const hasReplacedEtcd = ancestry.etcdId !== undefined;
+  // An import lists the members that took no part in it without an incarnation.
+  const isExpected =
+    caller.expectedIncarnation === called.incarnation || (hasReplacedEtcd && caller.expectedIncarnation === '');
+  if (!isExpected) return 'NeitherStops';
   if (claim.kind === 'Survivor') {
     const isSibling = ancestry.isInPlace && claim.ancestorIds.some((id) => ancestry.clusterIds.includes(id));
     // The first recovery wins, so that recovering an abandoned member later cannot stop the cluster that is in use.
     return isSibling && (stage === 'Grown' || ancestry.rank < claim.rank) ? 'CallerStops' : 'NeitherStops';
   }
-  if (!ancestry.clusterIds.includes(caller.clusterId)) return 'NeitherStops';
+  const isOtherImport = hasReplacedEtcd && caller.expectedEtcdId === ancestry.etcdId;
+  if (!isOtherImport && !ancestry.clusterIds.includes(caller.clusterId)) return 'NeitherStops';
   if (ancestry.isInPlace && stage !== 'Listening') return 'CallerStops';
   // The recovery was unnecessary, or was made on a copy.
   return claim.standing !== 'Minority' && stage !== 'Grown' ? 'CalledStops' : 'NeitherStops';

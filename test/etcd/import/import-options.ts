@@ -12,10 +12,12 @@ export function importOptions({ spec }: Host, directory: string): ImportOptions 
     dataDirectory: spec.directory,
     walDirectory: null,
     peers: null,
+    servesV2: false,
     directory,
     forceNewCluster: false,
     bootstrap: null,
     self: { name: spec.name, peerAddress: `127.0.0.1:${spec.peerPort}` },
+    advertisesRegisteredAddress: false,
     electionTimeoutMs: 1000,
     network: {
       ...timing,

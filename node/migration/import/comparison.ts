@@ -1,0 +1,67 @@
+/**
+ * Pure functions that decide whether two members hold the same data. Equal logs do not prove it: members that were
+ * restored from different snapshots, or that an etcd bug has corrupted, replicate without noticing.
+ */
+import type { History } from '../etcd-directory/backend.ts';
+import type { RevisionMark } from '../etcd-directory/replay.ts';
+
+export type DataSummary = {
+  /** That of the database, without the entries that are only in the WAL. */
+  readonly history: History;
+  /** The database's own position. A conversion adds the positions of the other members' databases. */
+  readonly marks: readonly RevisionMark[];
+  /** The results of `hashHistory`, by `nameOf` the history. */
+  readonly hashes: Readonly<Record<string, string | null>>;
+  /** Whether the last snapshot in the WAL is that of a restore. */
+  readonly beginsWithRestore: boolean;
+};
+
+type Holder = { readonly data?: DataSummary };
+type Descendant = Holder & { readonly lineage: string };
+
+/** `Unknown`: a member runs 0.3.0, or lags behind the other's compaction. */
+export type Comparison = 'Same' | 'Different' | 'Unknown' | 'Pending';
+
+/** Whether two lineages can be of one cluster. Restores of different snapshots have the same cluster ID. */
+export function isRelated(a: Descendant, b: Descendant): boolean {
+  return a.lineage === b.lineage || a.lineage.startsWith(`${b.lineage}-`) || b.lineage.startsWith(`${a.lineage}-`);
+}
+
+/** Whether log positions are comparable. A restore can have the ID of the cluster that it replaces, and a shorter log. */
+export function sharesLog(a: Descendant, b: Descendant): boolean {
+  return a.lineage === b.lineage || (isRelated(a, b) && [a, b].every(({ data }) => data?.beginsWithRestore));
+}
+
+/** The history that both databases have. Null if there is none. */
+export function commonHistory({ data: a }: Holder, { data: b }: Holder): History | null {
+  if (a === undefined || b === undefined) return null;
+  const compactedRevision = Math.max(a.history.compactedRevision, b.history.compactedRevision);
+  const revision = Math.min(a.history.revision, b.history.revision);
+  return compactedRevision <= revision ? { compactedRevision, revision } : null;
+}
+
+export const nameOf = ({ compactedRevision, revision }: History): string => `${compactedRevision}-${revision}`;
+
+export function compareData(a: Holder, b: Holder): Comparison {
+  if (a.data?.marks.some((one) => b.data?.marks.some((other) => !isConsistent(one, other)))) return 'Different';
+  const history = commonHistory(a, b);
+  if (history === null) return 'Unknown';
+  const hashes = [a, b].map(({ data }) => data!.hashes[nameOf(history)]);
+  if (hashes.includes(undefined)) return 'Pending';
+  if (hashes.includes(null)) return 'Unknown';
+  return hashes[0] === hashes[1] ? 'Same' : 'Different';
+}
+
+/** The peers that may vote together with a member. One that agrees with both sides of a difference cannot settle it. */
+export function agreeingPeers<Peer extends Holder>(self: Holder, peers: readonly Peer[]): Peer[] {
+  const differing = peers.filter((peer) => compareData(self, peer) === 'Different');
+  return peers.filter(
+    (peer) => !differing.includes(peer) && differing.every((other) => compareData(peer, other) === 'Different'),
+  );
+}
+
+/** A log entry raises the revision by at most one. A member whose history only lacks writes fails this test. */
+function isConsistent(a: RevisionMark, b: RevisionMark): boolean {
+  if (a.index > b.index) return isConsistent(b, a);
+  return a.revision <= b.revision && b.revision - a.revision <= b.index - a.index;
+}
