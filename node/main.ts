@@ -5,16 +5,14 @@
 
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { watchMemoryPressure } from './admission/memory-pressure.ts';
 import { untilRemoved } from './bootstrap/member-exit.ts';
 import { openDirectory } from './bootstrap/open-data-directory.ts';
-import { publishMember } from './bootstrap/publish-member.ts';
 import type { Config } from './config/config.ts';
-import { memberDirectoryIn } from './config/etcd/data-layout.ts';
 import { ignoredEtcdVariables } from './config/etcd/node-advice.ts';
-import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
+import { type Environment, type Flags, parseConfig } from './config/parse-config.ts';
 import { readRootPassword } from './config/root-password.ts';
 import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
@@ -30,7 +28,7 @@ import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
 import { processMemory } from './process/process-memory.ts';
 import { processResources } from './process/resources.ts';
-import { clientCredentials, loadTls, type MemberTls } from './process/tls-files.ts';
+import { loadTls, type MemberTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
 import { systemClock } from './runtime/clock.ts';
@@ -47,11 +45,11 @@ import { memberOptions, RECONNECT } from './startup/member-options.ts';
 import { peerEndpoints } from './startup/peer-endpoints.ts';
 import { assertCanListen } from './startup/port-check.ts';
 import { registeredPeerAddress } from './startup/registered-address.ts';
+import { type Bootstrap, hasNoData, type StartContext, type StartMode, startModeOf } from './startup/start-mode.ts';
 import { BY_MEMBER } from './store/auth/proposer.ts';
 import { documentText } from './text/utf8.ts';
 import { createTcpNetwork } from './transport/network.ts';
 import type { TcpNetworkOptions } from './transport/options.ts';
-import type { ReloadingTls } from './transport/tls.ts';
 
 const SEND_QUEUE_BYTES = 64 << 20;
 const MAX_FRAME_BYTES = 128 << 20;
@@ -100,176 +98,189 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
  * both cases, nothing is left running.
  */
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
-  let addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
-  const clockLeadMs = (): number => member.replica?.peers.clockLeadMs() ?? 0;
-  const configuredTokens = authTokens(config.authToken, config.simpleTokenTtlMs, clockLeadMs);
+  const mode = startModeOf(config);
+  const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
+  let member: LocalMember | undefined;
+  const tokens = authTokens(config.authToken, config.simpleTokenTtlMs, () => member?.replica?.peers.clockLeadMs() ?? 0);
   const rootPassword = readRootPassword(process.env, readText);
-  const destination = logOutputs(hooks.openLogOutputs?.());
   const logger = createLogger({
     level: config.logLevel,
     member: addresses.name,
-    destination,
-    hasEtcdFields: config.formation.kind === 'Peers',
+    destination: logOutputs(hooks.openLogOutputs?.()),
+    hasEtcdFields: mode.etcdFlags !== null,
   });
-  hooks.onStart(logger.log);
-  const completeTls = loadTls(config, logger.log);
-  const ending = Promise.withResolvers<number>();
-  const forming = new AbortController();
+  const { log } = logger;
+  hooks.onStart(log);
+  const completeTls = loadTls(config, log);
+  const lifetime = untilSignal(log);
+  const resources = new AsyncDisposableStack();
+  try {
+    const site = await prepareSite({ config, mode, addresses, logger, lifetime }, completeTls, resources);
+    const bootstrap = await mode.prepareBootstrap(site);
+    const network = await peerNetwork(site, bootstrap, () => member);
+    const metrics = await memberMetrics(config);
+    member = await startMember(site, metrics, network);
+    return await serve(site, { member, bootstrap, network, metrics, tokens, rootPassword }, hooks);
+  } catch (error) {
+    if (member === undefined && lifetime.stopping.signal.aborted && (error as Error).name === 'AbortError')
+      return CLEAN_STOP;
+    throw error;
+  } finally {
+    await resources.disposeAsync();
+    if (member !== undefined) log('info', 'stopped', {});
+    logger.flush();
+  }
+}
+
+/** `ending` has the exit code, or the error that ends the process. */
+type Lifetime = { readonly ending: PromiseWithResolvers<number>; readonly stopping: AbortController };
+
+function untilSignal(log: Log): Lifetime {
+  const lifetime = { ending: Promise.withResolvers<number>(), stopping: new AbortController() };
   const onSignal = (signal: NodeJS.Signals): void => {
-    logger.log('info', 'stopping', { signal });
+    log('info', 'stopping', { signal });
     process.once(signal, () => process.exit(128));
-    forming.abort();
-    ending.resolve(CLEAN_STOP);
+    lifetime.stopping.abort();
+    lifetime.ending.resolve(CLEAN_STOP);
   };
   process.once('SIGTERM', onSignal);
   process.once('SIGINT', onSignal);
+  // `ending` is awaited only after the client port has opened, which can be later than its rejection.
+  lifetime.ending.promise.catch(() => undefined);
+  return lifetime;
+}
 
-  const dataDirectory =
-    config.formation.kind === 'Peers' ? memberDirectoryIn(resolve(config.dataDir)) : resolve(config.dataDir);
+type Launch = Pick<StartContext, 'config' | 'addresses'> & {
+  readonly mode: StartMode;
+  readonly logger: Logger;
+  readonly lifetime: Lifetime;
+};
+
+/** What the process holds before the member starts. */
+type Site = Launch &
+  StartContext & { readonly drain: Drain; readonly health: HealthServer | null; readonly importProbes: ImportProbes };
+
+/** Locks the directory, opens the health port, and imports etcd's data if there is any. */
+async function prepareSite(
+  launch: Launch,
+  completeTls: () => Promise<MemberTls>,
+  resources: AsyncDisposableStack,
+): Promise<Site> {
+  const {
+    config,
+    addresses,
+    lifetime,
+    mode: { directory },
+    logger: { log },
+  } = launch;
   const mistake = unexpandedPathProblem(config.dataDir);
-  if (mistake !== null)
-    logger.log('warn', 'data_dir_suspicious', { data_dir: dataDirectory, why: `the setting ${mistake}` });
-  const lock = await lockOwnDirectory(dataDirectory, config);
-  let tls: MemberTls;
-  let health: HealthServer | null = null;
+  if (mistake !== null) log('warn', 'data_dir_suspicious', { data_dir: directory, why: `the setting ${mistake}` });
+  resources.adopt(await lockOwnDirectory(directory, config), (lock) => lock.release());
+  await assertCanListen(addresses);
+  const tls = await completeTls();
   const drain = new Drain();
-  const importProbes = new ImportProbes();
-  const release = async (): Promise<void> => {
-    await importProbes.close();
-    await health?.close();
-    await lock.release();
+  // Open the health port before reading any data, so that probes do not mistake a long start for a hung process.
+  const health = resources.adopt(await startHealth(config, addresses, drain, log), (server) => server?.close());
+  const importProbes = resources.adopt(new ImportProbes(), (probes) => probes.close());
+  const site = {
+    ...launch,
+    tls,
+    log,
+    signal: lifetime.stopping.signal,
+    fail: lifetime.ending.reject,
+    drain,
+    health,
+    importProbes,
   };
-  try {
-    await assertCanListen(addresses);
-    tls = await completeTls();
-    // Open the health port before reading any data, so that probes do not mistake a long start for a hung process.
-    health = await startHealth(config, addresses, drain, logger.log);
-    await importEtcd({ config, addresses, directory: dataDirectory, logger }, tls, importProbes, forming.signal);
-    if (config.membership.advertisesRegisteredAddress) {
-      const registered = await registeredPeerAddress(dataDirectory, config.logArchiveBytes, logger.log);
-      addresses = { ...addresses, advertisePeer: registered ?? addresses.advertisePeer };
-    }
-  } catch (error) {
-    await release();
-    if (forming.signal.aborted && (error as Error).name === 'AbortError') return CLEAN_STOP;
-    throw error;
-  }
-  const { peerTls, clientTls } = tls;
-  const { formation } = addresses;
-  const metrics = await memberMetrics(config);
-  const onFatal = (error: unknown): void => {
-    // The disk failed or an invariant was violated, so nothing that this process does can be trusted anymore.
-    logger.log('error', 'fatal', { error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
-    logger.flush();
-    process.exit(FATAL);
-  };
-  const peerBootstrapper =
-    formation.kind === 'Peers'
-      ? new (await import('./bootstrap/peer-bootstrap.ts')).PeerBootstrapper(formation, logger.log)
-      : undefined;
-  const inquiries =
-    config.etcdImport === null
-      ? peerBootstrapper
-      : (await import('./migration/import/late-members.ts')).lateMemberInquiries(
-          dataDirectory,
-          () => member,
-          peerBootstrapper,
-        );
-  const network = { ...networkOptions(config, addresses, peerTls, logger.log), inquiries };
-  let member: LocalMember;
-  try {
-    if (peerBootstrapper !== undefined) {
-      const { forceNewCluster } = await import('./bootstrap/force-new-cluster.ts');
-      const open = () => openDirectory(dataDirectory, config.logArchiveBytes, { log: logger.log });
-      await forceNewCluster({
-        isSet: config.membership.forceNewCluster,
-        path: dataDirectory,
-        peerAddress: addresses.advertisePeer,
-        open,
-        log: logger.log,
-      });
-    }
-    member = await startMember({ config, addresses, directory: dataDirectory, logger, metrics, network, onFatal });
-  } catch (error) {
-    await release();
-    throw error;
-  }
+  await importEtcd(site);
+  if (!config.membership.advertisesRegisteredAddress) return site;
+  const registered = await registeredPeerAddress(directory, config.logArchiveBytes, log);
+  return { ...site, addresses: { ...addresses, advertisePeer: registered ?? addresses.advertisePeer } };
+}
+
+async function peerNetwork(
+  site: Site,
+  { inquiries }: Bootstrap,
+  member: () => LocalMember | undefined,
+): Promise<TcpNetworkOptions> {
+  if (site.config.etcdImport === null) return { ...networkOptions(site), inquiries };
+  const { lateMemberInquiries } = await import('./migration/import/late-members.ts');
+  return { ...networkOptions(site), inquiries: lateMemberInquiries(site.mode.directory, member, inquiries) };
+}
+
+type Started = {
+  readonly member: LocalMember;
+  readonly bootstrap: Bootstrap;
+  readonly network: TcpNetworkOptions;
+  readonly metrics: Metrics;
+  readonly tokens: ReturnType<typeof authTokens>;
+  readonly rootPassword: string | null;
+};
+
+/** Bootstraps or joins if necessary, and serves clients until the process ends. Stops the member before it returns. */
+async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<number> {
+  const { config, mode, addresses, log, signal, fail, importProbes } = site;
+  const { member, bootstrap, network, metrics, rootPassword } = started;
+  const { ending } = site.lifetime;
   const { memoryBytes } = processResources(config.memoryLimitBytes);
   const pressure = watchMemoryPressure(processMemory, memoryBytes, systemClock, (isUnderPressure) => {
     member.admission.memory.isUnderPressure = isUnderPressure;
   });
-  const tokens = withRekeying(configuredTokens, member, config.requestTimeoutMs);
+  const tokens = withRekeying(started.tokens, member, config.requestTimeoutMs);
   let server: Pick<HttpServer, 'close'> | null = null;
   try {
-    if (config.membership.exitWhenRemoved) {
-      untilRemoved(member, logger.log).then(() => ending.resolve(CLEAN_STOP), ending.reject);
-    }
-    const isNew = importProbes.isOpen || (member.phase.state === 'Parked' && member.phase.reason === 'NoData');
-    const started = Promise.withResolvers<void>();
-    forming.signal.addEventListener('abort', () => started.resolve());
-    const formed = peerBootstrapper?.run(member, network, forming.signal).catch(ending.reject);
-    const attributes = { name: addresses.name, clientUrls: [addresses.advertiseClientUrl, ...config.otherClientUrls] };
-    formed?.then(() => publishMember(member, attributes, logger.log, forming.signal)).catch(ending.reject);
-    // `ending` is awaited only after the client port has opened, which can be later than its rejection.
-    ending.promise.catch(() => undefined);
+    if (config.membership.exitWhenRemoved) untilRemoved(member, log).then(() => ending.resolve(CLEAN_STOP), fail);
+    const holdsCalls = bootstrap.port === 'Peer' && (importProbes.isOpen || hasNoData(member));
+    const ready = Promise.withResolvers<void>();
+    signal.addEventListener('abort', () => ready.resolve());
+    const formed = bootstrap.port === 'Peer' ? bootstrap.run(member, network).catch(fail) : Promise.resolve();
     if (rootPassword !== null) {
       const { enableAuth } = await import('./bootstrap/enable-auth.ts');
-      const exitCode = await Promise.race([
-        ending.promise,
-        enableAuth(member, rootPassword, config, logger.log, forming.signal),
-      ]);
+      const exitCode = await Promise.race([ending.promise, enableAuth(member, rootPassword, bootstrap.port, site)]);
       if (exitCode !== undefined) return exitCode;
     }
     await importProbes.close();
     server = await startClientPort({
-      config,
-      addresses,
+      ...site,
+      ...site.tls,
       member,
       tokens,
-      log: logger.log,
       metrics,
-      drain,
-      health,
-      peerTls,
-      clientTls,
-      started: isNew && formed !== undefined ? started.promise : undefined,
+      started: holdsCalls ? ready.promise : undefined,
     });
-    logger.log('info', 'serving', {
+    log('info', 'serving', {
       client: addresses.advertiseClientUrl,
       peer: addresses.advertisePeer,
-      data_dir: dataDirectory,
+      data_dir: mode.directory,
     });
-    if (
-      formed === undefined &&
-      member.phase.state === 'Parked' &&
-      member.phase.reason === 'NoData' &&
-      addresses.formation.kind !== 'Wait'
-    ) {
-      autoBootstrap(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
-    }
+    if (bootstrap.port === 'Client') bootstrap.run(member, network).catch(fail);
     const onReady = (): void => {
-      started.resolve();
+      ready.resolve();
       // If this fails, the next login or token repeats it.
       tokens.prepare?.().catch(() => undefined);
-      hooks.onReady?.(logger.log);
+      hooks.onReady?.(log);
     };
-    void Promise.resolve(formed).then(() => whenReady(member, forming.signal, onReady));
+    void formed.then(() => whenReady(member, signal, onReady));
     return await ending.promise;
   } finally {
-    forming.abort();
-    drain.begin();
-    await handOver(member);
-    const closed = server?.close(config.stopTimeoutMs);
-    // Let accepted requests finish while the member is still running. Stopping the member then ends requests that wait
-    // for other clients, such as lock requests.
-    await Promise.race([closed, sleep(FINISH_REQUESTS_MS, undefined, { ref: false })]);
-    await member.stop();
-    pressure.cancel();
-    await closed;
-    await release();
-    logger.log('info', 'stopped', {});
-    logger.flush();
+    await shutDown(site, member, server).finally(() => pressure.cancel());
   }
+}
+
+async function shutDown(
+  { config, lifetime, drain }: Site,
+  member: LocalMember,
+  server: Pick<HttpServer, 'close'> | null,
+): Promise<void> {
+  lifetime.stopping.abort();
+  drain.begin();
+  await handOver(member);
+  const closed = server?.close(config.stopTimeoutMs);
+  // Let accepted requests finish while the member is still running. Stopping the member then ends requests that wait
+  // for other clients, such as lock requests.
+  await Promise.race([closed, sleep(FINISH_REQUESTS_MS, undefined, { ref: false })]);
+  await member.stop();
+  await closed;
 }
 
 function readText(file: string): string {
@@ -285,39 +296,32 @@ function isInUse(path: string): boolean {
 }
 
 /** @throws ConfigError if the data directory holds etcd data that the member cannot use */
-async function importEtcd(
-  { config, addresses, directory, logger: { log } }: Pick<MemberParts, 'config' | 'addresses' | 'directory' | 'logger'>,
-  { peerTls, clientTls }: MemberTls,
-  probes: ImportProbes,
-  signal: AbortSignal,
-): Promise<void> {
-  const settings = importSettings(config, addresses, directory);
+async function importEtcd(site: Site): Promise<void> {
+  const { config, addresses, log, signal, importProbes } = site;
+  const [{ directory }, { clientTls }] = [site.mode, site.tls];
+  const settings = importSettings(config, addresses, site.mode);
   if (settings === null) return;
   const clientCertificates = config.clientTls?.requireClientCert ? 'Require' : 'None';
   const { importEtcdData } = await import('./migration/import-etcd.ts');
   return importEtcdData({
     ...settings,
-    network: networkOptions(config, addresses, peerTls, log),
-    onStart: () => probes.open(addresses.listeners, clientTls && { files: clientTls, clientCertificates }, log),
+    network: networkOptions(site),
+    onStart: () => importProbes.open(addresses.listeners, clientTls && { files: clientTls, clientCertificates }, log),
     freeBytes: () => systemDisk.freeBytes(directory),
     log,
     signal,
   });
 }
 
-type MemberParts = {
-  readonly config: Config;
-  readonly addresses: Addresses;
-  readonly directory: string;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  readonly network: TcpNetworkOptions;
-  readonly onFatal: (error: unknown) => void;
-};
-
-async function startMember(parts: MemberParts): Promise<LocalMember> {
-  const { config, addresses, directory, logger, metrics, network, onFatal } = parts;
-  const { log } = logger;
+async function startMember(site: Site, metrics: Metrics, network: TcpNetworkOptions): Promise<LocalMember> {
+  const { config, addresses, logger, log } = site;
+  const { directory } = site.mode;
+  const onFatal = (error: unknown): void => {
+    // The disk failed or an invariant was violated, so nothing that this process does can be trusted anymore.
+    log('error', 'fatal', { error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
+    logger.flush();
+    process.exit(FATAL);
+  };
   const options = memberOptions(config, addresses, VERSION.quorate);
   const member = await LocalMember.start({
     options: {
@@ -350,10 +354,10 @@ async function memberMetrics({ etcdMetrics: level, slowApplyMs }: Config): Promi
   return createMetrics(true, createEtcdMetrics({ level, version: VERSION, slowApplyMs }));
 }
 
-function networkOptions(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): TcpNetworkOptions {
+function networkOptions({ config, addresses, tls, log }: StartContext): TcpNetworkOptions {
   return {
     ...peerEndpoints(config, addresses),
-    tls,
+    tls: tls.peerTls,
     sendQueueLimitBytes: SEND_QUEUE_BYTES,
     maxFrameBytes: MAX_FRAME_BYTES,
     snapshotBytesPerSecond:
@@ -403,38 +407,6 @@ async function handOver(member: LocalMember): Promise<void> {
   await member
     .transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false, proposer: BY_MEMBER })
     .catch(() => undefined);
-}
-
-/** @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices */
-async function autoBootstrap(
-  config: Config,
-  addresses: Addresses,
-  clientTls: ReloadingTls | null,
-  log: Log,
-  signal: AbortSignal,
-): Promise<void> {
-  try {
-    // Load the module lazily, because the client and its fetch account for a fifth of an idle member's memory.
-    const { bootstrapOrJoin } = await import('./bootstrap/auto-bootstrap.ts');
-    const fetch =
-      clientTls === null ? undefined : (await import('../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
-    await bootstrapOrJoin({
-      formation: addresses.formation,
-      self: addresses.advertiseClientUrl,
-      token:
-        config.adminTokenFile === null
-          ? undefined
-          : documentText(readFileSync(config.adminTokenFile), config.adminTokenFile).split('\n')[0]?.trim(),
-      fetch,
-      log,
-      signal,
-      onProgress: (progress) => log('info', 'joining', progress),
-    });
-  } catch (error) {
-    if (signal.aborted) return;
-    if (error instanceof ConfigError) throw error;
-    log('error', 'bootstrap_failed', { message: error instanceof Error ? error.message : String(error) });
-  }
 }
 
 /** Writes detected data corruption to the termination log, so that Kubernetes shows it in the pod's status. */

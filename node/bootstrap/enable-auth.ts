@@ -18,13 +18,11 @@ const RETRY_MS = 100;
 export async function enableAuth(
   member: LocalMember,
   password: string,
-  config: Config,
-  log: Observer['log'],
-  signal: AbortSignal,
+  bootstrapPort: 'Peer' | 'Client',
+  { config, log, signal }: { readonly config: Config; readonly log: Observer['log']; readonly signal: AbortSignal },
 ): Promise<void> {
   if (isClosed(member)) return;
-  // `quorate node` bootstraps and joins through the client port.
-  if (config.formation.kind !== 'Peers' && member.replica === null) {
+  if (bootstrapPort === 'Client' && member.replica === null) {
     throw refusal('"quorate node" has no cluster yet. Run "quorate etcd" instead');
   }
   log('info', 'enabling_auth', {

@@ -4,7 +4,6 @@ import { hostname, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/config.ts';
-import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import { nearestExisting, volumeOf } from '../config/etcd/machine.ts';
 import { ConfigError, type Environment } from '../config/parse-config.ts';
 import { readRootPassword } from '../config/root-password.ts';
@@ -21,6 +20,7 @@ import { documentText } from '../text/utf8.ts';
 import { resolveAddresses } from './addresses.ts';
 import { authTokens } from './auth-tokens.ts';
 import { importSettings } from './import-settings.ts';
+import { startModeOf } from './start-mode.ts';
 
 export type Finding = {
   readonly status: 'ok' | 'warning' | 'failed';
@@ -74,7 +74,7 @@ function certificateFindings(config: Config): Finding[] {
 async function dataFindings(config: Config, allowsEmpty: boolean): Promise<Finding[]> {
   const dataDirectory = resolve(config.dataDir);
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
-  const settings = importSettings(config, addresses, memberDirectoryIn(dataDirectory))!;
+  const settings = importSettings(config, addresses, startModeOf(config))!;
   for (const written of ['member', 'member/snap'])
     accessSync(nearestExisting(join(dataDirectory, written)), constants.W_OK);
   const files = await listEtcdFiles(dataDirectory, settings.walDirectory);

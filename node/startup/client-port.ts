@@ -33,12 +33,14 @@ import type { Observer } from '../server/observer.ts';
 import type { ReloadingTls } from '../transport/tls.ts';
 import type { Addresses } from './addresses.ts';
 import { startListeners } from './listeners.ts';
+import type { StartMode } from './start-mode.ts';
 
 /** JSON is larger than the bytes that it carries, because of base64 and escapes. */
 const JSON_OVERHEAD = 1.7;
 
 export type ClientPortParts = {
   readonly config: Config;
+  readonly mode: StartMode;
   readonly addresses: Addresses;
   readonly member: LocalMember;
   readonly tokens: Tokens;
@@ -54,6 +56,7 @@ export type ClientPortParts = {
 
 export async function startClientPort({
   config,
+  mode,
   addresses,
   member,
   tokens,
@@ -121,7 +124,7 @@ export async function startClientPort({
       started,
       hasDiskAlarm: () => etcdAccess !== null && member.replica?.space.isGrowthRefused === true,
       reconfiguration:
-        config.formation.kind === 'Peers'
+        mode.etcdFlags !== null
           ? { ...config.membership, connectedMs: (id) => member.replica?.peers.connectedMs(id) ?? null }
           : undefined,
       limits: etcdLimits(config),

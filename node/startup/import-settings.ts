@@ -3,9 +3,14 @@ import { resolve } from 'node:path';
 import type { Config } from '../config/config.ts';
 import type { ImportSettings } from '../migration/import/options.ts';
 import type { Addresses } from './addresses.ts';
+import type { StartMode } from './start-mode.ts';
 
-/** Null if the member never imports. @param directory the member's own directory */
-export function importSettings(config: Config, addresses: Addresses, directory: string): ImportSettings | null {
+/** Null if the member never imports. */
+export function importSettings(
+  config: Config,
+  addresses: Addresses,
+  { directory, etcdFlags }: StartMode,
+): ImportSettings | null {
   const { etcdImport, membership } = config;
   if (etcdImport === null) return null;
   return {
@@ -15,7 +20,7 @@ export function importSettings(config: Config, addresses: Addresses, directory: 
     directory,
     forceNewCluster: membership.forceNewCluster,
     advertisesRegisteredAddress: membership.advertisesRegisteredAddress,
-    bootstrap: addresses.formation.kind === 'Peers' ? addresses.formation : null,
+    bootstrap: etcdFlags,
     self: { name: addresses.name, peerAddress: addresses.advertisePeer },
     electionTimeoutMs: config.electionTimeoutMs,
     reserveBytes: config.minFreeBytes,

@@ -1,0 +1,110 @@
+/** The two ways to start a member, `quorate node` and `quorate etcd`, and what differs between them. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { openDirectory } from '../bootstrap/open-data-directory.ts';
+import { publishMember } from '../bootstrap/publish-member.ts';
+import type { Config } from '../config/config.ts';
+import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
+import type { PeerBootstrap } from '../config/membership.ts';
+import { ConfigError } from '../config/parse-config.ts';
+import { clientCredentials, type MemberTls } from '../process/tls-files.ts';
+import type { LocalMember } from '../server/member.ts';
+import type { Observer } from '../server/observer.ts';
+import { documentText } from '../text/utf8.ts';
+import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
+import type { Addresses } from './addresses.ts';
+
+export type StartMode = {
+  /** The directory of the member's own files. */
+  readonly directory: string;
+  /** etcd's `--initial-cluster*` flags. With them, etcd's log fields and its rules for membership changes apply too. */
+  readonly etcdFlags: PeerBootstrap | null;
+  /** Called before the member opens its directory. @throws ConfigError */
+  readonly prepareBootstrap: (context: StartContext) => Promise<Bootstrap>;
+};
+
+export type StartContext = {
+  readonly config: Config;
+  readonly addresses: Addresses;
+  readonly tls: MemberTls;
+  readonly log: Observer['log'];
+  /** Aborted when the process begins to stop. */
+  readonly signal: AbortSignal;
+  /** Ends the process with this error. */
+  readonly fail: (error: unknown) => void;
+};
+
+/** Gives a member without data its cluster. */
+export type Bootstrap = {
+  /** The port that it uses, and that must be open before it runs. */
+  readonly port: 'Peer' | 'Client';
+  readonly inquiries: InquiryHandler | undefined;
+  readonly run: (member: LocalMember, network: TcpNetworkOptions) => Promise<void>;
+};
+
+export function startModeOf({ formation, dataDir }: Config): StartMode {
+  if (formation.kind !== 'Peers')
+    return { directory: resolve(dataDir), etcdFlags: null, prepareBootstrap: clientBootstrap };
+  const directory = memberDirectoryIn(resolve(dataDir));
+  return {
+    directory,
+    etcdFlags: formation,
+    prepareBootstrap: (context) => peerBootstrap(formation, directory, context),
+  };
+}
+
+export const hasNoData = ({ phase }: LocalMember): boolean => phase.state === 'Parked' && phase.reason === 'NoData';
+
+async function peerBootstrap(flags: PeerBootstrap, directory: string, context: StartContext): Promise<Bootstrap> {
+  const { config, addresses, log, signal, fail } = context;
+  const { forceNewCluster } = await import('../bootstrap/force-new-cluster.ts');
+  await forceNewCluster({
+    isSet: config.membership.forceNewCluster,
+    path: directory,
+    peerAddress: addresses.advertisePeer,
+    open: () => openDirectory(directory, config.logArchiveBytes, { log }),
+    log,
+  });
+  const bootstrapper = new (await import('../bootstrap/peer-bootstrap.ts')).PeerBootstrapper(flags, log);
+  const attributes = { name: addresses.name, clientUrls: [addresses.advertiseClientUrl, ...config.otherClientUrls] };
+  const run: Bootstrap['run'] = async (member, network) => {
+    await bootstrapper.run(member, network, signal);
+    publishMember(member, attributes, log, signal).catch(fail);
+  };
+  return { port: 'Peer', inquiries: bootstrapper, run };
+}
+
+async function clientBootstrap(context: StartContext): Promise<Bootstrap> {
+  const run: Bootstrap['run'] = async (member) => {
+    if (hasNoData(member) && context.addresses.formation.kind !== 'Wait') await autoBootstrap(context);
+  };
+  return { port: 'Client', inquiries: undefined, run };
+}
+
+/** @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices */
+async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signal }: StartContext): Promise<void> {
+  try {
+    // Load the module lazily, because the client and its fetch account for a fifth of an idle member's memory.
+    const { bootstrapOrJoin } = await import('../bootstrap/auto-bootstrap.ts');
+    const fetch =
+      clientTls === null
+        ? undefined
+        : (await import('../../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
+    await bootstrapOrJoin({
+      formation: addresses.formation,
+      self: addresses.advertiseClientUrl,
+      token:
+        config.adminTokenFile === null
+          ? undefined
+          : documentText(readFileSync(config.adminTokenFile), config.adminTokenFile).split('\n')[0]?.trim(),
+      fetch,
+      log,
+      signal,
+      onProgress: (progress) => log('info', 'joining', progress),
+    });
+  } catch (error) {
+    if (signal.aborted) return;
+    if (error instanceof ConfigError) throw error;
+    log('error', 'bootstrap_failed', { message: error instanceof Error ? error.message : String(error) });
+  }
+}
