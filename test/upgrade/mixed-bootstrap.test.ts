@@ -1,4 +1,4 @@
-/** Starts the initial members of a `quorate etcd` cluster partly on 0.2.0, and partly on this tree. */
+/** Starts the initial members of a `quorate etcd` cluster partly on an earlier release, and partly on this tree. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -79,3 +79,19 @@ test('restored members wait without a fence until one release has a majority', a
   await a.logged(/ready to serve client requests/);
   assert.equal(await etcdctl(a.url, 'get', 'restored'), 'restored\nvalue\n');
 });
+
+for (const importer of ['0.3.0', 'this tree'] as const) {
+  test(`a member of 0.3.0 takes part in an import by ${importer}`, async (t) => {
+    const hosts = await createHosts(t, 'new');
+    const [behind, current, absent] = hosts;
+    await Promise.all(hosts.map((host) => host.start('etcd')));
+    await behind.stop();
+    await until('a write', () => etcdctl(current.url, 'put', 'key', 'value'), { retryOnError: true });
+    await Promise.all([current.kill(), absent.kill()]);
+    const [old, upgraded] = importer === '0.3.0' ? [current, behind] : [behind, current];
+    old.cli = `${await releasedTree(releases.find(({ version }) => version === '0.3.0')!)}/cli/main.ts`;
+    await startAll(behind, current);
+    assert.equal(await etcdctl(behind.url, 'get', 'key'), 'key\nvalue\n');
+    assert.match(await upgraded.log(), /etcd_data_not_compared/);
+  });
+}

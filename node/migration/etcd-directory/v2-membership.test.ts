@@ -7,8 +7,8 @@ import { crc32c } from './crc32c.ts';
 import type { EtcdMembership } from './members.ts';
 import { scanSinceSnapshot } from './source.ts';
 import { message, WalWriter } from './testing/wal-writer.ts';
-import { readV2Membership } from './v2-membership.ts';
-import { EntryType } from './wal.ts';
+import { hasV2Keys, readV2Membership } from './v2-membership.ts';
+import { EntryType, type Wal } from './wal.ts';
 import { listSegments } from './wal-records.ts';
 
 const [ADD, UPDATE] = [0, 2];
@@ -24,12 +24,20 @@ function publication(attributes: string): Buffer {
   return message({ 1: 7, 2: 'PUT', 3: '/0/members/a/attributes', 4: attributes });
 }
 
-function snapFile(): Buffer {
+function snapFile(keys: object = {}): Buffer {
   const raftAttributes = { Value: JSON.stringify({ peerURLs: CURRENT.peerUrls }) };
   const members = { Children: { a: { Children: { raftAttributes, attributes: { Value: ATTRIBUTES } } } } };
   const cluster = { Children: { members, removed_members: { Children: { b: {} } } } };
-  const snapshot = message({ 1: JSON.stringify({ Root: { Children: { 0: cluster } } }) });
+  const snapshot = message({ 1: JSON.stringify({ Root: { Children: { 0: cluster, 1: { Children: keys } } } }) });
   return message({ 1: crc32c(snapshot, 0), 2: snapshot });
+}
+
+async function filesOf(t: TestContext, writer: WalWriter, snap: Buffer | null): Promise<[string, Wal]> {
+  const snapDirectory = await mkdtemp(join(tmpdir(), 'quorate-v2-'));
+  t.after(() => rm(snapDirectory, { recursive: true }));
+  await writeFile(join(snapDirectory, '0000000000000000-0000000000000000.wal'), writer.commit(3).cut());
+  if (snap !== null) await writeFile(join(snapDirectory, '0000000000000000-0000000000000003.snap'), snap);
+  return [snapDirectory, await scanSinceSnapshot({ snapDirectory, segments: await listSegments(snapDirectory) }, 3)];
 }
 
 async function read(
@@ -38,11 +46,7 @@ async function read(
   snap: Buffer | null,
   clusterVersion = '3.5.0',
 ): Promise<EtcdMembership | null> {
-  const snapDirectory = await mkdtemp(join(tmpdir(), 'quorate-v2-'));
-  t.after(() => rm(snapDirectory, { recursive: true }));
-  await writeFile(join(snapDirectory, '0000000000000000-0000000000000000.wal'), writer.commit(3).cut());
-  if (snap !== null) await writeFile(join(snapDirectory, '0000000000000000-0000000000000003.snap'), snap);
-  const wal = await scanSinceSnapshot({ snapDirectory, segments: await listSegments(snapDirectory) }, 3);
+  const [snapDirectory, wal] = await filesOf(t, writer, snap);
   const membership = { members: [STALE], removedIds: [] };
   return readV2Membership(snapDirectory, { clusterVersion, consistentIndex: 3, membership }, wal);
 }
@@ -67,4 +71,14 @@ test('the database is the only source since etcd 3.6, and without an intact snap
   altered.write('old', altered.indexOf('new'));
   for (const snap of [null, Buffer.alloc(0), snapFile().subarray(0, 40), altered])
     assert.equal(await read(t, new WalWriter().snapshot(3), snap), null);
+});
+
+test('keys of the v2 API are found in the snapshot file and in the entries after it', async (t) => {
+  const has = async (writer: WalWriter, snap: Buffer | null) => hasV2Keys(...(await filesOf(t, writer, snap)));
+  const put = message({ 1: 7, 2: 'PUT', 3: '/1/key', 4: 'value' });
+  const directory = (Children: object) => ({ directory: { Children } });
+  assert.ok(await has(new WalWriter().snapshot(0).entry(1, put), null));
+  assert.ok(await has(new WalWriter().snapshot(3), snapFile(directory({ key: { Value: '', Children: null } }))));
+  assert.ok(!(await has(new WalWriter().entry(1, put).snapshot(3), snapFile(directory({})))));
+  assert.ok(!(await has(new WalWriter().snapshot(0).entry(1, publication(ATTRIBUTES)), null)));
 });

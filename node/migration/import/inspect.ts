@@ -25,13 +25,19 @@ export async function inspectEtcdData(
   if (await hasV2Keys(files.snapDirectory, wal)) {
     const message = 'etcd has keys of the v2 API, which neither the import nor a later snapshot has';
     if (!servesV2) log('warn', 'etcd_v2_keys_omitted', { message });
-    else throw new ImportRefused(`${message}. Move their clients to the v3 API. To discard the keys, unset enable-v2`);
+    else
+      throw new ImportRefused(
+        `${message}. Move their clients to the v3 API. To discard the keys, remove ` +
+          'ETCD_ENABLE_V2, or enable-v2 in the configuration file',
+      );
   }
   if (plan.self === undefined && !settings.forceNewCluster) {
     const message = 'this member has not caught up with its cluster, so it waits for the others to import their data';
     log('warn', 'etcd_member_behind', { message });
   } else if (peers === null && !isAtRegisteredAddress(plan, settings)) {
-    const message = `etcd lists this member at ${plan.self?.peerUrls}, but it advertises ${self.peerAddress}`;
+    const message =
+      `etcd lists this member at ${plan.self?.peerUrls}, but it advertises ${self.peerAddress}. If it has moved, ` +
+      'run "etcdctl member update"';
     log('warn', 'etcd_member_moved', { message });
   }
   const names = plan.members.flatMap(({ name }) => name || []);

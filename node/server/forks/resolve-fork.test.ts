@@ -37,16 +37,20 @@ function recovered(rank: string, ancestor = 'parent'): Caller {
   };
 }
 
+const forcedImport: Called = { ...survivor, origin: { kind: 'Recovery', ancestry: { ...ancestry, etcdId: 'e1' } } };
+const otherImport: Caller = { ...member(), clusterId: 'imported', expectedIncarnation: '', expectedEtcdId: 'e1' };
 const minority = member({ standing: 'Minority' });
 
 const cases: Record<Resolution, Record<string, readonly [Called, Caller]>> = {
   CallerStops: {
+    'another import of the same etcd cluster calls a forced import': [forcedImport, otherImport],
     'an old member calls the survivor': [survivor, minority],
     'a member from before two recoveries calls': [grown(survivor), { ...member(), clusterId: 'grandparent' }],
     'a later survivor calls': [survivor, recovered('3')],
     'an earlier survivor calls one that has grown': [grown(survivor), recovered('1')],
   },
   CalledStops: {
+    'another import calls a forced import that has not served': [listening(forcedImport), otherImport],
     'a quorum calls a survivor that has not served': [listening(survivor), member({ standing: 'Quorum' })],
     'a quorum calls a recovered copy': [copy, member()],
     'a minority calls a wiped member that has not served': [listening(wiped), minority],
@@ -54,6 +58,7 @@ const cases: Record<Resolution, Record<string, readonly [Called, Caller]>> = {
     'a quorum calls a restored member that has not served': [listening(restored), member()],
   },
   NeitherStops: {
+    'an import of another etcd cluster calls a forced import': [forcedImport, { ...otherImport, expectedEtcdId: 'e2' }],
     'an unrelated cluster calls a survivor': [survivor, { ...member(), clusterId: 'other' }],
     'a survivor of an unrelated cluster calls': [survivor, recovered('3', 'other')],
     'an earlier survivor calls': [survivor, recovered('1')],
