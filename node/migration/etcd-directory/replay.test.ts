@@ -93,3 +93,19 @@ test('an entry whose effect cannot be reproduced is refused with its index and t
     await assert.rejects(replayed(entries), new RegExp(`entry ${entries.length} .*${reason}.*stop it with SIGTERM`));
   }
 });
+
+test('the replay reports the entries that raised the revision', async () => {
+  const [grant, revoke, deleteKey] = [request(8, { 1: 60, 2: 5 }), request(9, { 1: 5 }), request(5, { 1: 'key' })];
+  const txn = request(6, { 2: message({ 2: message(PUT) }) });
+  const entries = [grant, request(4, { ...PUT, 3: 5 }), request(7, { 1: 99 }), revoke, deleteKey, txn, deleteKey];
+  const { writeIndexes } = await replay(
+    await bootstrappedEngine(),
+    entries.map((data, n) => ({ index: n + 1, type: 0, data })),
+    {
+      backend: { alarms: [], clusterVersion: '3.6.0', passwordlessUsers: [] },
+      minLeaseTtlSeconds: 2,
+      signal: new AbortController().signal,
+    },
+  );
+  assert.deepEqual(writeIndexes, [2, 4, 6, 7]);
+});

@@ -23,16 +23,12 @@ export type ReplayOptions = {
   readonly backend: Pick<Backend, 'alarms' | 'clusterVersion' | 'passwordlessUsers'>;
   /** etcd raises a shorter TTL to this value. */
   readonly minLeaseTtlSeconds: number;
-  /** The indexes of the entries whose revisions to report. */
-  readonly markedIndexes?: readonly number[];
   readonly signal: AbortSignal;
 };
 
-/** The store's revision after the log entry at `index`. */
-export type RevisionMark = { readonly index: number; readonly revision: number };
-
 export type Replayed = {
-  readonly marks: readonly RevisionMark[];
+  /** The indexes of the entries that raised the revision, by one each. */
+  readonly writeIndexes: readonly number[];
   readonly revision: number;
   readonly keyCount: number;
   readonly leaseCount: number;
@@ -67,21 +63,17 @@ export async function replay(
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 });
   try {
     const replayer = new Replayer(store, options);
-    const marks: RevisionMark[] = [];
     for await (const entry of entries) {
       options.signal.throwIfAborted();
       if (entry.type === EntryType.Normal) await replayer.add(entry);
-      if (!options.markedIndexes?.includes(entry.index)) continue;
-      await replayer.flush();
-      marks.push({ index: entry.index, revision: store.revision });
     }
     await replayer.flush();
     await store.settle();
     await store.writeBack();
-    const { auth, alarms } = replayer;
+    const { auth, alarms, writeIndexes } = replayer;
     await engine.write([putAuth(auth.state)]);
     const { keyCount, leaseCount } = store.stats();
-    return { marks, revision: store.revision, keyCount, leaseCount, userCount: auth.state.users.length, alarms };
+    return { writeIndexes, revision: store.revision, keyCount, leaseCount, userCount: auth.state.users.length, alarms };
   } finally {
     store.close();
   }
@@ -101,6 +93,7 @@ export async function assertDecodable(entries: AsyncIterable<WalEntry>): Promise
 class Replayer {
   readonly auth: ReplayedAuth;
   alarms: readonly Alarm[];
+  readonly writeIndexes: number[] = [];
   readonly #store: Store;
   readonly #minLeaseTtlSeconds: number;
   #clusterVersion: string;
@@ -142,6 +135,7 @@ class Replayer {
     const store = this.#store;
     // The store may apply only the beginning of a batch.
     while (this.#batch.length > 0) {
+      let { revision } = store;
       const results = await store.apply(
         this.#batch.map(({ command }, n) => ({
           index: store.appliedIndex + 1 + n,
@@ -161,6 +155,9 @@ class Replayer {
         if (result?.kind === 'Failed' && !SHARED_FAILURES.includes(result.code)) {
           throw notReplayable(this.#batch[n]!.walIndex, result.message);
         }
+        if (result === null || !('revision' in result) || result.revision <= revision) continue;
+        revision = result.revision;
+        this.writeIndexes.push(this.#batch[n]!.walIndex);
       }
       this.#batch = this.#batch.slice(results.length);
     }

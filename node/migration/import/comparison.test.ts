@@ -9,7 +9,12 @@ function at(
   compactedRevision = 0,
 ): { data: DataSummary } {
   return {
-    data: { history: { compactedRevision, revision }, marks: [{ index, revision }], hashes, beginsWithRestore: false },
+    data: {
+      history: { compactedRevision, revision },
+      applied: [{ index, revision }],
+      hashes,
+      beginsWithRestore: false,
+    },
   };
 }
 

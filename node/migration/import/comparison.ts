@@ -3,13 +3,15 @@
  * restored from different snapshots, or that an etcd bug has corrupted, replicate without noticing.
  */
 import type { History } from '../etcd-directory/backend.ts';
-import type { RevisionMark } from '../etcd-directory/replay.ts';
+
+/** The revision after the log entry at `index`. */
+type Applied = { readonly index: number; readonly revision: number };
 
 export type DataSummary = {
   /** That of the database, without the entries that are only in the WAL. */
   readonly history: History;
-  /** The database's own position. A conversion adds the positions of the other members' databases. */
-  readonly marks: readonly RevisionMark[];
+  /** First that of the database. After a conversion, also this member's revisions at the other databases' indexes. */
+  readonly applied: readonly Applied[];
   /** The results of `hashHistory`, by `nameOf` the history. */
   readonly hashes: Readonly<Record<string, string | null>>;
   /** Whether the last snapshot in the WAL is that of a restore. */
@@ -43,7 +45,7 @@ export function commonHistory({ data: a }: Holder, { data: b }: Holder): History
 export const nameOf = ({ compactedRevision, revision }: History): string => `${compactedRevision}-${revision}`;
 
 export function compareData(a: Holder, b: Holder): Comparison {
-  if (a.data?.marks.some((one) => b.data?.marks.some((other) => !isConsistent(one, other)))) return 'Different';
+  if (a.data?.applied.some((one) => b.data?.applied.some((other) => !isConsistent(one, other)))) return 'Different';
   const history = commonHistory(a, b);
   if (history === null) return 'Unknown';
   const hashes = [a, b].map(({ data }) => data!.hashes[nameOf(history)]);
@@ -61,7 +63,22 @@ export function agreeingPeers<Peer extends Holder>(self: Holder, peers: readonly
 }
 
 /** A log entry raises the revision by at most one. A member whose history only lacks writes fails this test. */
-function isConsistent(a: RevisionMark, b: RevisionMark): boolean {
+function isConsistent(a: Applied, b: Applied): boolean {
   if (a.index > b.index) return isConsistent(b, a);
   return a.revision <= b.revision && b.revision - a.revision <= b.index - a.index;
+}
+
+/** Adds the revisions that a member's replay of its WAL had at the indexes of its peers' databases. */
+export function withReplay(
+  data: DataSummary,
+  writeIndexes: readonly number[],
+  lastIndex: number,
+  peers: readonly Holder[],
+): DataSummary {
+  const own = data.applied[0]!;
+  const added = peers
+    .flatMap((peer) => peer.data?.applied[0]?.index ?? [])
+    .filter((index) => index > own.index && index <= lastIndex && !data.applied.some((one) => one.index === index))
+    .map((index) => ({ index, revision: own.revision + writeIndexes.filter((write) => write <= index).length }));
+  return { ...data, applied: [...data.applied, ...added] };
 }

@@ -17,7 +17,6 @@ export type ConversionSource = {
   readonly sha256: Buffer;
   readonly wal: Wal;
   readonly lastIndex: number;
-  readonly markedIndexes: readonly number[];
 };
 
 /** Fields for the log. */
@@ -27,7 +26,7 @@ const PROGRESS_INTERVAL_MS = 5000;
 
 /** @throws ImportRefused, SnapshotDamaged, MalformedMessage */
 export async function convertInto(engine: Engine, source: ConversionSource, options: ImportOptions): Promise<Replayed> {
-  const { backend, wal, lastIndex, markedIndexes } = source;
+  const { backend, wal, lastIndex } = source;
   const { signal, log } = options;
   let progress: Progress = { phase: 'converting the database' };
   const timer = setInterval(() => log('info', 'etcd_import_progress', progress), PROGRESS_INTERVAL_MS);
@@ -40,7 +39,7 @@ export async function convertInto(engine: Engine, source: ConversionSource, opti
     await engine.write([putAuth({ ...(await readAuth(engine)), tokenKey: randomTokenKey(randomBytes) })]);
     const entries = readEntries(wal, backend.consistentIndex, lastIndex);
     const minLeaseTtlSeconds = Math.ceil((1.5 * options.electionTimeoutMs) / 1000);
-    const replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, markedIndexes, signal });
+    const replayed = await replay(engine, entries, { backend, minLeaseTtlSeconds, signal });
     assertNotCorrupt(replayed.alarms);
     // A full disk must show before the fence.
     await engine.flush();

@@ -18,6 +18,7 @@ import {
   isRelated,
   nameOf,
   sharesLog,
+  withReplay,
 } from './comparison.ts';
 import { convertInto } from './convert.ts';
 import { earlierReleaseStatus } from './earlier-release.ts';
@@ -71,7 +72,7 @@ export class Importer {
       isForced: options.forceNewCluster,
       data: {
         history,
-        marks: [{ index: backend.consistentIndex, revision: history.revision }],
+        applied: [{ index: backend.consistentIndex, revision: history.revision }],
         hashes: {},
         beginsWithRestore: wal.snapshot?.term === 1,
       },
@@ -140,6 +141,10 @@ export class Importer {
   /** Publishes the hashes that the peers need. Returns whether all comparisons were already complete. */
   async #compareWith(peers: readonly Importing[]): Promise<boolean> {
     const { log, signal } = this.#options;
+    if (this.#converted !== null) {
+      const { writeIndexes } = this.#converted.replayed;
+      this.#update({ data: withReplay(this.#self.data, writeIndexes, this.#self.position.index, peers) });
+    }
     const pending = peers.filter((peer) => compareData(this.#self, peer) === 'Pending');
     for (const peer of pending) {
       const { data } = this.#self;
@@ -168,7 +173,7 @@ export class Importer {
     const { directory, dataDirectory, log } = this.#options;
     switch (effect.kind) {
       case 'Convert':
-        return this.#convert(peers);
+        return this.#convert();
       case 'SaveVote':
         await voteRecord(directory).write(effect.vote);
         return this.#update({ vote: effect.vote });
@@ -183,7 +188,7 @@ export class Importer {
     }
   }
 
-  async #convert(peers: readonly Importing[]): Promise<void> {
+  async #convert(): Promise<void> {
     const { backend, wal, plan, fingerprint } = this.#data;
     assertImportable(this.#data, this.#options);
     this.#update({ conversion: 'Running' });
@@ -192,7 +197,6 @@ export class Importer {
       sha256: Buffer.from(fingerprint.databaseSha256, 'hex'),
       wal,
       lastIndex: plan.position.index,
-      markedIndexes: peers.flatMap(({ data }) => data?.marks[0]?.index ?? []),
     };
     const staged = await this.#directory.stageState();
     try {
@@ -201,8 +205,7 @@ export class Importer {
       await staged.drop();
       throw error;
     }
-    const { data } = this.#self;
-    this.#update({ conversion: 'Done', data: { ...data, marks: [...data.marks, ...this.#converted.replayed.marks] } });
+    this.#update({ conversion: 'Done' });
   }
 
   async #fence(): Promise<void> {

@@ -72,7 +72,7 @@ export const importStatusSchema: z.ZodType<ImportStatus> = z.discriminatedUnion(
     data: z.exactOptional(
       z.object({
         history: z.object({ compactedRevision: z.int(), revision: z.int() }),
-        marks: z.array(z.object({ index: z.int(), revision: z.int() })),
+        applied: z.array(z.object({ index: z.int(), revision: z.int() })),
         hashes: z.record(z.string(), z.string().nullable()),
         beginsWithRestore: z.boolean(),
       }),
