@@ -8,7 +8,7 @@ import type { GrantedLease, SourceConnection } from './source.ts';
  * keys to that lease. After a failover, they then expire even if their deletion was never replicated.
  */
 export const ENDED_LEASE_TTL_SECONDS = 1;
-const CONCURRENT_LOOKUPS = 64;
+const CONCURRENT_LOOKUPS = 256;
 const LEASES_PER_REQUEST = 1000;
 
 /** Caches the TTLs of the source's leases. */
@@ -46,16 +46,20 @@ export class LeaseTtls {
   }
 }
 
-/** Grants the source's leases on the standby, and ends the standby's other leases. Returns the number of leases. */
-export async function syncLeases(session: Session, ttls: LeaseTtls): Promise<number> {
+/**
+ * Grants the source's leases on the standby, and ends the standby's other leases. Returns the number of leases.
+ * @param reread the leases whose TTL is read from the source. A client can grant a known ID again with another TTL, but
+ * reading all TTLs is too expensive for a periodic sync.
+ */
+export async function syncLeases(session: Session, ttls: LeaseTtls, reread: 'New' | 'All'): Promise<number> {
   const { connection, context } = session;
   // Read the standby before the source. In the opposite order, a lease granted between the two reads could appear only
   // on the standby, and would look as if it had ended.
   const present = new Map((await context.standby.leases()).map(({ id, ttl_seconds }) => [BigInt(id), ttl_seconds]));
   const living = new Set((await connection.leases()).filter((id) => id > 0n));
-  ttls.retain(living);
-  const missing = [...living].filter((id) => (present.get(id) ?? ENDED_LEASE_TTL_SECONDS) === ENDED_LEASE_TTL_SECONDS);
-  const granted = [...(await ttls.of(missing))]
+  ttls.retain(reread === 'All' ? new Set() : living);
+  const isNew = (id: LeaseId): boolean => (present.get(id) ?? ENDED_LEASE_TTL_SECONDS) === ENDED_LEASE_TTL_SECONDS;
+  const granted = [...(await ttls.of(reread === 'All' ? living : [...living].filter(isNew)))]
     .filter(([id, ttlSeconds]) => present.get(id) !== ttlSeconds)
     .map(([id, ttlSeconds]): GrantedLease => ({ id, ttlSeconds }));
   const ended = [...present.keys()].filter((id) => !living.has(id));

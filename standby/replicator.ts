@@ -18,7 +18,8 @@ export class Replicator {
   readonly session: Session;
   readonly #ttls: LeaseTtls;
   #isVerified: boolean;
-  #leaseCount = 0;
+  /** Null until the first sync, which reads all TTLs because any lease may have changed between sessions. */
+  #leaseCount: number | null = null;
 
   /**
    * @param isVerified whether the standby's keys are known to match the source's. If not, they are compared before the
@@ -54,7 +55,7 @@ export class Replicator {
     const { context, signal } = this.session;
     for (;;) {
       await this.sync();
-      const intervalMs = Math.max(MIN_SYNC_INTERVAL_MS, this.#leaseCount * INTERVAL_MS_PER_LEASE);
+      const intervalMs = Math.max(MIN_SYNC_INTERVAL_MS, (this.#leaseCount ?? 0) * INTERVAL_MS_PER_LEASE);
       await context.clock.sleep(Math.min(MAX_SYNC_INTERVAL_MS, intervalMs), signal);
       signal.throwIfAborted();
     }
@@ -70,7 +71,7 @@ export class Replicator {
     if (!(await this.hasSameUsers())) {
       await session.setUsers(await session.connection.withSnapshot((snapshot) => snapshot.users(), session.signal));
     }
-    await this.syncLeases();
+    await this.syncLeases(this.#leaseCount === null ? 'All' : 'New');
     await session.change({ kind: 'Synced', revision, age_ms: Math.ceil(clock.nowMs() - startMs) });
   }
 
@@ -88,8 +89,8 @@ export class Replicator {
     return revision;
   }
 
-  async syncLeases(): Promise<void> {
-    this.#leaseCount = await syncLeases(this.session, this.#ttls);
+  async syncLeases(reread: 'New' | 'All'): Promise<void> {
+    this.#leaseCount = await syncLeases(this.session, this.#ttls, reread);
   }
 
   async hasSameUsers(): Promise<boolean> {

@@ -32,7 +32,7 @@ export async function switchOver(replicator: Replicator, fence: Fence | null): P
   try {
     await fence?.raise();
     revision = await catchUpInTime(replicator);
-    await replicator.syncLeases();
+    await replicator.syncLeases('All');
     if (!(await replicator.hasSameUsers())) {
       throw new FollowError('users or roles changed during the switchover, which was aborted: try again');
     }

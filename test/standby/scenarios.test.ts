@@ -259,3 +259,26 @@ test('a switchover completes while a service keeps following, and resumes if it 
     assert.equal(await scene.errorOf(commands.follow(a, b, 'Switch')), 'none');
     assert.match(await scene.errorOf(service), /has been promoted/);
   }));
+
+for (const when of ['before', 'during']) {
+  test(`a switchover takes the new TTL of a lease that was granted again ${when} it`, () =>
+    scenario('Etcd', async (scene) => {
+      const { a, b, commands } = scene;
+      const grantAgain = async (ttlSeconds: number): Promise<void> => {
+        await a.apply({ kind: 'LeaseRevoke', id: 7n });
+        await a.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds });
+      };
+      await scene.put(a, 'base');
+      await grantAgain(5);
+      await scene.sync(a, b);
+      if (when === 'before') await grantAgain(600);
+      const run = commands.follow(a, b, 'Switch');
+      if (when === 'during') {
+        // This stands for a grant just before the fence, after the last periodic sync.
+        await scene.until(() => a.alarms.size > 0);
+        await grantAgain(600);
+      }
+      assert.equal(await scene.errorOf(run), 'none');
+      assert.equal(b.store.lease(7n)?.ttlSeconds, 600);
+    }));
+}

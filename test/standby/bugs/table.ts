@@ -123,7 +123,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'promotes the standby without the last leases',
     file: 'standby/switch-over.ts',
-    find: 'await replicator.syncLeases();',
+    find: "await replicator.syncLeases('All');",
     replace: '',
     finds: /lost lease/,
     seeds: 500,
