@@ -40,7 +40,7 @@ type FetchOptions = { tokenFile?: string; reportFile?: string; preserveRevisions
 
 const PRESERVE_REVISIONS =
   'for an etcd snapshot: keep its revision, so that clients can resume their watches (by default, the revision ' +
-  'jumps by 10^12); use only if the etcd cluster is permanently stopped';
+  'jumps far ahead); use only if the etcd cluster is permanently stopped';
 
 export function define(command: Command): void {
   command.addHelpText(

@@ -41,6 +41,8 @@ export type BootstrapRecord = {
    * the others verify it.
    */
   readonly snapshotSha256?: string;
+  /** The wall-clock time of the restore, from which every initial member derives the same first revision. */
+  readonly restoredAtMs?: number;
   /** The cluster starts as an empty standby, and rejects writes until it is promoted. */
   readonly isStandby?: true;
   /** Set by an import from etcd. `clusterId` must still be unique. */

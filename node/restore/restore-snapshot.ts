@@ -43,7 +43,7 @@ export async function restoreSnapshot(
       opened.push({ member, lock, directory: await openDirectory(member.directory, 0) });
     }
     const clusterId = randomBytes(8).toString('hex');
-    await restoreDirectories(file, clusterId, opened, onRestored);
+    await restoreDirectories(file, { clusterId, restoredAtMs: Date.now() }, opened, onRestored);
     return clusterId;
   } finally {
     for (const { directory, lock } of opened) {

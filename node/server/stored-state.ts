@@ -26,9 +26,10 @@ export async function initializeState(engine: Engine, origin: StateOrigin): Prom
   }
   const { record } = origin;
   const membership = initialMembership(record);
-  const { clusterId } = record;
+  const { clusterId, restoredAtMs } = record;
   const format = formatFor(membership, FORMAT);
-  if (record.snapshotPath !== null) await engine.write(await restoredRows(engine, { clusterId, membership }));
+  if (record.snapshotPath !== null)
+    await engine.write(await restoredRows(engine, { clusterId, membership }, restoredAtMs));
   else if (record.isStandby) await engine.write(standbyRows({ clusterId, membership }));
   else await engine.write(bootstrapRows({ clusterId, membership, format }));
 }

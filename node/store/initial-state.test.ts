@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { MEMBER_DETAILS_FORMAT } from './formats.ts';
-import { REVISION_GAP, recoveryOperations, restoredRows } from './initial-state.ts';
+import { keepRevisionsRow, REVISION_GAP, recoveryOperations, restoredRevision, restoredRows } from './initial-state.ts';
 import { readMeta } from './layout/meta.ts';
 import { Store } from './store.ts';
 import {
@@ -112,4 +112,39 @@ test('a restored cluster starts in format 6 if an initial member has several pee
   const restored = await Store.open(engine, STORE_OPTIONS);
   assert.equal(restored.format, 6);
   assert.deepEqual(restored.membership.members, members);
+});
+
+const NOW_MS = Date.UTC(2027, 0);
+const WRONG_CLOCKS_MS = [0, Date.UTC(2000, 0), Date.UTC(2020, 0, 2), Date.UTC(2099, 0), Number.MAX_SAFE_INTEGER];
+
+test('a restore starts above the writes of earlier restores, whichever snapshots they used', () => {
+  const first = restoredRevision(5000, NOW_MS) + 1_000_000;
+  const ofRestored = restoredRevision(first - 500, NOW_MS + 60_000);
+  assert.ok(ofRestored > first);
+  assert.ok(restoredRevision(7, NOW_MS + 120_000) > ofRestored + 1_000_000);
+});
+
+test('a wrong clock leaves a full gap, and keeps repeated restores apart', () => {
+  for (const clockMs of WRONG_CLOCKS_MS) {
+    for (const revision of [7, 99_999_999, restoredRevision(7, NOW_MS), restoredRevision(7, Date.UTC(2100, 0))]) {
+      const first = restoredRevision(revision, clockMs - 60_000);
+      assert.ok(Number.isSafeInteger(first) && first >= revision + REVISION_GAP, `${revision} at ${clockMs}`);
+      assert.ok(restoredRevision(revision, clockMs) > first + 1_000_000, `${revision} at ${clockMs}`);
+    }
+  }
+});
+
+test('revisions stay exact after 4,000 restores of restored clusters, with any clock', () => {
+  for (const clockMs of [NOW_MS, ...WRONG_CLOCKS_MS]) {
+    let revision = 1;
+    for (let left = 4000; left > 0; left--) revision = restoredRevision(revision + 1, clockMs - left * 1000);
+    assert.ok(Number.isSafeInteger(revision), `${revision} at ${clockMs}`);
+  }
+});
+
+test('the time of a restore does not affect a snapshot that keeps its revisions', async () => {
+  const engine = await bootstrappedEngine(5);
+  await engine.write([keepRevisionsRow()]);
+  await engine.write(await restoredRows(engine, { clusterId: 'c3', membership: INITIAL_MEMBERS }, NOW_MS));
+  assert.equal((await readMeta(engine)).applied.revision, 1);
 });

@@ -1,7 +1,7 @@
 /**
  * States that are not produced by a log entry: the empty state of a new cluster, a state restored from a snapshot under
- * a new cluster ID, and the survivor's state after quorum loss. Restore and recovery bump the revision by a large gap,
- * and compact history up to the new revision. A revision that a client saw before is therefore never reused, and a
+ * a new cluster ID, and the survivor's state after quorum loss. Restore and recovery bump the revision far ahead, and
+ * compact history up to the new revision. A revision that a client saw before is therefore never reused, and a
  * watch that resumes from it fails as compacted instead of silently missing the lost writes.
  */
 
@@ -30,6 +30,12 @@ export const REVISION_GAP = 1_000_000_000_000;
  * bumps the revision independently, so newer members must use this gap too, or the revisions would differ.
  */
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
+
+/** The revision clock counts 100,000 revisions per second from 2020, which is faster than a cluster writes. */
+const CLOCK_START_MS = Date.UTC(2020, 0);
+const REVISIONS_PER_MS = 100;
+/** It wraps after a century, so that a wrong date cannot use up the exact integers. */
+const CLOCK_PERIOD_MS = 100 * 365 * 86_400_000;
 
 /**
  * Marks a snapshot whose revision must not be bumped on restore. Such a snapshot comes from a store that has been shut
@@ -83,16 +89,23 @@ export function standbyRows(cluster: Omit<Cluster, 'format'>): EngineOperation[]
  * kept, and the log starts over.
  *
  * @param membership the initial members, with `configIndex` 1
+ * @param restoredAtMs the time in the bootstrap record. Without it, every restore of a snapshot starts at the same
+ * revision.
  */
 export async function restoredRows(
   reader: EngineReader,
   { clusterId, membership }: { readonly clusterId: string; readonly membership: Membership },
+  restoredAtMs?: number,
 ): Promise<EngineOperation[]> {
   const { applied, cluster } = await readMeta(reader);
   invariant(membership.configIndex === 1, 'the initial membership must have index 1');
   const keepsRevisions = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
+  const bumped =
+    restoredAtMs === undefined
+      ? raised(applied, cluster)
+      : raisedTo(applied, restoredRevision(applied.revision, restoredAtMs));
   return [
-    putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),
+    putApplied({ ...(keepsRevisions ? applied : bumped), index: 1, term: 1 }),
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
     { kind: 'Delete', key: LINEAGE_ROW },
     ...clusterRows({ clusterId, format: formatFor(membership, cluster.format), membership }),
@@ -138,12 +151,24 @@ export async function recoveryOperations(
 
 /**
  * The operations that raise the revision of a state that was rolled back to an earlier point in time. The new revision
- * is `reached`, the last one that the original cluster is known to have used. A restore from this state then adds the
- * revision gap.
+ * is `reached`, the last one that the original cluster is known to have used. A restore from this state then starts
+ * above it.
  */
 export async function raisedRevision(reader: EngineReader, reached: number): Promise<EngineOperation[]> {
   const { applied } = await readMeta(reader);
   return applied.revision >= reached ? [] : [putApplied(raisedTo(applied, reached))];
+}
+
+/**
+ * The first revision of a restored cluster. No cluster overtakes the revision clock by writing, so a restore starts
+ * above all earlier ones, whichever snapshots they used. That needs no record of them, which a read-only destination or
+ * a plain file could not keep.
+ */
+export function restoredRevision(snapshotRevision: number, restoredAtMs: number): number {
+  const clock = ((restoredAtMs - CLOCK_START_MS) % CLOCK_PERIOD_MS) * REVISIONS_PER_MS;
+  if (clock > Math.max(snapshotRevision, REVISION_GAP)) return clock;
+  // A clock was wrong, or a recovery or failover has jumped ahead. Adding whole gaps keeps repeated restores apart.
+  return clock + (Math.ceil((snapshotRevision - clock) / REVISION_GAP) + 1) * REVISION_GAP;
 }
 
 function raised(applied: Applied, { format }: Cluster): Applied {

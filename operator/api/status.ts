@@ -191,6 +191,10 @@ export const raftClusterStatus = z.object({
       cluster_id: z.string().describe('ID of the new cluster.'),
       founders: z.array(initialMember).describe('The initial members of the cluster.'),
       snapshot_path: z.string().optional().describe('Path of the snapshot to restore, inside the pods.'),
+      restored_at_ms: z
+        .int()
+        .optional()
+        .describe('Unix time of the restore, in milliseconds. It determines the first revision.'),
       standby: z.boolean().optional().describe('True if the cluster starts as a standby that rejects writes.'),
     })
     .optional()

@@ -37,6 +37,7 @@ test('initial members that fetch the same snapshot start with the same state, an
   const record: ApiBootstrap = {
     ...(await foundingRecord(statuses)),
     snapshot_path: `${files.url}?signature=secret`,
+    restored_at_ms: Date.UTC(2020, 0) + 200_000_000_000,
   };
   const [first, second, third] = initialMembers;
   const accepted = await cluster.client([first]).bootstrap(record);
@@ -70,6 +71,6 @@ test('initial members that fetch the same snapshot start with the same state, an
   const revisions = await Promise.all(
     initialMembers.map(async (member) => (await cluster.reportedStatusOf(member)).revision),
   );
-  assert.equal(new Set(revisions).size, 1);
-  assert.ok((await cluster.client(initialMembers).put('after', 'x')).revision > 1_000_000_000_000);
+  assert.deepEqual(revisions, [2e13, 2e13, 2e13]);
+  assert.ok((await cluster.client(initialMembers).put('after', 'x')).revision > 2e13);
 });

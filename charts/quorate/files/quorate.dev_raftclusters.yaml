@@ -1424,7 +1424,7 @@ spec:
                               format: int64
                               minimum: 1
                         goOn:
-                          description: "For a snapshot of an etcd cluster that has been shut down: continue its revision numbers, so that watches can resume. By default, the revision is increased by 10^12."
+                          description: "For a snapshot of an etcd cluster that has been shut down: continue its revision numbers, so that watches can resume. By default, the revision jumps far ahead."
                           type: boolean
                     follow:
                       description: Replicates a running etcd or Quorate cluster until switchover. You can change this field at any time.
@@ -1847,6 +1847,10 @@ spec:
                     snapshot_path:
                       description: Path of the snapshot to restore, inside the pods.
                       type: string
+                    restored_at_ms:
+                      description: Unix time of the restore, in milliseconds. It determines the first revision.
+                      type: integer
+                      format: int64
                     standby:
                       description: True if the cluster starts as a standby that rejects writes.
                       type: boolean

@@ -101,6 +101,7 @@ export function bootstrapToJson({
   founders,
   snapshotPath,
   snapshotSha256,
+  restoredAtMs,
   isStandby,
 }: BootstrapRecord): ApiBootstrap {
   const json: ApiBootstrap = {
@@ -114,6 +115,7 @@ export function bootstrapToJson({
   };
   if (snapshotPath !== null) json.snapshot_path = snapshotPath;
   if (snapshotSha256 !== undefined) json.snapshot_sha256 = snapshotSha256;
+  if (restoredAtMs !== undefined) json.restored_at_ms = restoredAtMs;
   if (isStandby) json.standby = true;
   return json;
 }

@@ -48,6 +48,7 @@ const bodies = {
         .string()
         .regex(/^[0-9a-f]{64}$/, 'must be 64 hexadecimal digits')
         .exactOptional(),
+      restored_at_ms: z.int().exactOptional(),
       standby: z.literal(true).exactOptional(),
     })
     .refine(
@@ -109,6 +110,7 @@ export async function bootstrap(exchange: Exchange): Promise<void> {
     })),
     snapshotPath: body.snapshot_path ?? null,
     ...(body.snapshot_sha256 === undefined ? {} : { snapshotSha256: body.snapshot_sha256 }),
+    ...(body.restored_at_ms === undefined ? {} : { restoredAtMs: body.restored_at_ms }),
     ...(body.standby ? { isStandby: true } : {}),
   });
   exchange.json(200, bootstrapToJson(record));

@@ -1,5 +1,5 @@
 /** Creates the data directories of a new cluster from a snapshot, before any of its members runs. */
-import type { BootstrapRecord, ClusterId, DataDirectory } from '../../data-directory/types.ts';
+import type { BootstrapRecord, DataDirectory } from '../../data-directory/types.ts';
 
 export type NewMember = { readonly name: string; readonly peerAddress: string };
 
@@ -7,19 +7,19 @@ export type NewMember = { readonly name: string; readonly peerAddress: string };
  * The new cluster's revisions continue above the snapshot's, so that clients cannot confuse the two clusters.
  *
  * @param file the absolute path of the snapshot, which must be accessible for every directory
- * @param clusterId the ID of the new cluster
+ * @param cluster the ID of the new cluster, and the time of the restore
  * @param members the new members, whose data directories must be empty
  * @throws GrantConflict if a directory already holds a member
  * @throws SnapshotDamaged, NewerFormat
  */
 export async function restoreDirectories<M extends NewMember>(
   file: string,
-  clusterId: ClusterId,
+  cluster: Pick<BootstrapRecord, 'clusterId' | 'restoredAtMs'>,
   members: readonly { readonly member: M; readonly directory: DataDirectory }[],
   onRestored: (member: M) => void,
 ): Promise<void> {
   const record: BootstrapRecord = {
-    clusterId,
+    ...cluster,
     founders: members.map(({ member, directory }, index) => ({
       id: index + 1,
       name: member.name,

@@ -74,7 +74,7 @@ const restore = z
       .boolean()
       .optional()
       .describe(
-        'For a snapshot of an etcd cluster that has been shut down: continue its revision numbers, so that watches can resume. By default, the revision is increased by 10^12.',
+        'For a snapshot of an etcd cluster that has been shut down: continue its revision numbers, so that watches can resume. By default, the revision jumps far ahead.',
       ),
   })
   .meta(

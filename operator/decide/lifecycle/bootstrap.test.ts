@@ -150,3 +150,27 @@ test('a cluster that will follow another is bootstrapped as a standby if its ima
   const sent = actionWith(6, { founding: current.status.founding });
   assert.equal(sent?.kind === 'Bootstrap' && sent.record.standby, true);
 });
+
+test('all initial members receive the time of the restore, unless an image is too old for it', () => {
+  const decideWith = (versions: readonly string[], status: RaftClusterStatus) => {
+    const slots = versions.map((version, ordinal): Slot => {
+      const slot = emptySlot(ordinal);
+      assert.ok(slot.report?.kind === 'Answered');
+      const pod = podOf(ordinal, { isReady: false, snapshot: source });
+      return { ...slot, pod, report: { kind: 'Answered', status: { ...slot.report.status, version } } };
+    });
+    return decide(viewOf(forming(slots, { ...before, founding: undefined, restored: { from: source }, ...status })));
+  };
+  const current = ['0.4.0', '0.10.1', '1.0.0'];
+  const createdMs = Date.parse(clusterOf().metadata.creationTimestamp);
+  for (const [versions, expected] of [
+    [current, createdMs],
+    [['0.4.0', '0.3.0', '0.4.0'], undefined],
+  ] as const) {
+    const saved = decideWith(versions, {}).action;
+    assert.ok(saved?.kind === 'Record');
+    const sent = decideWith(versions, { founding: saved.status.founding }).action;
+    assert.ok(sent?.kind === 'Bootstrap');
+    assert.equal(sent.record.restored_at_ms, expected);
+  }
+});

@@ -238,16 +238,19 @@ function newBootstrapRecord(
   const isStandby =
     cluster.spec.bootstrap?.follow !== undefined &&
     instances.every(({ status }) => (status?.format ?? 0) >= STANDBY_FORMAT);
+  // Releases before 0.4.0 reject `restored_at_ms` too.
+  const isDated = snapshot_path !== null && !instances.some(({ status }) => /^0\.[0-3]\./.test(status!.version));
   return {
     cluster_id: digest(cluster.metadata.uid, founders),
     founders,
     ...(snapshot_path === null ? {} : { snapshot_path }),
+    ...(isDated ? { restored_at_ms: Date.parse(cluster.metadata.creationTimestamp) } : {}),
     ...(isStandby ? { standby: true } : {}),
   };
 }
 
 function asRecord(
-  { cluster_id, founders, snapshot_path, standby }: NonNullable<ClusterView['status']['founding']>,
+  { cluster_id, founders, snapshot_path, restored_at_ms, standby }: NonNullable<ClusterView['status']['founding']>,
   snapshotSha256: string | null,
 ): ApiBootstrap {
   return {
@@ -255,6 +258,7 @@ function asRecord(
     founders,
     ...(snapshot_path === undefined ? {} : { snapshot_path }),
     ...(snapshotSha256 === null ? {} : { snapshot_sha256: snapshotSha256 }),
+    ...(restored_at_ms === undefined ? {} : { restored_at_ms }),
     ...(standby ? { standby } : {}),
   };
 }

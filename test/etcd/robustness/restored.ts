@@ -6,7 +6,6 @@ import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { REVISION_GAP } from '../../../node/store/initial-state.ts';
 import { CLI } from '../../harness/member-commands.ts';
 import { Cluster } from './cluster.ts';
 import type { EtcdTests, Verdict } from './etcd-tests.ts';
@@ -43,6 +42,7 @@ export async function runRestoredPhase(
   for (const part of [lost, restored, members]) await mkdir(part, { recursive: true });
   const store = quorate();
   const cluster = await Cluster.start(store.launch, members);
+  let gap: number;
   try {
     const snapshot = join(directory, 'snapshot');
     await recordTraffic(tests, { profile, urls: cluster.urls, directory: lost }, async () => {
@@ -57,6 +57,8 @@ export async function runRestoredPhase(
     await writeRequests(join(restored, 'beginning.json'), held);
 
     await restore(cluster, snapshot, join(members, 'made'));
+    const status = (await (await fetch(`${cluster.urls[0]}/v1/status`)).json()) as Held;
+    gap = status.revision - revision;
     await recordTraffic(tests, { profile, urls: cluster.urls, directory: restored, isRestored: true }, () =>
       cluster.progress(revisions),
     );
@@ -64,7 +66,7 @@ export async function runRestoredPhase(
   } finally {
     await cluster.shutDown();
   }
-  await closeGap(restored);
+  await closeGap(restored, gap);
   const verdict = await tests.check(lost, []);
   return verdict.outcome === 'passed' ? tests.check(restored, []) : verdict;
 }
@@ -91,10 +93,10 @@ async function runCommand(...args: string[]): Promise<string> {
  * Subtracts the revision jump from all revisions. Revisions inside the gap are compacted, like those before the
  * snapshot.
  */
-async function closeGap(directory: string): Promise<void> {
+async function closeGap(directory: string, gap: number): Promise<void> {
   const files = await readdir(directory, { recursive: true });
   const close = (_: string, name: string, revision: string): string =>
-    `"${name}":${Math.max(0, Number(revision) - (REVISION_GAP - 1))}`;
+    `"${name}":${Math.max(0, Number(revision) - (gap - 1))}`;
   for (const file of files.filter((name) => name.endsWith('.json'))) {
     const path = join(directory, file);
     await writeFile(path, (await readFile(path, 'utf8')).replaceAll(/"(\w*Revision)": ?(\d{8,})/g, close));

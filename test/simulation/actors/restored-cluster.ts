@@ -61,7 +61,7 @@ async function bootstrapOffline(cluster: Cluster, initialMembers: readonly Machi
     const directory = await machine.openDirectory(life, random.fork(`${name} offline`));
     opened.push({ member: { name, peerAddress }, directory });
   }
-  await restoreDirectories(SNAPSHOT_PATH, cluster.clusterId, opened, () => {});
+  await restoreDirectories(SNAPSHOT_PATH, { clusterId: cluster.clusterId }, opened, () => {});
   for (const { directory } of opened) await directory.close();
   life.kill();
   for (const { disk } of initialMembers) disk.losePower();

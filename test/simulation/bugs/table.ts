@@ -277,7 +277,7 @@ export const bugs: readonly Bug[] = [
     name: 'starts a restored cluster at the revision of its backup',
     finds: /the model at/,
     file: 'node/store/initial-state.ts',
-    find: 'putApplied({ ...(keepsRevisions ? applied : raised(applied, cluster)), index: 1, term: 1 }),',
+    find: 'putApplied({ ...(keepsRevisions ? applied : bumped), index: 1, term: 1 }),',
     replace: 'putApplied({ ...applied, index: 1, term: 1 }),',
     seeds: 250,
     lastFoundBy: 4,
