@@ -76,10 +76,14 @@ export class Catalog {
     }
   }
 
+  /** The IDs of all backups, including those with an unreadable record. */
+  async ids(): Promise<readonly string[]> {
+    return (await this.destination.list(this.#directory)).flatMap((name) => withoutEnd(name, RECORD));
+  }
+
   /** The time of the newest backup, taken from its name; null if there is no backup. */
   async lastTakenAt(): Promise<Date | null> {
-    const names = await this.destination.list(this.#directory);
-    const times = names.flatMap((name) => withoutEnd(name, RECORD)).map((id) => takenAtOf(id)?.getTime() ?? 0);
+    const times = (await this.ids()).map((id) => takenAtOf(id)?.getTime() ?? 0);
     return times.length === 0 ? null : new Date(times.reduce((last, time) => Math.max(last, time)));
   }
 

@@ -14,8 +14,21 @@ export function newestUpTo(records: readonly BackupRecord[], to = Number.POSITIV
   );
 }
 
-/** The backups taken before a time, newest first. */
+/** Clocks that differ by less than this are not considered wrong. */
+export const CLOCK_SKEW_MS = 60_000;
+
+/** Like `datedBefore`, but without the backups that are dated before their predecessors, by a clock that was set back. */
 export function takenBefore(records: readonly BackupRecord[], time: Date): readonly BackupRecord[] {
+  let latestMs = Number.NEGATIVE_INFINITY;
+  const inOrder = records.filter(({ taken_at }) => {
+    latestMs = Math.max(latestMs, Date.parse(taken_at));
+    return latestMs - Date.parse(taken_at) < CLOCK_SKEW_MS;
+  });
+  return datedBefore(inOrder, time);
+}
+
+/** The backups whose timestamps are before a time, newest first. */
+export function datedBefore(records: readonly BackupRecord[], time: Date): readonly BackupRecord[] {
   return records.filter(({ taken_at }) => new Date(taken_at) < time).toReversed();
 }
 

@@ -9,14 +9,20 @@ import type { Destination } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import type { Retrier } from '../retrier.ts';
 import { assignTimeline, knownStates } from '../timelines/assign.ts';
-import { readTimelines, startTimeline, type Timeline, timelineNumbers } from '../timelines/timelines.ts';
+import {
+  isStartMissing,
+  readTimelines,
+  startTimeline,
+  type Timeline,
+  timelineNumbers,
+} from '../timelines/timelines.ts';
 import { archiveEntries } from './archive-entries.ts';
 import { ArchivedLog, writerAfter } from './archived-log.ts';
 import type { Wanted } from './base-backup.ts';
 import { type ArchivedCluster, type MemberLog, memberLogs } from './member-logs.ts';
 import { firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
 
-/** How often a session checks whether another process has started a timeline. */
+/** How often a session checks whether another process has started a timeline, or an object has expired. */
 const CHECK_MS = 60_000;
 
 export type TimelineStatus = {
@@ -69,8 +75,10 @@ export class ArchiveSessions {
   noteBackup({ timeline, index, taken_at }: BackupRecord): void {
     if (this.#wanted === null) return;
     if (timeline !== this.#wanted.timeline) this.#isOutdated = true;
-    else if (index >= this.#wanted.index)
+    else if (index >= this.#wanted.index) {
+      this.#wanted = null;
       this.#options.onTimeline?.({ number: timeline, every_revision_since: taken_at });
+    }
   }
 
   /**
@@ -162,7 +170,8 @@ export class ArchiveSessions {
     beginBackup(wanted);
   }
 
-  async *#untilOutdated({ timelines, timeline, log }: Session): AsyncGenerator<readonly Entry[]> {
+  async *#untilOutdated(session: Session): AsyncGenerator<readonly Entry[]> {
+    const { log } = session;
     let checkedMs = performance.now();
     for await (const entries of log.batches) {
       yield entries;
@@ -170,9 +179,15 @@ export class ArchiveSessions {
       // Without a lineage, the next session could not find this timeline again, and would start another.
       if (lastWriter(log.lineage) === null || performance.now() - checkedMs < CHECK_MS) continue;
       checkedMs = performance.now();
-      const numbers = await timelineNumbers(timeline.catalog).catch(() => []);
-      if (numbers.length > timelines.length) return;
+      if (await this.#hasDestinationChanged(session).catch(() => false)) return;
     }
+  }
+
+  async #hasDestinationChanged({ timelines, timeline: { catalog } }: Session): Promise<boolean> {
+    const known = new Set(timelines.map((one) => one.catalog.timeline));
+    if ((await timelineNumbers(catalog)).some((number) => !known.has(number))) return true;
+    // The log is useless once its last base backup has expired. The next session replaces what is missing.
+    return (this.#wanted === null && (await catalog.ids()).length === 0) || isStartMissing(catalog);
   }
 }
 

@@ -22,8 +22,12 @@ const CHUNK_BYTES = 256 * 1024;
 const REMOVALS_AT_ONCE = 32;
 const NAME = /^(\d{16})-(\d{16})\.entries$/;
 
-/** An entry and its writer (node/store/lineage.ts), which is null if it is unknown. */
-export type ArchivedEntry = { readonly entry: Entry; readonly writer: number | null };
+/** An entry, its writer (node/store/lineage.ts) and that of the entry before it. An unknown writer is null. */
+export type ArchivedEntry = {
+  readonly entry: Entry;
+  readonly writer: number | null;
+  readonly previousWriter: number | null;
+};
 
 /** Consecutive entries, and the writer of the entry before them. */
 type Batch = { readonly entries: readonly Entry[]; readonly previousWriter: number | null };
@@ -147,7 +151,8 @@ export class ArchivedLog {
     try {
       for await (const { entries, previousWriter } of this.#read(span)) {
         const at = entries.findIndex((entry) => entry.index === index);
-        if (at !== -1) return { entry: entries[at]!, writer: writerAfter(entries.slice(0, at + 1), previousWriter) };
+        const writerOfFirst = (count: number): number | null => writerAfter(entries.slice(0, count), previousWriter);
+        if (at !== -1) return { entry: entries[at]!, writer: writerOfFirst(at + 1), previousWriter: writerOfFirst(at) };
       }
     } catch (error) {
       // A corrupt object or a retired encryption key must not prevent new backups.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { entry, put } from '../../node/store/testing/store-under-test.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
-import { findPositions, isAfter, type Note } from './position-at-time.ts';
+import { findPositions, isAfter, mayHavePassed, type Note } from './position-at-time.ts';
 
 /** An entry at a second of leader time: a write, or a note of the wall clock. */
 type Appended = { readonly term: number; readonly at: number; readonly shows?: number };
@@ -98,9 +98,33 @@ test('finds two positions for a time that occurred twice', async () => {
   assert.equal(await lastBefore(1005, log), '2+');
   assert.equal(await lastBefore(1055, log), '3,6+');
   assert.equal(await lastBefore(1055, log, { through: 4 }), '3+');
-  assert.equal(await lastBefore(1070, log), '6+');
+  assert.equal(await lastBefore(1075, log), '6+');
   // The clock stays behind, so the second position is the end of the log.
   assert.equal(await lastBefore(1055, log.slice(0, 5)), '3,6');
+});
+
+test('a time is ambiguous if the clock was set back while no entry shows whether it had passed', async () => {
+  const log = logOf([
+    { term: 1, at: 0, shows: 5000 },
+    { term: 2, at: 1, shows: 1500 },
+    { term: 2, at: 2 },
+    { term: 3, at: 3, shows: 6000 },
+  ]);
+  assert.equal(await lastBefore(5050, log), '2,4+');
+});
+
+test("a backup's notes reveal a clock that was set back, unless it was far ahead or has caught up", async () => {
+  const passes = (time: number, ...shown: readonly number[]): Promise<boolean> => {
+    const notes = async function* () {
+      for (const [at, shows] of shown.entries()) yield { timeMs: at * 10_000, wallMs: shows * 1000 };
+    };
+    return mayHavePassed(notes(), time * 1000);
+  };
+  assert.equal(await passes(5005, 5000, 4990), true);
+  assert.equal(await passes(6000, 5000, 1500), true);
+  assert.equal(await passes(6000, 5000, 1500, 5500), false);
+  assert.equal(await passes(6000, 5000, 9_000_000, 5500), false);
+  assert.equal(await passes(6000), false);
 });
 
 test('small clock skew between leaders does not make a time ambiguous', async () => {

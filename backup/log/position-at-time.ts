@@ -6,6 +6,7 @@
  * wall-clock time is derived from the next note in the same term, or else from the previous note.
  */
 import type { CommittedEntry } from '../../node/store/types.ts';
+import { CLOCK_SKEW_MS } from '../catalog/choose.ts';
 
 /** A leader time and the corresponding wall-clock time. */
 export type Note = { readonly timeMs: number; readonly wallMs: number };
@@ -17,7 +18,7 @@ export type Note = { readonly timeMs: number; readonly wallMs: number };
 export type Position = { readonly index: number; readonly timeMs: number };
 
 export type PositionsAtTime = {
-  /** There are several positions if the clock was set back, so that the requested time occurred more than once. */
+  /** There are several positions if the clock was set back, so that the requested time may have occurred twice. */
   readonly positions: readonly Position[];
   /** Whether the log has an entry at or after the requested time. */
   readonly isReached: boolean;
@@ -31,6 +32,7 @@ type Run = { readonly after: number; readonly through: number; readonly firstMs:
  * leaders.
  */
 const SMALLEST_STEP_MS = 1000;
+const DAY_MS = 86_400_000;
 
 /**
  * Finds the log positions that correspond to `wallMs`.
@@ -48,15 +50,20 @@ export async function findPositions(
   let isReached = false;
   let last = 0;
   let shownMs = Number.NEGATIVE_INFINITY;
+  let previous = before;
   try {
     for await (const [run, note] of dated(entries, before)) {
-      const shownAt = (timeMs: number): number => note.wallMs + timeMs - note.timeMs;
-      if (shownAt(run.firstMs) < wallMs && shownMs - shownAt(run.firstMs) > SMALLEST_STEP_MS) isReached = false;
-      if (!isReached && shownAt(run.lastMs) >= wallMs) {
+      shownMs = Math.max(shownMs, shownAt(previous ?? note, run.firstMs));
+      if (isSetBack(shownMs, shownAt(note, run.firstMs), wallMs)) {
+        if (positions.length === 0) positions.push({ index: run.after, timeMs: 0 });
+        isReached = false;
+      }
+      if (!isReached && shownAt(note, run.lastMs) >= wallMs) {
         positions.push({ index: run.after, timeMs: note.timeMs + wallMs - note.wallMs });
         isReached = true;
       }
-      shownMs = Math.max(shownMs, shownAt(run.lastMs));
+      shownMs = Math.max(shownMs, shownAt(note, run.lastMs));
+      previous = note;
       last = run.through;
       if (isReached && last >= through) break;
     }
@@ -65,6 +72,32 @@ export async function findPositions(
     if (!isReached) throw error;
   }
   return { positions: isReached ? positions : [...positions, { index: last, timeMs: 0 }], isReached };
+}
+
+/** Whether a backup's notes show that it can contain writes from after `wallMs`, because the clock was set back. */
+export async function mayHavePassed(notes: AsyncIterable<Note>, wallMs: number): Promise<boolean> {
+  let shownMs = Number.NEGATIVE_INFINITY;
+  let previous: Note | null = null;
+  for await (const note of notes) {
+    // Ignore a clock that was far ahead. Without compaction, its notes would disqualify all later backups.
+    if (previous !== null && previous.wallMs < wallMs + DAY_MS)
+      shownMs = Math.max(shownMs, shownAt(previous, note.timeMs));
+    previous = note;
+  }
+  return previous !== null && isSetBack(shownMs, previous.wallMs, wallMs);
+}
+
+/**
+ * Whether a clock that went from `fromMs` to `toMs` may show `wallMs` twice. A large step counts even if `fromMs` is
+ * earlier, because the time may have passed while the cluster was idle or down.
+ */
+function isSetBack(fromMs: number, toMs: number, wallMs: number): boolean {
+  return toMs < wallMs && fromMs - toMs > (fromMs < wallMs ? CLOCK_SKEW_MS : SMALLEST_STEP_MS);
+}
+
+/** The wall-clock time at a leader time, by the clock that wrote the note. */
+export function shownAt(note: Note, timeMs: number): number {
+  return note.wallMs + timeMs - note.timeMs;
 }
 
 /** Whether the entry comes after the position. */

@@ -3,18 +3,22 @@ import { join } from 'node:path';
 import { EngineSnapshotSource } from '../../node/data-directory/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { raisedRevision } from '../../node/store/initial-state.ts';
+import { LINEAGE_ROW, lineageInRow } from '../../node/store/layout/lineage-row.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
-import { newestRecordedTime } from '../../node/store/layout/revision-times.ts';
+import { newestRecordedTime, recordedTimes } from '../../node/store/layout/revision-times.ts';
+import type { Lineage } from '../../node/store/lineage.ts';
 import { isIncomplete } from '../../node/store/replication/state.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { newestUpTo, takenBefore } from '../catalog/choose.ts';
+import { CLOCK_SKEW_MS, datedBefore, newestUpTo, takenBefore } from '../catalog/choose.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
 import { readBackup } from '../snapshots/read-snapshot.ts';
 import { restoreSnapshotFile, writeSnapshotFile } from '../snapshots/restore.ts';
 import { withStore } from '../snapshots/scratch-store.ts';
+import { extendsState } from '../timelines/assign.ts';
+import { readTimelines } from '../timelines/timelines.ts';
 import { ArchivedLog } from './archived-log.ts';
-import { findPositions } from './position-at-time.ts';
+import { findPositions, mayHavePassed, shownAt } from './position-at-time.ts';
 import { committedEntriesAfter, replay } from './replay.ts';
 
 export type RestoreOptions = {
@@ -41,6 +45,8 @@ type Reached = {
   readonly revision: number;
   /** False if the archive ends or has a gap before the target. */
   readonly isTarget: boolean;
+  /** Why a restore of the latest state ends before the newest archived write. */
+  readonly shortfall?: string | undefined;
 };
 
 /**
@@ -51,21 +57,32 @@ type Reached = {
 export async function restore({ catalog, records, to, scratchDirectory, file }: RestoreOptions): Promise<Restored> {
   const newest = newestUpTo(records);
   const archive = new ArchivedLog(catalog);
+  const ids = await catalog.ids();
   const last = await archive.last();
   const isOfTime = to instanceof Date;
+  const reachedAt = async (revision: number, state: Lineage): Promise<Reached> => {
+    if (to !== Number.POSITIVE_INFINITY) return { revision, isTarget: revision === to };
+    // A backup ID starts with the revision.
+    const later = ids.find((id) => Number.parseInt(id, 10) > revision);
+    const shortfall = await shortfallOf(catalog, state, last, later);
+    return { revision, isTarget: shortfall === undefined, shortfall };
+  };
   if (!isOfTime && to >= newest.revision && last <= newest.index) {
     await restoreSnapshotFile(catalog, newest, file);
-    const { revision } = newest;
-    const isTarget = to === revision || to === Number.POSITIVE_INFINITY;
-    return { record: newest, revision, isTarget, writtenAt: null };
+    return { record: newest, ...(await reachedAt(newest.revision, lineageOf(newest))), writtenAt: null };
   }
+  const dated = new Set(isOfTime ? datedBefore(records, to) : []);
   for (const record of isOfTime ? takenBefore(records, to) : [newestUpTo(records, to)]) {
     const chunks = readBackup(catalog, record);
     const restored = await withStore(join(scratchDirectory, record.id), chunks, async (engine) => {
+      if (isOfTime) {
+        // Backups and log entries are timestamped by different clocks. The leader's clock decides.
+        if (((await newestWallMs(engine)) ?? 0) >= to.getTime()) dated.delete(record);
+        if (!dated.has(record) || (await mayHavePassed(recordedTimes(engine), to.getTime()))) return null;
+      }
       const reached = isOfTime
-        ? await replayToTime(engine, archive, to, record, records)
-        : await replayToRevision(engine, archive, to, last);
-      if (reached === null) return null;
+        ? await replayToTime(engine, archive, to, { base: record, lastBefore: [...dated][0]!, records })
+        : await reachedAt(await replay(engine, archive, { revision: to }), await lineageIn(engine));
       if (isIncomplete((await readMeta(engine)).replication)) {
         throw new BackupError(
           `cannot restore revision ${reached.revision}: the cluster was a standby without a complete copy of its source. Choose another time or revision, such as ${record.revision}`,
@@ -82,52 +99,78 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
     });
     if (restored !== null) return restored;
   }
+  if (dated.size > 0) throw ambiguous([records[0]!, ...dated].map(({ revision }) => revision));
   throw new BackupError(`no backup was taken before that time: the oldest was taken at ${records[0]!.taken_at}`);
 }
 
-/** @param last the highest archived index */
-async function replayToRevision(engine: Engine, archive: ArchivedLog, to: number, last: number): Promise<Reached> {
-  const revision = await replay(engine, archive, { revision: to });
-  if (Number.isFinite(to)) return { revision, isTarget: revision === to };
-  return { revision, isTarget: (await readMeta(engine)).applied.index >= last };
+/**
+ * Why a restored state is not the newest one at the destination; undefined if it is.
+ * @param last the timeline's highest archived index
+ * @param later the ID of a backup with a higher revision
+ */
+async function shortfallOf(
+  catalog: Catalog,
+  state: Lineage,
+  last: number,
+  later?: string,
+): Promise<string | undefined> {
+  if (later !== undefined) return `the record of the later backup ${later} is unreadable`;
+  if (state.index < last) return 'the archived log has a gap after it, and no later backup exists';
+  for (const other of await readTimelines(catalog)) {
+    const { timeline } = other.catalog;
+    if (timeline !== catalog.timeline && (await extendsState(other, state)))
+      return `timeline ${timeline} has later entries of the same history`;
+  }
+  return undefined;
 }
 
 /**
- * Replays the log up to a time. Returns null if the backup is already past that time, which is possible because backups
- * and log entries are timestamped by different clocks.
- * @throws BackupError if the time occurred more than once because the leaders' clock was set back
+ * Replays the log up to a time.
+ * @param lastBefore the newest backup that is dated before the time. It follows `base` only if a clock was set back.
+ * @throws BackupError if the time is ambiguous
  */
 async function replayToTime(
   engine: Engine,
   archive: ArchivedLog,
   to: Date,
-  base: BackupRecord,
-  records: readonly BackupRecord[],
-): Promise<Reached | null> {
+  { base, lastBefore, records }: { base: BackupRecord; lastBefore: BackupRecord; records: readonly BackupRecord[] },
+): Promise<Reached> {
   const wallMs = to.getTime();
-  if (((await newestWallMs(engine)) ?? 0) >= wallMs) return null;
-  const { applied } = await readMeta(engine);
-  const next = records.find(({ taken_at }) => Date.parse(taken_at) >= wallMs)?.index ?? Number.POSITIVE_INFINITY;
+  const next = records.find(({ index, taken_at }) => index >= lastBefore.index && Date.parse(taken_at) >= wallMs);
+  const through = next?.index ?? Number.POSITIVE_INFINITY;
   const entries = committedEntriesAfter(lineageOf(base), archive);
-  const { positions, isReached } = await findPositions(entries, wallMs, await newestRecordedTime(engine), next);
+  const { positions, isReached } = await findPositions(entries, wallMs, await newestRecordedTime(engine), through);
   const revisions: number[] = [];
   for (const position of positions) revisions.push(await replay(engine, archive, { position }));
-  const [first, last] = [revisions[0]!, revisions.at(-1)!];
-  if (first !== last) {
-    const why = "that time is ambiguous because the cluster's clock was set back";
-    throw new BackupError(
-      `${why}; it occurred first at revision ${first} and last at ${last}: specify a revision instead`,
-    );
-  }
+  const revision = revisions[0]!;
+  const archived = await archive.lastAfter(base.index);
+  if (archived < lastBefore.index) revisions.push(lastBefore.revision);
+  // The time has passed by the clock of a backup, but not by the leader's.
+  if (!isReached && next !== undefined && Date.parse(next.taken_at) > wallMs + CLOCK_SKEW_MS)
+    revisions.push(Math.min(revision, next.revision));
+  if (new Set(revisions).size > 1) throw ambiguous(revisions);
   // If nothing was written between the requested time and the next backup, the log has no entry after that time. The
   // restored state is nevertheless the requested one.
-  return { revision: first, isTarget: isReached || (await archive.lastAfter(applied.index)) >= next };
+  return { revision, isTarget: isReached || archived >= through };
+}
+
+function ambiguous(revisions: readonly number[]): BackupError {
+  const [first, last] = [Math.min(...revisions), Math.max(...revisions)];
+  const choices = first === last ? `${first} or an earlier one` : `${first} or ${last}`;
+  return new BackupError(
+    `that time is ambiguous because a clock was wrong or was set back; it can mean revision ${choices}: specify a revision instead`,
+  );
 }
 
 /** The leader's wall clock at the newest entry; null if no time was recorded. */
 async function newestWallMs(engine: Engine): Promise<number | null> {
   const noted = await newestRecordedTime(engine);
-  return noted === null ? null : noted.wallMs + (await readMeta(engine)).applied.timeMs - noted.timeMs;
+  return noted === null ? null : shownAt(noted, (await readMeta(engine)).applied.timeMs);
+}
+
+async function lineageIn(engine: Engine): Promise<Lineage> {
+  const { applied, cluster } = await readMeta(engine);
+  return lineageInRow(await engine.get(LINEAGE_ROW), cluster.clusterId, applied.index);
 }
 
 async function writeSnapshot(engine: Engine, file: string, sizeBytes: number): Promise<void> {

@@ -4,7 +4,7 @@ import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { lineageOf } from '../catalog/record.ts';
 import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../log/archived-log.ts';
-import { readTimelines, startTimeline, type Timeline } from './timelines.ts';
+import { readTimelines, renewStart, startTimeline, type Timeline } from './timelines.ts';
 
 export type ClusterState = {
   readonly lineage: Lineage;
@@ -18,11 +18,24 @@ export async function assignTimeline(timelines: readonly Timeline[], state: Clus
     const verdict = await compareWithTimeline(timeline, state);
     // Leaving the live timeline requires evidence, and so does returning to an abandoned one.
     const isLive = timeline === timelines.at(-1);
-    if (isLive ? verdict !== 'Forked' : verdict === 'Continues') return timeline;
+    if (isLive ? verdict !== 'Forked' : verdict === 'Continues') {
+      await renewStart(timeline, state.lineage);
+      return timeline;
+    }
   }
   await startTimeline(timelines, state.lineage);
   // Compare again, because another process may have started the timeline with a different state.
   return assignTimeline(await readTimelines(timelines[0]!.catalog), state);
+}
+
+/** Whether a timeline holds later entries of the history that led to this state. */
+export async function extendsState({ catalog, records }: Timeline, state: Lineage): Promise<boolean> {
+  const writer = lastWriter(state);
+  if (writer === null) return false;
+  const later = records.filter(({ index }) => index > state.index);
+  if (later.some((record) => continuity(lineageOf(record), state.index, writer) === 'Continues')) return true;
+  const copies = await new ArchivedLog(catalog).newestThrough(state.index + 1);
+  return copies.some(({ entry, previousWriter }) => entry.index > state.index && previousWriter === writer);
 }
 
 /** The states that a timeline is known to have passed through: its start and its newest backup. */

@@ -1,5 +1,5 @@
 /** Selects the timeline that a restore or another reader uses. Pure. */
-import { takenBefore, withId } from '../catalog/choose.ts';
+import { datedBefore, takenBefore, withId } from '../catalog/choose.ts';
 import { BackupError } from '../error.ts';
 import { allRecords, type Timeline } from './timelines.ts';
 
@@ -31,8 +31,14 @@ export function selectTimeline(timelines: readonly Timeline[], { timeline, id, t
 
 function liveAt(timelines: readonly Timeline[], time: Date): Timeline {
   const all = allRecords(timelines);
-  const [base] = takenBefore(all, time);
+  const [base] = datedBefore(all, time);
   if (base === undefined) return numbered(timelines, all[0]?.timeline ?? 1);
+  const { timeline } = takenBefore(all, time)[0] ?? all[0]!;
+  if (timeline !== base.timeline) {
+    throw new BackupError(
+      `that time is ambiguous because a clock was set back; it can be on timeline ${timeline} or ${base.timeline}: ${ADVICE}`,
+    );
+  }
   const successor = timelines.findLast(
     ({ catalog, start }) =>
       catalog.timeline > base.timeline &&

@@ -2,9 +2,9 @@
  * The timelines of one cluster at a destination. A timeline holds the backups and the log of one history. A new one
  * starts when the cluster no longer continues that history, as after a rollback of its volumes.
  *
- * Every timeline after the first has a start record, `CLUSTER_ID/timelines/NUMBER.json`. Start records are never
- * removed, so numbers are never reused. Backups and start records carry a sequence number, which orders them across
- * timelines without a clock.
+ * Every timeline after the first has a start record, `CLUSTER_ID/timelines/NUMBER.json`. It is the timeline's oldest
+ * object, which an expiration rule removes first, so nothing may require it. Backups and start records carry a sequence
+ * number, which orders them across timelines without a clock.
  */
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -13,7 +13,8 @@ import { encodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import type { Lineage } from '../../node/store/lineage.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageSchema, RecordUnreadable } from '../catalog/record.ts';
-import { ObjectExists } from '../destination/types.ts';
+import { ObjectExists, ObjectMissing } from '../destination/types.ts';
+import { ArchivedLog } from '../log/archived-log.ts';
 
 const startSchema = z.object({ started_at: z.iso.datetime(), sequence: z.int(), lineage: lineageSchema });
 type Start = z.infer<typeof startSchema>;
@@ -21,7 +22,7 @@ type Start = z.infer<typeof startSchema>;
 export type Timeline = {
   readonly catalog: Catalog;
   readonly records: readonly BackupRecord[];
-  /** Null for the first timeline, or if the start record is unreadable. */
+  /** Null for the first timeline, or if the start record is missing or unreadable. */
   readonly start: Start | null;
 };
 
@@ -31,28 +32,43 @@ export async function readTimelines(
   onUnreadable: (error: RecordUnreadable) => void = () => {},
 ): Promise<readonly Timeline[]> {
   const timelines: Timeline[] = [];
+  const empty: Timeline[] = [];
   for (const number of await timelineNumbers(cluster)) {
     const catalog = cluster.onTimeline(number);
     const start = number === 1 ? null : await readStart(catalog, onUnreadable);
-    timelines.push({ catalog, start, records: await catalog.records(onUnreadable) });
+    const records = await catalog.records(onUnreadable);
+    // A file system keeps the directory of a timeline whose objects have all expired.
+    const isEmpty = start === null && records.length === 0 && (await new ArchivedLog(catalog).last()) === 0;
+    (isEmpty ? empty : timelines).push({ catalog, start, records });
   }
-  return timelines.sort((a, b) => lastSequence(a) - lastSequence(b));
+  return [...empty, ...timelines.sort((a, b) => lastSequence(a) - lastSequence(b))];
 }
 
 /** In ascending order. */
 export async function timelineNumbers({ destination, clusterId }: Catalog): Promise<readonly number[]> {
   const names = await destination.list(`${clusterId}/timelines`);
-  return [1, ...names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number)].sort((a, b) => a - b);
+  const numbers = names.flatMap((name) => /^(\d+)(?:\.json|\/)$/.exec(name)?.[1] ?? []).map(Number);
+  return [...new Set([1, ...numbers])].sort((a, b) => a - b);
+}
+
+export async function isStartMissing({ destination, clusterId, timeline }: Catalog): Promise<boolean> {
+  return timeline > 1 && !(await destination.list(`${clusterId}/timelines`)).includes(`${timeline}.json`);
 }
 
 /** Starts a timeline at this state, unless another process has started one since `timelines` were read. */
 export async function startTimeline(timelines: readonly Timeline[], lineage: Lineage): Promise<void> {
   const catalog = timelines[0]!.catalog.onTimeline(Math.max(...timelines.map((one) => one.catalog.timeline)) + 1);
-  const start: Start = {
-    started_at: new Date().toISOString(),
-    sequence: nextSequence(timelines),
-    lineage: encodeLineage(lineage),
-  };
+  await createStart(catalog, new Date().toISOString(), nextSequence(timelines), lineage);
+}
+
+/** Replaces an expired start record, without which release 0.3.0 does not see the timeline. */
+export async function renewStart({ catalog, start, records: [oldest] }: Timeline, lineage: Lineage): Promise<void> {
+  if (start !== null || catalog.timeline === 1) return;
+  await createStart(catalog, oldest?.taken_at ?? new Date().toISOString(), oldest?.sequence ?? 0, lineage);
+}
+
+async function createStart(catalog: Catalog, started_at: string, sequence: number, lineage: Lineage): Promise<void> {
+  const start: Start = { started_at, sequence, lineage: encodeLineage(lineage) };
   try {
     await catalog.destination.create(startName(catalog), Readable.from([Buffer.from(`${JSON.stringify(start)}\n`)]));
   } catch (error) {
@@ -82,7 +98,10 @@ export function allRecords(timelines: readonly Timeline[]): readonly BackupRecor
 
 async function readStart(catalog: Catalog, onUnreadable: (error: RecordUnreadable) => void): Promise<Start | null> {
   const name = startName(catalog);
-  const content = await text(catalog.destination.read(name));
+  const content = await text(catalog.destination.read(name)).catch((error: unknown) => {
+    if (!(error instanceof ObjectMissing)) throw error;
+  });
+  if (content === undefined) return null;
   try {
     return startSchema.parse(JSON.parse(content));
   } catch (cause) {

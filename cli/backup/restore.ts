@@ -40,7 +40,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const { catalog, records } = selectTimeline(timelines, options);
   const live = timelines.at(-1)!.catalog.timeline;
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
-  const { record, revision, isTarget, writtenAt } = await createAtomically(out, async (file) => {
+  const { record, revision, isTarget, shortfall, writtenAt } = await createAtomically(out, async (file) => {
     const restored = await inScratchDirectory((scratchDirectory) =>
       restoreTo({ catalog, records, to, scratchDirectory, file }),
     );
@@ -54,12 +54,18 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     return restored;
   });
   const { id, taken_at, timeline } = record;
-  if (options.json) printJson({ file: out, id, revision, taken_at, written_at: writtenAt, timeline });
-  else {
+  const warning =
+    shortfall === undefined
+      ? `this is the closest state to ${to instanceof Date ? to.toISOString() : to} that the backups can restore`
+      : `this is not the latest state: ${shortfall}`;
+  if (options.json) {
+    printJson({ file: out, id, revision, taken_at, written_at: writtenAt, timeline, is_target: isTarget });
+    if (!isTarget) process.stderr.write(`${warning}\n`);
+  } else {
     printLines([
       `${out} contains revision ${revision}${writtenAt === null ? '' : `, as of ${writtenAt.toISOString()}`}`,
       ...(timeline === live ? [] : [`this state is from timeline ${timeline}; the live timeline is ${live}`]),
-      ...(isTarget ? [] : [notTarget(options.to)]),
+      ...(isTarget ? [] : [warning]),
       `create a new cluster from it with: quorate snapshot restore ${out} --data-dir DIR`,
     ]);
   }
@@ -81,10 +87,4 @@ export async function restoreAndServe(options: RestoreOptions, port: number): Pr
   await once(interruption(), 'abort');
   server.close();
   server.closeAllConnections();
-}
-
-function notTarget(to: Moment | 'latest'): string {
-  if (to === 'latest')
-    return 'this is not the latest state: the archived log has a gap after it, and no later backup exists';
-  return `this is the closest state to ${to instanceof Date ? to.toISOString() : to} that the backups can restore`;
 }

@@ -1,15 +1,16 @@
 /** Runs the production backup code against one destination, and checks the invariants. */
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync } from 'node:fs';
+import { createReadStream, mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { mock } from 'node:test';
 import { Catalog } from '../../backup/catalog/catalog.ts';
+import { newestUpTo } from '../../backup/catalog/choose.ts';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { BackupError } from '../../backup/error.ts';
 import { ArchiveSessions, type TimelineStatus } from '../../backup/log/archive-sessions.ts';
 import { ArchivedLog } from '../../backup/log/archived-log.ts';
 import { replay } from '../../backup/log/replay.ts';
+import { type Restored, restore } from '../../backup/log/restore.ts';
 import { pruneBackups } from '../../backup/snapshots/prune.ts';
 import { stateOf } from '../../backup/snapshots/read-back.ts';
 import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
@@ -17,12 +18,16 @@ import { loadSnapshot } from '../../backup/snapshots/scratch-store.ts';
 import { takeBackup } from '../../backup/snapshots/take.ts';
 import { type Selection, selectTimeline } from '../../backup/timelines/select.ts';
 import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
+import { verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
+import type { Row } from '../../node/store/engine.ts';
 import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
+import { Clock } from './clock.ts';
 import type { Cluster } from './cluster.ts';
 import { MemoryDestination } from './memory-destination.ts';
 import { CLUSTER, type State, States } from './states.ts';
 
 export class Archive {
+  readonly clock = new Clock();
   readonly states = new States();
   readonly destination = new MemoryDestination();
   readonly catalog = new Catalog(this.destination, CLUSTER.clusterId);
@@ -31,11 +36,10 @@ export class Archive {
 
   constructor(onMessage: (message: string) => void = () => {}) {
     this.#onMessage = onMessage;
-    mock.timers.enable({ apis: ['Date'], now: 1_700_000_000_000 });
   }
 
   [Symbol.dispose](): void {
-    mock.timers.reset();
+    this.clock[Symbol.dispose]();
     this.#scratch.remove();
   }
 
@@ -45,7 +49,7 @@ export class Archive {
 
   /** `quorate backup run` */
   async backUp(cluster: Cluster, keep = Number.POSITIVE_INFINITY, endpoint = 'leader'): Promise<BackupRecord> {
-    mock.timers.tick(60_000);
+    this.clock.advance(60_000);
     const before = await this.records();
     const record = await takeBackup({
       client: cluster.at(endpoint),
@@ -83,9 +87,10 @@ export class Archive {
       onTimeline: (status) => reported.push(status),
       signal: new AbortController().signal,
     });
-    for (let attempt = 1; !reported.at(-1)?.every_revision_since; attempt++) {
-      assert.ok(attempt <= 3, 'the archiver never reports a restorable log');
+    for (let attempt = 1; !(reported.at(-1)?.every_revision_since && cluster.hasStreamEnded); attempt++) {
+      assert.ok(attempt <= 4, 'the archiver never reports a restorable log');
       needsBackup = false;
+      cluster.hasStreamEnded = false;
       try {
         await sessions.run();
         if (needsBackup) sessions.noteBackup(await this.backUp(cluster));
@@ -99,7 +104,19 @@ export class Archive {
 
   /** The last state of the selected timeline. */
   async restore(selection: Selection = {}): Promise<State> {
-    return this.replayOnto(selectTimeline(await readTimelines(this.catalog), selection).records.at(-1)!);
+    return this.replayOnto(newestUpTo(selectTimeline(await readTimelines(this.catalog), selection).records));
+  }
+
+  /** `quorate backup restore`. It is slower than `restore`, because it uses RocksDB and files. */
+  async restoreFile(to: Date | number | 'latest'): Promise<Restored & { readonly rows: readonly Row[] }> {
+    const { catalog, records } = selectTimeline(await readTimelines(this.catalog), { to });
+    using scratch = mkdtempDisposableSync(join(this.#scratch.path, 'restore-'));
+    const file = join(scratch.path, 'snapshot');
+    const target = to === 'latest' ? Number.POSITIVE_INFINITY : to;
+    const restored = await restore({ catalog, records, to: target, scratchDirectory: scratch.path, file });
+    const engine = new MemoryEngine();
+    await loadSnapshot(verifiedChunks(createReadStream(file)), engine);
+    return { ...restored, rows: engine.rows };
   }
 
   /** Replays as much of the log as possible. The result must be a state that really existed. */

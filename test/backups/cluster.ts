@@ -26,9 +26,13 @@ export class Cluster implements ArchivedCluster {
   recordsLineage = true;
   /** Runs once, while a log stream is open. */
   whileStreaming: (() => Promise<void>) | null = null;
+  /** False if the archiver closed the last log stream, which a real member would have kept open. */
+  hasStreamEnded = false;
   readonly #states: States;
   readonly #random: Random;
   #origins: number[] = [];
+  /** The leader time minus the monotonic time. A new leader continues from the last entry. */
+  #timeOffsetMs = 0;
 
   constructor(states: States, random: Random, state: State) {
     this.#states = states;
@@ -47,7 +51,12 @@ export class Cluster implements ArchivedCluster {
 
   async elect(): Promise<void> {
     this.state = await this.#states.apply(this.state, this.state.term + 1, null);
-    await this.#propose({ kind: 'NoteTime', timeMs: 0, wallMs: Date.now() });
+    this.#timeOffsetMs = this.state.timeMs - performance.now();
+    await this.noteTime();
+  }
+
+  async noteTime(): Promise<void> {
+    await this.#propose({ kind: 'NoteTime', timeMs: performance.now() + this.#timeOffsetMs, wallMs: Date.now() });
   }
 
   /** Every key is written once, so a mix of two histories stays visible in all later states. */
@@ -90,13 +99,14 @@ export class Cluster implements ArchivedCluster {
       state().log.filter(({ index }) => index >= from + sent.length),
       2,
     );
+    this.hasStreamEnded = true;
   }
 
   async #propose(command: Command): Promise<void> {
     const proposal = {
       origin: this.#random.pick(this.#origins),
       sequence: 1,
-      timeMs: 0,
+      timeMs: performance.now() + this.#timeOffsetMs,
       idempotency: null,
       proposer: BY_MEMBER,
       command,

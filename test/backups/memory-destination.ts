@@ -2,11 +2,25 @@ import { buffer } from 'node:stream/consumers';
 import { type Destination, ObjectExists, ObjectMissing } from '../../backup/destination/types.ts';
 
 export class MemoryDestination implements Destination {
+  /** In the order of their creation. */
   readonly objects = new Map<string, Buffer>();
+  /** Expired objects whose directories remain, as on a file system. */
+  readonly #expired: string[] = [];
+
+  /** Removes the oldest objects, as an expiration rule does. A record is as old as its snapshot. */
+  expire(count: number, keepsDirectories = false): void {
+    for (const name of [...this.objects.keys()].slice(0, count)) {
+      this.objects.delete(name);
+      this.objects.delete(name.replace(/\.snapshot$/, '.json'));
+      if (keepsDirectories) this.#expired.push(name.replace(/[^/]*$/, ''));
+    }
+  }
 
   async list(directory: string): Promise<readonly string[]> {
     const prefix = directory === '' ? '' : `${directory}/`;
-    const inside = [...this.objects.keys()].filter((name) => name.startsWith(prefix));
+    const inside = [...this.objects.keys(), ...this.#expired].filter(
+      (name) => name.startsWith(prefix) && name !== prefix,
+    );
     return [...new Set(inside.map((name) => name.slice(prefix.length).replace(/\/.*/, '/')))].sort();
   }
 

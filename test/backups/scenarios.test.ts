@@ -129,3 +129,132 @@ test("a restore does not continue the cluster's log with that of its clone", asy
   await archive.follow(cluster);
   assert.equal((await archive.records()).at(-1)?.timeline, 2);
 });
+
+/** Forks the archived cluster, takes a second backup on the new timeline, and lets everything before that expire. */
+async function expiredFork(archive: Archive) {
+  const { cluster, saved } = await archived(archive);
+  await cluster.start(saved);
+  await archive.follow(cluster);
+  const old = archive.destination.objects.size;
+  await cluster.write(1);
+  await archive.backUp(cluster);
+  return { cluster, expire: () => archive.destination.expire(old) };
+}
+
+test('a timeline outlives its start record, and the next backup replaces that record', async () => {
+  using archive = new Archive();
+  const { cluster, expire } = await expiredFork(archive);
+  expire();
+  await archive.checkLatest(cluster);
+  assert.equal((await archive.backUp(cluster)).timeline, 2);
+  assert.deepEqual(await archive.destination.list('c1/timelines'), ['2.json', '2/']);
+});
+
+test('a running archiver replaces an expired start record', async () => {
+  using archive = new Archive();
+  const { cluster, expire } = await expiredFork(archive);
+  cluster.whileStreaming = async () => {
+    archive.clock.advance(60_000);
+    expire();
+  };
+  await archive.follow(cluster);
+  assert.deepEqual(await archive.destination.list('c1/timelines'), ['2.json', '2/']);
+});
+
+test('the empty directory of an expired timeline does not make it the live one', async () => {
+  using archive = new Archive();
+  const { cluster, saved, lost } = await archived(archive);
+  for (const volumes of [saved, lost]) {
+    await cluster.start(volumes);
+    await archive.follow(cluster);
+  }
+  const old = archive.destination.objects.size;
+  await cluster.write(1);
+  await archive.follow(cluster);
+  archive.destination.expire(old, true);
+  assert.equal((await archive.backUp(cluster)).timeline, 1);
+});
+
+for (const newer of ['log', 'backup']) {
+  test(`a restore reports a newer ${newer} on a timeline that release 0.3.0 has overlooked`, async () => {
+    using archive = new Archive();
+    const { cluster, expire } = await expiredFork(archive);
+    expire();
+    const { objects } = archive.destination;
+    const overlooked = new Map(objects);
+    objects.clear();
+    for (let count = 0; count < 9; count++) await archive.backUp(cluster);
+    const visible = new Map(objects);
+    objects.clear();
+    for (const [name, bytes] of overlooked) objects.set(name, bytes);
+    await cluster.write(2);
+    await (newer === 'log' ? archive.follow(cluster) : archive.backUp(cluster));
+    for (const [name, bytes] of visible) objects.set(name, bytes);
+    const shortfall = 'timeline 2 has later entries of the same history';
+    assert.partialDeepStrictEqual(await archive.restoreFile('latest'), { isTarget: false, shortfall });
+  });
+}
+
+test('a restore reports a newer backup with an unreadable record, but not an abandoned timeline', async () => {
+  using archive = new Archive();
+  const { cluster } = await expiredFork(archive);
+  assert.equal((await archive.restoreFile('latest')).isTarget, true);
+  await cluster.write(1);
+  const { id } = await archive.backUp(cluster);
+  archive.destination.objects.set(`c1/timelines/2/snapshots/${id}.json`, Buffer.from('damaged'));
+  assert.equal((await archive.restoreFile('latest')).shortfall, `the record of the later backup ${id} is unreadable`);
+});
+
+for (const hasLog of [false, true]) {
+  for (const [step, ms] of Object.entries({ 'ten minutes': 600_000, 'an hour': 3_600_000, 'a year': 31_536_000_000 })) {
+    test(`a time is ambiguous after the clock is set back by ${step}, ${hasLog ? 'with' : 'without'} a log`, async () => {
+      using archive = new Archive();
+      const { cluster, lost } = await archived(archive);
+      archive.clock.advance(1_200_000);
+      await cluster.noteTime();
+      await archive.follow(cluster);
+      const time = new Date(Date.now() + 1000);
+      archive.clock.jump(2000 - ms);
+      await cluster.start();
+      await cluster.write(1);
+      if (hasLog) await archive.follow(cluster);
+      await archive.backUp(cluster);
+      const expected = `ambiguous .* revision ${lost.revision} or ${lost.revision + 1}: specify a revision`;
+      await assert.rejects(archive.restoreFile(time), new RegExp(expected));
+    });
+  }
+}
+
+test('a time is ambiguous if a rollback has set the clock back', async () => {
+  using archive = new Archive();
+  const { cluster, saved } = await archived(archive);
+  const time = new Date(Date.now() + 1000);
+  archive.clock.jump(-3_600_000);
+  await cluster.start(saved);
+  await archive.backUp(cluster);
+  await assert.rejects(archive.restoreFile(time), /ambiguous .* timeline 1 or 2/);
+});
+
+test("a time is ambiguous if it has passed by a backup's clock, but not by the leader's", async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const time = new Date(Date.now() + 1_800_000);
+  archive.clock.jump(3_600_000);
+  await archive.backUp(cluster);
+  await cluster.write(1);
+  await archive.follow(cluster);
+  await assert.rejects(archive.restoreFile(time), /ambiguous/);
+});
+
+test('the log decides a time if only the clock of a backup was wrong', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const { revision } = cluster.state;
+  const time = new Date(Date.now() + 1000);
+  archive.clock.advance(2000);
+  await cluster.write(1);
+  await archive.follow(cluster);
+  archive.clock.jump(-3_600_000);
+  await archive.backUp(cluster);
+  assert.partialDeepStrictEqual(await archive.restoreFile(time), { revision, isTarget: true });
+});

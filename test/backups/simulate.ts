@@ -1,17 +1,21 @@
-/** One seeded run of backups and log archiving, while an administrator rolls back, wipes and clones the cluster. */
+/**
+ * One seeded run of backups, log archiving and restores. An administrator rolls back, wipes and clones the cluster,
+ * objects expire, and the clock jumps.
+ */
 import assert from 'node:assert/strict';
 import { BackupError } from '../../backup/error.ts';
-import { timelineNumbers } from '../../backup/timelines/timelines.ts';
+import { readTimelines, timelineNumbers } from '../../backup/timelines/timelines.ts';
 import { Random } from '../simulation/random.ts';
 import { Archive } from './archive.ts';
 import { Cluster } from './cluster.ts';
+import { Restores } from './restores.ts';
 import type { State } from './states.ts';
 
 export type BackupsRun = { failure: string | null; readonly counts: Map<string, number>; readonly trace: string[] };
 
 type Action = readonly [name: string, weight: number, act: () => unknown];
 
-const STEPS = 24;
+const STEPS = 32;
 
 export async function simulateBackups(seed: string): Promise<BackupsRun> {
   const run: BackupsRun = { failure: null, counts: new Map(), trace: [] };
@@ -28,14 +32,20 @@ class Scenario {
   readonly #random: Random;
   readonly #archive: Archive;
   readonly #cluster: Cluster;
+  readonly #restores: Restores;
   readonly #keep: number;
   #hasForked = false;
+  /** Whether the destination has seen the cluster since its last rollback. Until then, it shows the old history. */
+  #isHistoryKnown = true;
+  /** False once a clone or a lagging member has added a backup that is not the cluster's state at its date. */
+  #hasTrueDates = true;
 
   constructor(random: Random, archive: Archive, initial: State) {
     this.#random = random;
     this.#archive = archive;
     this.#cluster = new Cluster(archive.states, random, initial);
-    this.#keep = random.pick([1, 2, 4]);
+    this.#restores = new Restores(random, archive, this.#cluster);
+    this.#keep = random.pick([1, 2, 4, 8]);
   }
 
   async run({ trace, counts }: BackupsRun): Promise<void> {
@@ -46,13 +56,19 @@ class Scenario {
       ['elections', 1, () => cluster.elect()],
       ['restarts', 1, () => cluster.start()],
       ['log truncations', random.pick([0, 2]), () => (cluster.firstIndex = cluster.state.index + random.pick([0, 1]))],
-      ['backups', 2, () => this.#backUp()],
+      ['backups', 3, () => this.#backUp()],
       ['archiver sessions', random.pick([0, 4, 4]), () => this.#follow()],
-      ['rollbacks of one volume', 1, () => this.#rollBackFollower()],
+      ['rollbacks of one volume', random.pick([0, 1]), () => this.#rollBackFollower()],
       ['rollbacks of all volumes', random.pick([0, 2]), () => this.#rollBack(random.pick(all.slice(-20)))],
       ['wipes of all volumes', random.pick([0, 0, 1]), () => this.#rollBack(all[0]!)],
       ['clones', random.pick([0, 1]), () => this.#clone()],
       ['damaged log objects', random.pick([0, 1]), () => this.#damage()],
+      ['expirations', random.pick([0, 2]), () => this.#expireAndCheck()],
+      ['expirations while archiving', random.pick([0, 1]), () => this.#expireWhileArchiving()],
+      ['clock jumps', random.pick([0, 2]), () => this.#restores.jumpClock()],
+      ['noted times', 3, () => this.#isHistoryKnown && this.#restores.noteMoment()],
+      ['restores to a time', 3, () => this.#hasTrueDates && this.#restores.toTime()],
+      ['repeated restores', 1, async () => (await this.#hasLiveBackup()) && this.#restores.repeatedly()],
     ];
     const choices = actions.flatMap((action) => Array.from({ length: action[1] }, () => action));
     await cluster.start();
@@ -67,18 +83,22 @@ class Scenario {
 
   async #backUp(): Promise<void> {
     await this.#archive.backUp(this.#cluster, this.#keep);
+    this.#isHistoryKnown = true;
     await this.#archive.checkLatest(this.#cluster);
     await this.#checkAll();
   }
 
   async #follow(): Promise<void> {
     await this.#archive.follow(this.#cluster);
+    this.#isHistoryKnown = true;
     await this.#archive.checkLatest(this.#cluster);
     await this.#checkAll();
   }
 
   async #rollBack(volumes: State): Promise<void> {
     this.#hasForked = true;
+    this.#isHistoryKnown = false;
+    this.#restores.forgetMoments();
     await this.#cluster.start(volumes);
     await this.#cluster.write(this.#random.below(8));
   }
@@ -86,6 +106,7 @@ class Scenario {
   async #rollBackFollower(): Promise<void> {
     const [archive, cluster] = [this.#archive, this.#cluster];
     const ancestors = archive.states.all.filter(({ log }) => log.length > 1 && cluster.state.log.includes(log.at(-1)!));
+    this.#hasTrueDates = false;
     cluster.lagging = this.#random.pick(ancestors);
     cluster.whileStreaming = async () => {
       cluster.lagging = null;
@@ -100,6 +121,7 @@ class Scenario {
   async #clone(): Promise<void> {
     const [random, archive, cluster] = [this.#random, this.#archive, this.#cluster];
     this.#hasForked = true;
+    this.#hasTrueDates = false;
     const clone = new Cluster(archive.states, random, cluster.state);
     await clone.start();
     cluster.whileStreaming = async () => {
@@ -125,6 +147,40 @@ class Scenario {
       if (!(error instanceof BackupError && error.message.includes(name))) throw error;
     });
     objects.delete(name);
+  }
+
+  #expire(): void {
+    const { destination, clock } = this.#archive;
+    clock.advance(3_600_000);
+    destination.expire(this.#random.integer(0, destination.objects.size), this.#random.chance(0.5));
+  }
+
+  async #expireAndCheck(): Promise<void> {
+    const archive = this.#archive;
+    const before = (await this.#hasLiveBackup()) ? await archive.restore() : null;
+    const newest = (await readTimelines(archive.catalog)).at(-1)!.records.at(-1);
+    this.#expire();
+    const stored = [...archive.destination.objects.keys()].filter((name) => name.endsWith('.snapshot'));
+    assert.equal((await archive.records()).length, stored.length, 'an expired object hides newer backups');
+    if (stored.some((name) => name.endsWith(`/${newest?.id}.snapshot`)))
+      assert.ok((await archive.restore()) === before, 'the expiration of older objects changes the latest state');
+    // A log without any backup has too little evidence to reveal a rollback, so the next backup comes first.
+    else await (this.#random.chance(0.5) ? this.#backUp() : this.#follow());
+  }
+
+  async #expireWhileArchiving(): Promise<void> {
+    const cluster = this.#cluster;
+    await this.#follow();
+    cluster.whileStreaming = async () => {
+      this.#expire();
+      if (this.#random.chance(0.5)) await this.#archive.backUp(cluster, this.#keep);
+      await cluster.write(this.#random.below(3));
+    };
+    await this.#follow();
+  }
+
+  async #hasLiveBackup(): Promise<boolean> {
+    return (await readTimelines(this.#archive.catalog)).at(-1)!.records.length > 0;
   }
 
   async #checkAll(): Promise<void> {

@@ -5,7 +5,7 @@ import { simulateBackups } from './simulate.ts';
 
 const SEEDS = 10;
 
-test('backups keep their invariants while the cluster is rolled back, wiped and cloned', async () => {
+test('backups keep their invariants through rollbacks, clones, expiration and clock jumps', async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { failure } = await simulateBackups(String(seed));
     assert.equal(failure, null, `${failure}\n  ${replayCommand(String(seed), 'Backups')}`);

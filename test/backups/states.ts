@@ -4,6 +4,7 @@ import { encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
 import { FORMAT } from '../../node/store/formats.ts';
 import { bootstrapRows } from '../../node/store/initial-state.ts';
+import { readMeta } from '../../node/store/layout/meta.ts';
 import type { Lineage } from '../../node/store/lineage.ts';
 import { Store } from '../../node/store/store.ts';
 import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
@@ -17,6 +18,8 @@ export type State = {
   readonly index: number;
   readonly term: number;
   readonly revision: number;
+  /** The leader time of the last proposal. */
+  readonly timeMs: number;
   readonly keysHash: string;
   readonly lineage: Lineage;
   readonly rows: readonly Row[];
@@ -44,7 +47,9 @@ export class States {
   async #record(store: Store, engine: MemoryEngine, log: readonly Entry[]): Promise<State> {
     await store.writeBack();
     const { appliedIndex: index, appliedTerm: term, revision, lineage } = store;
-    const state = { index, term, revision, lineage, log, rows: engine.rows, keysHash: (await store.hash(0)).hash };
+    const { timeMs } = (await readMeta(engine)).applied;
+    const keysHash = (await store.hash(0)).hash;
+    const state = { index, term, revision, timeMs, lineage, log, rows: engine.rows, keysHash };
     store.close();
     this.all.push(state);
     return state;

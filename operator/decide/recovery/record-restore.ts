@@ -38,7 +38,7 @@ function describe({ from, clusterID, revision, backup, asOf }: Restored): string
 function shortfall({ spec }: RaftCluster): string {
   const time = spec.bootstrap?.restore?.archive?.time;
   return time === undefined
-    ? 'The archived log has a gap at that point, and there is no later backup'
+    ? 'The destination has later writes that this restore could not reach, as after a gap in the archived log'
     : `This is the closest restorable point to ${time}`;
 }
 
