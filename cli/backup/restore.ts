@@ -60,7 +60,6 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       : `this is not the latest state: ${shortfall}`;
   if (options.json) {
     printJson({ file: out, id, revision, taken_at, written_at: writtenAt, timeline, is_target: isTarget });
-    if (!isTarget) process.stderr.write(`${warning}\n`);
   } else {
     printLines([
       `${out} contains revision ${revision}${writtenAt === null ? '' : `, as of ${writtenAt.toISOString()}`}`,
