@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import { replayCommand } from '../simulation/replay-command.ts';
 import { simulateStandby } from './simulate.ts';
 
-const SEEDS = 50;
+/** Seed 74 is the first in which a former source refuses to erase its writes. */
+const SEEDS = [...Array.from({ length: 50 }, (_, at) => at + 1), 74];
 
 test('replication between two clusters keeps its invariants under faults and mistakes', async () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (const seed of SEEDS) {
     const { failure, counts } = await simulateStandby(String(seed));
     assert.equal(failure, null, `${failure}\n  ${replayCommand(String(seed), 'Standby')}`);
     for (const event of counts.keys()) seen.add(event);
