@@ -55,7 +55,7 @@ import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
 import type { Replica } from './replica.ts';
 import { buildReadiness, buildStatus, showWithUrls } from './status.ts';
-import { asRequestErrors, toRequestError, withRequestErrors } from './store-errors.ts';
+import { asRequestErrors, refusalOf, toRequestError, withRequestErrors } from './store-errors.ts';
 import type {
   Member,
   MemberEvent,
@@ -401,7 +401,13 @@ export class LocalMember implements Member {
     // Check the format on this member, because a leader of an older version would propose even a change that it does
     // not support.
     const command = { kind: 'ChangeMembership', change, expectedConfigIndex: expectedConfigIndex ?? 0 } as const;
-    if (hasDetails(change)) await this.raiseFormat(firstFormatOf(command), options);
+    if (hasDetails(change) && firstFormatOf(command) > this.#serving().state.clusterFormat) {
+      const { reads, state } = this.#serving();
+      await reads.barrier(options);
+      const current = { ...command, expectedConfigIndex: expectedConfigIndex ?? state.membership?.configIndex ?? 0 };
+      const refusal = await this.#writes.raiseFormatFor(current, firstFormatOf(command), options);
+      if (refusal !== null) throw refusalOf(refusal);
+    }
     assertKnownToAll(command, this.#serving().state.clusterFormat);
     const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs, proposer: options.proposer };
     return this.#callLeader('changeMembership', body, options);

@@ -55,6 +55,8 @@ export type RequestOptions = {
 
 export type WriteOptions = RequestOptions & {
   readonly prescan?: Prescan;
+  /** A data format to adopt for this write if all members support it, and the scan cost of the write without it. */
+  readonly preferredFormat?: { readonly format: number; readonly scanCostWithout?: number };
   /** The cost (writes/write-cost.ts) of the scans that applying the write needs. */
   readonly scanCost?: number;
   /** See `Proposal.user`. It is omitted from the entry unless all members support it. */

@@ -13,6 +13,7 @@ import type { AppliedBatch, DerivedState } from './applied-batch.ts';
 import type { AuthState } from './auth/state.ts';
 import { AbsentRows } from './caches/absent-rows.ts';
 import { RecentDeletes } from './caches/recent-deletes.ts';
+import { namesKeys } from './commands.ts';
 import { splitBlockStep } from './counts/block-splitter.ts';
 import { StoredBlocks } from './counts/stored-blocks.ts';
 import type { Engine } from './engine.ts';
@@ -20,11 +21,12 @@ import { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
 import { keysPutBy, mayWriteTombstone } from './execute/batch-end.ts';
 import { BatchView } from './execute/batch-view.ts';
-import { executeEntry } from './execute/execute.ts';
+import { executeEntry, refuseInState, runCommand } from './execute/execute.ts';
+import { decide, refuse } from './execute/execute-txn.ts';
 import type { StoredResult } from './execute/idempotent-results.ts';
 import { isPlan, loadedBytes, type Plan, rangesOf } from './execute/planned-result.ts';
 import { prefetch, type RowSources } from './execute/prefetch.ts';
-import { mayScanLong, namesRange } from './execute/prescan.ts';
+import { asTxn, mayScanLong, namesRange } from './execute/prescan.ts';
 import {
   NO_CLIENTS,
   plannedResponse,
@@ -33,6 +35,7 @@ import {
   type WaitingClients,
 } from './execute/responses.ts';
 import { SizeBounds } from './execute/size-bounds.ts';
+import { validate } from './execute/validate.ts';
 import { MAX_HELD_BYTES, WriteBatch } from './execute/write-batch.ts';
 import { writesOf } from './execute/write-set.ts';
 import {
@@ -55,10 +58,12 @@ import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
 import type { Recipient } from './reads/encoded-pages.ts';
+import { ResultBudget } from './reads/result-budget.ts';
 import { type StateHash, StoreReads } from './reads/store-reads.ts';
 import type { Replication } from './replication/state.ts';
 import { readAndRelease } from './store-view.ts';
 import { THRESHOLDS, type Thresholds } from './thresholds.ts';
+import { txnOperationsIn } from './txn-size.ts';
 import type {
   Command,
   CommittedEntry,
@@ -67,6 +72,7 @@ import type {
   Lease,
   LeaseId,
   Membership,
+  Prescan,
   Proposal,
   Range,
   RangeResult,
@@ -369,6 +375,27 @@ export class Store {
       .filter((write) => write.kind === 'DeleteRange')
       .filter(namesRange);
     return ranges.reduce((keys, range) => keys + this.#storedBlocks.blocks.counts.within(range).count, 0);
+  }
+
+  /** The rejection that the command would get if it were applied now, in the given data format. Changes nothing. */
+  async predictRefusal(
+    command: Command,
+    format: number,
+    options: Recipient & { readonly prescan?: Prescan },
+  ): Promise<Failed | null> {
+    const refusal = refuseInState(this.#meta, command) ?? validate(command, txnOperationsIn(format));
+    if (refusal !== null) return refusal;
+    if (command.kind === 'Txn' || command.kind === 'DeleteRange') {
+      const txn = asTxn(command);
+      return this.reads.dryRun(txn, options, async (readSet) => {
+        readSet.prescan = options.prescan ?? null;
+        return refuse(readSet, await decide(readSet, txn), new ResultBudget(readSet));
+      });
+    }
+    invariant(!namesKeys(command), () => `cannot predict the result of ${command.kind}`);
+    // Without keys, the command neither opens the batch's view nor writes ahead.
+    const result = await runCommand(this.#newBatch(new BatchView(this.#writeBuffer)), command, this.appliedIndex + 1);
+    return result.kind === 'Failed' ? result : null;
   }
 
   /** How many times applying the command may have to split a range tombstone. */

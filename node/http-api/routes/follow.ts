@@ -9,7 +9,6 @@ import type { ApiFollow, ApiFollowed, ApiReplayResponse, ApiReplicationChange } 
 import { RequestError } from '../../runtime/request-error.ts';
 import { refusalOf } from '../../server/store-errors.ts';
 import { decodeReplays } from '../../store/codec/replays-codec.ts';
-import { firstFormatOf } from '../../store/commands.ts';
 import { DamagedRecord, UnknownEntry } from '../../store/errors.ts';
 import { etcdClusterId } from '../../store/etcd-ids.ts';
 import type { Follow } from '../../store/types.ts';
@@ -83,7 +82,6 @@ export async function follow(exchange: Exchange): Promise<void> {
   const command: Follow = { kind: 'Follow', source, revision, mayLack, auth: body.auth ?? null };
   const { member } = exchange;
   if (source === etcdClusterId(exchange.api.member.position())) throw invalid('a cluster cannot follow itself');
-  await member.raiseFormat(firstFormatOf(command), options);
   const result = await member.propose(command, options);
   if (result.kind === 'Failed') throw refusalOf(result);
   if (result.kind !== 'Follow') throw new Error(`unexpected result ${result.kind} for a Follow command`);
@@ -96,13 +94,11 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
   const body = await readBodyAs(exchange, changeSchema, undefined, MAX_BODY_BYTES);
   const other = body.kind === 'Attach' ? body.source : body.kind === 'Fence' ? body.successor : null;
   if (other === etcdClusterId(exchange.api.member.position())) throw invalid('a cluster cannot follow itself');
-  // A fence makes a cluster reject writes. Check the cluster ID before `raiseFormat`, so that a fence sent to the wrong
-  // cluster does not irreversibly upgrade that cluster's data format.
+  // A fence makes a cluster reject writes, so it must not reach the wrong cluster.
   if (body.kind === 'Fence' && body.cluster !== etcdClusterId(exchange.api.member.position())) {
     throw new RequestError('follower', `this is not cluster ${body.cluster}: it was not fenced`);
   }
   const command = replicateCommand(body, Date.now());
-  await member.raiseFormat(firstFormatOf(command), options);
   const result = await member.propose(command, options);
   if (result.kind === 'Failed') throw refusalOf(result);
   exchange.json(200, followedBy(exchange));

@@ -4,7 +4,6 @@ import * as z from 'zod';
 import type { ApiLimitedPrefix, ApiLimitedPrefixes, ApiLimitResponse, ApiPrefixLimits } from '../../../client/types.ts';
 import { refusalOf } from '../../server/store-errors.ts';
 import type { PrefixStatus } from '../../server/writes/quota-guard.ts';
-import { firstFormatOf } from '../../store/commands.ts';
 import { validate } from '../../store/execute/validate.ts';
 import type { PrefixLimit, SetLimit } from '../../store/types.ts';
 import { readBodyAs } from '../server/body.ts';
@@ -50,10 +49,8 @@ export async function removeLimit(exchange: Exchange): Promise<void> {
 
 async function change(exchange: Exchange, query: Query, limits: PrefixLimit): Promise<void> {
   const command: SetLimit = { kind: 'SetLimit', ...limits };
-  // Validate first, so that a rejected request does not upgrade the data format.
   const refusal = validate(command);
   if (refusal !== null) throw refusalOf(refusal);
-  await exchange.member.raiseFormat(firstFormatOf(command), requestOptions(query, exchange));
   const result = await propose(exchange, command, query, Buffer.from(JSON.stringify(limits)));
   if (result.kind !== 'Limit') throw new Error(`unexpected result ${result.kind} for a quota change`);
   const response: ApiLimitResponse = { had_limit: result.hadLimit };

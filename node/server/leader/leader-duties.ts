@@ -87,7 +87,10 @@ export class LeaderDuties {
     }
     const wanted = store.auth.users.length > 0 ? Math.max(FORMAT, AUTHORS_FORMAT) : FORMAT;
     const format = Math.min(this.#deps.commonFormat() ?? 0, wanted);
-    if (format > store.format) this.#proposeOne({ kind: 'RaiseFormat', format });
+    if (format <= store.format) return;
+    const cause = format > FORMAT ? 'the cluster has users' : 'all members support it';
+    this.#deps.observer.log('info', 'data_format_raised', { format, cause });
+    this.#proposeOne({ kind: 'RaiseFormat', format });
   }
 
   #endLeasesDue(): void {

@@ -106,9 +106,10 @@ export class Applier {
 
   /** Switches to the store of an installed snapshot, and drops the entries that it covers. Call within `between`. */
   replaceStore(store: Store): void {
-    const { appliedIndex } = this.#store;
+    const { appliedIndex, format } = this.#store;
     assert(store.appliedIndex >= appliedIndex, `snapshot ${store.appliedIndex} is older than entry ${appliedIndex}`);
     this.#store = store;
+    this.#logFormatChange(format, 'snapshot');
     this.#queue = this.#queue.filter((entry) => entry.index > store.appliedIndex);
   }
 
@@ -150,10 +151,12 @@ export class Applier {
     const startedMs = this.#clock.nowMs();
     this.#batchStartedMs = startedMs;
     const offered = batch.map(decodeEntry);
+    const { format } = this.#store;
     const results = await this.#store.apply(offered, this.#events.waitingClients());
     this.#batchStartedMs = null;
     const entries = offered.slice(0, results.length);
     if (results.length < batch.length) this.#queue.unshift(...batch.slice(results.length));
+    this.#logFormatChange(format, 'log entry');
     assertFormatEnabled(this.#store.format);
     this.#observer.batchApplied((this.#clock.nowMs() - startedMs) / 1000, entries, results);
     const last = entries.at(-1);
@@ -163,6 +166,12 @@ export class Applier {
     let bytes = 0;
     for (let n = 0; n < entries.length; n += 1) bytes += batch[n]!.data.length;
     this.#events.entriesApplied(entries, results, bytes);
+  }
+
+  /** The entry does not carry its cause. The member that requested the change logs it as `data_format_raised`. */
+  #logFormatChange(from: number, source: 'log entry' | 'snapshot'): void {
+    const to = this.#store.format;
+    if (to !== from) this.#observer.log('info', 'data_format_changed', { from, to, source });
   }
 
   #takeBatch(): Entry[] {

@@ -16,7 +16,7 @@ const REMEDY =
   'the cluster rejects puts until you disarm the NOSPACE alarm. Delete keys or raise --quota-backend-bytes, then run ' +
   '"etcdctl compact REVISION", "etcdctl defrag --cluster" and "etcdctl alarm disarm"';
 
-type AlarmingMember = Pick<Member, 'membersOverQuota' | 'position' | 'propose' | 'raiseFormat'>;
+type AlarmingMember = Pick<Member, 'membersOverQuota' | 'position' | 'propose'>;
 
 export class BackendQuota {
   readonly #limitBytes: number;
@@ -57,8 +57,11 @@ export class BackendQuota {
     try {
       const { memberId } = member.position();
       if (member.membersOverQuota().includes(memberId)) return;
-      await member.raiseFormat(COMMANDS.MarkOverQuota.since, options);
-      await member.propose({ kind: 'MarkOverQuota', members: [memberId], isOver: true }, options);
+      const preferredFormat = { format: COMMANDS.MarkOverQuota.since };
+      await member.propose(
+        { kind: 'MarkOverQuota', members: [memberId], isOver: true },
+        { ...options, preferredFormat },
+      );
       this.#log('error', 'quota_exceeded', { ...fields, remedy: REMEDY });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

@@ -17,7 +17,6 @@ import {
   span,
 } from '../../store/testing/store-under-test.ts';
 import type { Command, Compare, Prescan, Txn } from '../../store/types.ts';
-import { notKnownToAll } from '../format-guard.ts';
 import { prescanWrite } from './prescan-write.ts';
 
 const txnOf = (compares: Compare[], ...success: Txn['success']): Txn => ({
@@ -73,14 +72,13 @@ test('applying a prescanned write reads only a few rows of a large range', async
   const { store, engine } = subject;
   await subject.applyAll(Array.from({ length: 20_000 }, (_, n) => put(`k${String(n).padStart(90, '0')}`, 'ok')));
   const admission = testAdmission();
-  const prescanOf = (txn: Txn, isResultStored: boolean, raiseFormat = async () => {}) => {
+  const prescanOf = (txn: Txn, isResultStored: boolean) => {
     const request = admission.begin(testClient(admission), 'Txn');
     assert.ok(store.mayScanLong(txn, isResultStored));
     return prescanWrite(txn, isResultStored, {
       request,
       thresholds: store.thresholds,
       dryRun: (read) => store.reads.dryRun(txn, { request }, read),
-      raiseFormat,
     });
   };
   let rowsRead = 0;
@@ -140,19 +138,19 @@ test('applying a prescanned write reads only a few rows of a large range', async
   assert.ok(rowsRead < 10, `${rowsRead} rows`);
   assert.equal(store.revision, revision + 1);
 
-  const inMixedCluster = await prescanOf(compared, false, () => Promise.reject(notKnownToAll(6, 7)));
-  assert.equal(inMixedCluster.prescan, undefined);
   rowsRead = 0;
   await subject.apply(compared);
   assert.ok(rowsRead >= 20_000);
 
   await t.test('a short scan keeps the data format while item sizes are unknown', async (t) => {
     t.mock.method(LargestItem.prototype, 'bytesAt', () => Number.POSITIVE_INFINITY);
-    const raiseFormat = t.mock.fn(async () => {});
     const page = { ...range('k', 'l'), limit: 10 };
-    await prescanOf(txnOf([allAreOk('a0', 'a1')], put('a', '4'), page), false, raiseFormat);
-    await prescanOf(txnOf([], put('a', '4'), { ...page, minModRevision: 1 }), false, raiseFormat);
-    assert.equal(raiseFormat.mock.callCount(), 0);
+    for (const txn of [
+      txnOf([allAreOk('a0', 'a1')], put('a', '4'), page),
+      txnOf([], put('a', '4'), { ...page, minModRevision: 1 }),
+    ]) {
+      assert.equal((await prescanOf(txn, false)).preferredFormat, undefined);
+    }
   });
 
   await t.test('a change of branch does not delete more previous values than a result can hold', async () => {

@@ -1,9 +1,9 @@
 /** Does a write's long scans in its client's turns, before the write enters the log (store/execute/prescan.ts). */
 
 import type { ClientRequest } from '../../admission/client-request.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { mayMeasureLong, prescanComparisons, prescanResult, previousValuesFit } from '../../store/execute/prescan.ts';
 import type { ReadSet } from '../../store/execute/read-set.ts';
+import { PRESCAN_FORMAT } from '../../store/formats.ts';
 import type { Thresholds } from '../../store/thresholds.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
 import type { WriteOptions } from '../types.ts';
@@ -18,15 +18,13 @@ export type PrescanDependencies = {
   readonly thresholds: Thresholds;
   /** Runs a paced read on a snapshot of the store. */
   readonly dryRun: <T>(read: (readSet: ReadSet) => Promise<T>) => Promise<T>;
-  /** Adopts the data format for prescans. Rejects with `invalid_request` if a member does not support it. */
-  readonly raiseFormat: () => Promise<void>;
 };
 
 export async function prescanWrite(
   txn: Txn,
   isResultStored: boolean,
-  { request, thresholds: { maxShortScanSlices, maxResultBytes }, dryRun, raiseFormat }: PrescanDependencies,
-): Promise<Pick<WriteOptions, 'prescan' | 'scanCost'>> {
+  { request, thresholds: { maxShortScanSlices, maxResultBytes }, dryRun }: PrescanDependencies,
+): Promise<Pick<WriteOptions, 'prescan' | 'scanCost' | 'preferredFormat'>> {
   const counted = async <T>(read: () => Promise<T>): Promise<[result: T, slices: number]> => {
     const before = request.slices;
     return [await read(), request.slices - before];
@@ -44,9 +42,8 @@ export async function prescanWrite(
     }),
   );
   const storedBytes = isResultStored ? resultBytes : 0;
-  if ((allSlices <= maxShortScanSlices && !needsVerdict) || !(await isSupported(raiseFormat()))) {
-    return { scanCost: allSlices * SLICE_COST + storedBytes };
-  }
+  const scanCostWithout = allSlices * SLICE_COST + storedBytes;
+  if (allSlices <= maxShortScanSlices && !needsVerdict) return { scanCost: scanCostWithout };
   const verdict = resultBytes > maxResultBytes ? 'TooLarge' : 'Fits';
   const result = needsVerdict ? verdict : 'Unmeasured';
   let prescan: Prescan = { ...compared, result };
@@ -62,16 +59,7 @@ export async function prescanWrite(
   }
   return {
     prescan,
+    preferredFormat: { format: PRESCAN_FORMAT, scanCostWithout },
     scanCost: slices * SLICE_COST + (result === 'Unmeasured' ? resultSlices * SLICE_COST + storedBytes : 0),
   };
-}
-
-async function isSupported(raising: Promise<void>): Promise<boolean> {
-  try {
-    await raising;
-    return true;
-  } catch (error) {
-    if (error instanceof RequestError && error.code === 'invalid_request') return false;
-    throw error;
-  }
 }

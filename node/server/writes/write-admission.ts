@@ -1,10 +1,13 @@
 /** Checks a client's write against the limits and quotas, and submits it to the log in the client's turn. */
+
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { firstFormatOf } from '../../store/commands.ts';
 import type { Engine } from '../../store/engine.ts';
-import { FORMAT, PRESCAN_FORMAT } from '../../store/formats.ts';
+import { asTxn } from '../../store/execute/prescan.ts';
+import { FORMAT } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, DeleteRange, Result, Txn } from '../../store/types.ts';
+import type { Command, DeleteRange, Failed, Result, Txn } from '../../store/types.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';
 import type { Replica } from '../replica.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
@@ -22,6 +25,12 @@ type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock
   readonly engine: () => Engine | null;
   readonly readStore: <T>(replica: Replica, options: RequestOptions, read: (store: Store) => Promise<T>) => Promise<T>;
 };
+
+/**
+ * The commands whose first use raises the data format. Any user may do so with a large transaction, because the
+ * administrator has already agreed to it by raising `--max-txn-operations`.
+ */
+const RAISING_KINDS: ReadonlySet<Command['kind']> = new Set(['Txn', 'SetLimit', 'Follow', 'Replicate']);
 
 export class WriteAdmission {
   readonly quotas: QuotaGuard = new QuotaGuard();
@@ -43,9 +52,6 @@ export class WriteAdmission {
   propose(command: Command, options: ProposalOptions): Promise<Result> {
     try {
       const replica = this.#deps.serving();
-      if (command.kind === 'Txn' && firstFormatOf(command) > Math.max(FORMAT, replica.state.clusterFormat)) {
-        return this.#proposeAfterRaisingFormat(command, options);
-      }
       const { options: settings, random } = this.#deps;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
@@ -72,12 +78,49 @@ export class WriteAdmission {
   }
 
   /**
-   * Upgrades the cluster's data format for a large transaction, then proposes it. Any user may trigger this, because
-   * the administrator has already agreed to it by raising `--max-txn-operations`.
+   * Raises the cluster's data format for a command. That prevents a rollback, so the command must be one that the store
+   * would accept now. Every request that raises the format does so here.
+   *
+   * @returns the command's rejection, or null once the cluster has the format
+   * @throws RequestError `invalid_request` if a member does not support the format
    */
-  async #proposeAfterRaisingFormat(command: Command, options: ProposalOptions): Promise<Result> {
-    await this.#member.raiseFormat(firstFormatOf(command), options);
-    return this.propose(command, options);
+  async raiseFormatFor(command: Command, format: number, options: ProposalOptions): Promise<Failed | null> {
+    const replica = this.#deps.serving();
+    await replica.reads.barrier(options);
+    const refusal = await this.#deps.readStore(replica, options, (store) =>
+      store.predictRefusal(command, format, options),
+    );
+    if (this.#deps.serving().state.clusterFormat >= format) return null;
+    if (refusal !== null) return refusal;
+    await this.#member.raiseFormat(format, options);
+    const cause = options.prescan === undefined ? command.kind : `${command.kind} with a long scan`;
+    const user = options.user ?? null;
+    this.#deps.observer.log('info', 'data_format_raised', {
+      format,
+      cause,
+      request: options.request?.method ?? null,
+      user,
+    });
+    return null;
+  }
+
+  async #submitAfterRaisingFormat(command: Command, format: number, options: ProposalOptions): Promise<Result> {
+    return (
+      (await this.raiseFormatFor(command, format, options)) ?? this.#submit(this.#deps.serving(), command, options)
+    );
+  }
+
+  async #submitPreferringFormat(command: Command, { preferredFormat, ...options }: ProposalOptions): Promise<Result> {
+    const { format, scanCostWithout = 0 } = preferredFormat!;
+    try {
+      const refusal = await this.raiseFormatFor(command, format, options);
+      if (refusal === null) return this.#submit(this.#deps.serving(), command, options);
+      // Only the log knows whether an idempotency key already has a result.
+      if (options.idempotency === undefined) return refusal;
+    } catch (error) {
+      if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
+    }
+    return this.#submit(this.#deps.serving(), command, { ...options, scanCost: scanCostWithout });
   }
 
   async #proposeAfterPrescan(
@@ -87,14 +130,13 @@ export class WriteAdmission {
     options: ProposalOptions,
   ): Promise<Result> {
     const replica = this.#deps.serving();
-    const txn: Txn = command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
+    const txn = asTxn(command);
     // A result that is too large must have been too large at some point during the request.
     await replica.reads.barrier(options);
     const scanned = await prescanWrite(txn, options.idempotency !== undefined, {
       request,
       thresholds,
       dryRun: (read) => this.#deps.readStore(replica, options, (store) => store.reads.dryRun(txn, { request }, read)),
-      raiseFormat: () => this.#member.raiseFormat(PRESCAN_FORMAT, options),
     });
     return this.propose(command, { ...options, ...scanned });
   }
@@ -114,6 +156,12 @@ export class WriteAdmission {
   }
 
   #submit(replica: Replica, command: Command, options: ProposalOptions): Promise<Result> {
+    // Raising the format comes after all other checks.
+    const { clusterFormat } = replica.state;
+    if (RAISING_KINDS.has(command.kind) && firstFormatOf(command) > Math.max(FORMAT, clusterFormat)) {
+      return this.#submitAfterRaisingFormat(command, firstFormatOf(command), options);
+    }
+    if ((options.preferredFormat?.format ?? 0) > clusterFormat) return this.#submitPreferringFormat(command, options);
     const writes = putsLongKey(command)
       ? withIndexLimit(replica.writes, this.#deps.engine, this.#member.admission.memory.limitBytes)
       : replica.writes;

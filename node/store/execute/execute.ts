@@ -8,6 +8,7 @@ import { failsIfCorrupt, failsIfFollowing, growsStore } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
 import { amongMembers, marked } from '../layout/alarms.ts';
+import type { Meta } from '../layout/meta.ts';
 import { putRecordedTime } from '../layout/revision-times.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
@@ -65,15 +66,22 @@ export function executeEntry(batch: WriteBatch, entry: CommittedEntry): Executed
     if (known !== null) return known;
   }
   // These rejections are not stored under the idempotency key, so the request can be retried once the cause is gone.
-  if (batch.meta.corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(batch.meta.corrupt);
-  if (batch.meta.overQuota.length > 0 && growsStore(command)) return refusedAsOverQuota(batch.meta.overQuota);
-  if (!acceptsWrites(batch.meta.replication) && failsIfFollowing(command)) {
-    return failed('follower', whyReadOnly(batch.meta.replication));
-  }
+  const refusalForNow = refuseInState(batch.meta, command);
+  if (refusalForNow !== null) return refusalForNow;
   if (idempotency === null) return execute(batch, command, index);
   const result = execute(batch, command, index);
   if (result instanceof Promise) return result.then((settled) => store(batch, idempotency, settled));
   return store(batch, idempotency, result);
+}
+
+/** Rejects a command because of an alarm, or because the cluster is read-only. */
+export function refuseInState(
+  { corrupt, overQuota, replication }: Omit<Meta, 'applied'>,
+  command: Command,
+): Failed | null {
+  if (corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(corrupt);
+  if (overQuota.length > 0 && growsStore(command)) return refusedAsOverQuota(overQuota);
+  return !acceptsWrites(replication) && failsIfFollowing(command) ? failed('follower', whyReadOnly(replication)) : null;
 }
 
 function store(
@@ -105,7 +113,7 @@ function authorshipOf({ user, command }: Proposal, batch: WriteBatch): Authorshi
 function execute(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
   const refusal = validate(command, txnOperationsIn(batch.meta.cluster.format));
   if (refusal !== null) return refusal;
-  const result = run(batch, command, index);
+  const result = runCommand(batch, command, index);
   if (result instanceof Promise) {
     return result.then((settled) => {
       batch.endCommand();
@@ -116,7 +124,7 @@ function execute(batch: WriteBatch, command: Command, index: number): Result | P
   return result;
 }
 
-function run(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
+export function runCommand(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
   switch (command.kind) {
     case 'Put':
       return refusePut(batch, command) ?? runOperation(batch, command);

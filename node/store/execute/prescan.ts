@@ -6,7 +6,7 @@
 import { rangeOf } from '../reads/range-of.ts';
 import { isStreamable } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
-import type { Command, Prescan, Range, Txn } from '../types.ts';
+import type { Command, DeleteRange, Prescan, Range, Txn } from '../types.ts';
 import { holdsForAnyKey } from './compare.ts';
 import { decide, type Path, refuse } from './execute-txn.ts';
 import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
@@ -15,6 +15,10 @@ import type { ReadSet } from './read-set.ts';
 /** Scanning a row takes about as long as loading this many bytes of values. */
 const ROW_BYTES = 1 << 10;
 const MAX_SHORT_MEASURE_KEYS = 10_000;
+
+export function asTxn(command: Txn | DeleteRange): Txn {
+  return command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
+}
 
 export function namesRange(command: Command): boolean {
   if (command.kind !== 'Txn') return 'rangeEnd' in command && command.rangeEnd !== null;

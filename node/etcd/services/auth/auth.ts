@@ -1,7 +1,8 @@
 /** `etcdserverpb.Auth`: users, roles and tokens. */
+
 import { randomBytes } from 'node:crypto';
-import { RequestError } from '../../../runtime/request-error.ts';
 import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
+import type { WriteOptions } from '../../../server/types.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
 import { randomTokenKey } from '../../../store/auth/token-key.ts';
 import { ENABLED_AT_FORMAT } from '../../../store/formats.ts';
@@ -14,7 +15,7 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { type PermissionMessage, permissionMessage, permissionTypes, permittedKeys } from '../../proto/permission.ts';
 import { reflected } from '../../proto/reflected.ts';
-import { write } from '../write.ts';
+import { whileCallLasts, write } from '../write.ts';
 import { decoyUserFor } from './decoy-user.ts';
 import { hashPassword, isPassword } from './password.ts';
 
@@ -32,7 +33,7 @@ export function authMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Auth/AuthEnable': change(
       etcd,
       'AuthEnable',
-      (_request, call) => toEnable(etcd, call),
+      () => ({ kind: 'Enable', tokenKey: randomTokenKey(randomBytes) }),
       // Do nothing if authentication is already enabled. Enabling it again would change the signing key and invalidate
       // all tokens.
       ({ isEnabled }) => isEnabled,
@@ -116,24 +117,16 @@ export function authMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * Builds the change that enables authentication.
- *
- * If JWTs come from an external issuer, this first upgrades the data format. The issuer must read the auth revision
+ * If JWTs come from an external issuer, enabling authentication first raises the data format.
+ * The issuer must read the auth revision
  * before authentication is enabled, because afterward etcd reports it only to authenticated users. Its tokens therefore
  * carry an outdated revision. To accept them, the cluster must record the revision at which authentication was enabled,
  * and only the newer format can store that.
  */
-async function toEnable(etcd: EtcdContext, call: Call): Promise<AuthChange> {
-  if (!etcd.tokens.canIssue) {
-    await etcd
-      .memberOf(call)
-      .raiseFormat(ENABLED_AT_FORMAT, { timeoutMs: call.timeoutMs })
-      .catch((error: unknown) => {
-        // The upgrade is rejected while some members run an older release. Enable authentication anyway.
-        if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
-      });
-  }
-  return { kind: 'Enable', tokenKey: randomTokenKey(randomBytes) };
+function optionsFor(etcd: EtcdContext, { kind }: AuthChange, call: Call): WriteOptions {
+  const options = whileCallLasts(call);
+  if (kind !== 'Enable' || etcd.tokens.canIssue) return options;
+  return { ...options, preferredFormat: { format: ENABLED_AT_FORMAT } };
 }
 
 /**
@@ -155,7 +148,14 @@ function change<Request extends object>(
       etcd.memberOf(call).recheck();
       return { header: headerMessage(etcd.header()) };
     }
-    const { revision } = await write(etcd, { kind: 'ChangeAuth', change: await toChange(asked, call) }, 'Auth', call);
+    const change = await toChange(asked, call);
+    const { revision } = await write(
+      etcd,
+      { kind: 'ChangeAuth', change },
+      'Auth',
+      call,
+      optionsFor(etcd, change, call),
+    );
     return { header: headerMessage(etcd.header(revision)) };
   });
 }
