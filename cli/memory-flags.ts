@@ -3,14 +3,17 @@
  * keeps an arena for each of RocksDB's threads. On a large machine, these defaults double a member's memory without
  * benefit. V8's parallel GC threads stay enabled, because otherwise their work moves to the main thread.
  */
+
 import { heapMiB } from '../node/config/heap-size.ts';
 import { readSize } from '../node/config/size.ts';
-import { containerMemoryBytes } from '../node/process/container-memory.ts';
+import { memoryLimit } from '../node/process/memory-limit.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
+
+const limitMiB = memoryLimit(givenLimitBytes(process.argv, process.env)).bytes / 2 ** 20;
 
 export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
-  `--max-old-space-size=${heapMiB(limitMiB() * 2 ** 20)}`,
+  `--max-old-space-size=${heapMiB(limitMiB * 2 ** 20)}`,
   ...(isMemoryScarce() ? [] : bufferFlags(process.versions.node)),
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
@@ -19,7 +22,7 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
   // segment), and then stops returning memory to the system. Both values exceed the default request size limit, so that
   // copying a value does not map new pages each time. With little memory, it matters more that the pages of a large
   // response return to the system: glibc would keep them, and neither V8 nor the other arena could reuse them.
-  MALLOC_MMAP_THRESHOLD_: String(limitMiB() < 1024 ? 128 * 2 ** 10 : 2 * 2 ** 20),
+  MALLOC_MMAP_THRESHOLD_: String(limitMiB < 1024 ? 128 * 2 ** 10 : 2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
   // Two logins, a flush and a manual compaction would occupy all of the default four, and stop entries from applying.
   UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '6',
@@ -33,8 +36,7 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
  * member, it keeps nearly everything on the heap, which may therefore use two thirds of the memory limit.
  */
 export function operatorNodeFlags(limitMiB: number): readonly string[] {
-  const heap = Number.isFinite(limitMiB) ? Math.floor((limitMiB * 2) / 3) : heapMiB(limitMiB);
-  return ['--max-semi-space-size=2', `--max-old-space-size=${heap}`];
+  return ['--max-semi-space-size=2', `--max-old-space-size=${Math.floor((limitMiB * 2) / 3)}`];
 }
 
 /**
@@ -53,15 +55,11 @@ export function bufferFlags(nodeVersion: string): readonly string[] {
   // Later versions of V8 make this the default and drop the flag, and Node exits on an unknown flag.
   const accounting = nodeVersion.startsWith('26.') ? ['--external-memory-accounted-in-global-limit'] : [];
   // Below 1 GiB, a spent memory budget leaves no space for as much garbage again.
-  return [`--heap-growing-percent=${limitMiB() < 1024 ? 30 : 100}`, ...accounting];
+  return [`--heap-growing-percent=${limitMiB < 1024 ? 30 : 100}`, ...accounting];
 }
 
 function isMemoryScarce(): boolean {
-  return limitMiB() < 512;
-}
-
-function limitMiB(): number {
-  return (givenLimitBytes(process.argv, process.env) ?? containerMemoryBytes()) / 2 ** 20;
+  return limitMiB < 512;
 }
 
 /** Finds `--memory-limit` before the settings are parsed, because V8 cannot resize its heap later. */
@@ -77,9 +75,9 @@ export function givenLimitBytes(args: readonly string[], env: NodeJS.ProcessEnv)
  */
 export function applyMemoryFlags(command: string | undefined): void {
   const isMember = command === 'node' || command === 'etcd';
-  const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags(limitMiB()) : [];
+  const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags(limitMiB) : [];
   const given = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')];
-  const missing = missingFlags(flags, given, limitMiB());
+  const missing = missingFlags(flags, given, limitMiB);
   if (missing.length === 0 || process.execve === undefined) return;
   const args = [process.execPath, ...process.execArgv, ...missing, ...process.argv.slice(1)];
   process.execve(process.execPath, args, { ...process.env, ...memberEnvironment });

@@ -7,7 +7,6 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { watchMemoryPressure } from './admission/memory-pressure.ts';
 import { untilRemoved } from './bootstrap/member-exit.ts';
 import { openDirectory } from './bootstrap/open-data-directory.ts';
 import type { Config } from './config/config.ts';
@@ -26,8 +25,6 @@ import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
 import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
-import { processMemory } from './process/process-memory.ts';
-import { processResources } from './process/resources.ts';
 import { loadTls, type MemberTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
@@ -38,6 +35,7 @@ import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
 import { type Addresses, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
 import { startClientPort } from './startup/client-port.ts';
+import { followMemoryLimit } from './startup/follow-memory-limit.ts';
 import { ImportProbes } from './startup/import-probes.ts';
 import { importSettings } from './startup/import-settings.ts';
 import { lockOwnDirectory } from './startup/lock-own-directory.ts';
@@ -222,10 +220,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
   const { config, mode, addresses, log, signal, fail, importProbes } = site;
   const { member, bootstrap, network, metrics, rootPassword } = started;
   const { ending } = site.lifetime;
-  const { memoryBytes } = processResources(config.memoryLimitBytes);
-  const pressure = watchMemoryPressure(processMemory, memoryBytes, systemClock, (isUnderPressure) => {
-    member.admission.memory.isUnderPressure = isUnderPressure;
-  });
+  const pressure = followMemoryLimit(config, member.admission, log);
   const tokens = withRekeying(started.tokens, member, config.requestTimeoutMs);
   let server: Pick<HttpServer, 'close'> | null = null;
   try {

@@ -24,7 +24,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     packages: [],
   },
   'node/store/': { allowed: ['node/admission/'], packages: pureNode },
-  'node/data-directory/': { allowed: ['node/store/', 'node/raft/types.ts'] },
+  'node/data-directory/': { allowed: ['node/process/disk-size.ts', 'node/store/', 'node/raft/types.ts'] },
   'node/transport/': {
     allowed: ['node/runtime/', 'node/raft/types.ts', 'node/data-directory/types.ts', 'node/text/'],
   },
@@ -88,7 +88,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts', 'node/admission/chunk.ts'] },
   'node/migration/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/data-directory/', 'node/store/'] },
-  'node/config/': { allowed: ['node/store/txn-size.ts', 'node/text/'] },
+  'node/config/': { allowed: ['node/process/disk-size.ts', 'node/store/txn-size.ts', 'node/text/'] },
   'node/metrics/': {
     allowed: [
       'node/runtime/',
@@ -190,7 +190,16 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   // This module may access a running member only through the client.
-  'backup/': { allowed: ['node/runtime/', 'client/', 'node/raft/types.ts', 'node/data-directory/', 'node/store/'] },
+  'backup/': {
+    allowed: [
+      'node/process/memory-limit.ts',
+      'node/runtime/',
+      'client/',
+      'node/raft/types.ts',
+      'node/data-directory/',
+      'node/store/',
+    ],
+  },
   'standby/': {
     allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/migration/snapshot-file/', 'node/store/'],
   },
@@ -202,7 +211,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'standby/',
       'node/config/',
       'node/migration/snapshot-file/',
-      'node/process/container-memory.ts',
+      'node/process/memory-limit.ts',
       'node/process/systemd.ts',
       'node/startup/check-start.ts',
       'node/main.ts',

@@ -1,4 +1,4 @@
-import { totalmem } from 'node:os';
+import { memoryLimit } from '../../node/process/memory-limit.ts';
 
 const MIB = 1 << 20;
 const MIN_PART_BYTES = 16 * MIB;
@@ -20,12 +20,7 @@ const MAX_PREFERRED_BYTES = 1024 * MIB;
  * The part size for a multipart upload. If memory allows, the parts are large enough that their number stays within the
  * limit of every object store.
  */
-export function partBytesFor(sizeBytes: number, memoryBytes: number = memoryLimitBytes()): number {
+export function partBytesFor(sizeBytes: number, memoryBytes: number = memoryLimit().bytes): number {
   const preferred = Math.min(sizeBytes / PREFERRED_PARTS, memoryBytes / MEMORY_PER_PART, MAX_PREFERRED_BYTES);
   return Math.ceil(Math.max(MIN_PART_BYTES, sizeBytes / MAX_PARTS, preferred) / MIB) * MIB;
-}
-
-/** The container's limit, or the machine's memory. */
-function memoryLimitBytes(): number {
-  return Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
 }

@@ -59,6 +59,12 @@ export class Admission {
     this.writes = new FairQueue('writes', CONCURRENT_WRITE_COST, clock);
   }
 
+  setLimits({ budgetBytes, maxOversizedBytes, maxConnections }: AdmissionLimits): void {
+    this.memory.limitBytes = budgetBytes;
+    this.memory.maxOversizedBytes = maxOversizedBytes;
+    this.clients.maxConnections = maxConnections;
+  }
+
   /** Registers a connection that a listener has just accepted. */
   accept(socket: ClientSocket): void {
     this.clients.of(socket);

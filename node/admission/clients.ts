@@ -27,7 +27,7 @@ const MODEST_CONNECTIONS = 8;
 export class Clients implements Iterable<Client> {
   /** Stands for the member itself, in work that no client has requested. */
   readonly internal: Client = new Client(0, 'internal', new Host('internal'), 0, () => {});
-  readonly maxConnections: number;
+  maxConnections: number;
   /** The number of connections that were closed because of the limit. */
   evictedCount = 0;
   readonly #clock: Clock;

@@ -37,8 +37,8 @@ type Waiter = {
 };
 
 export class MemoryBudget {
-  readonly limitBytes: number;
-  readonly maxOversizedBytes: number;
+  limitBytes: number;
+  maxOversizedBytes: number;
   readonly bytesByUse: Record<MemoryUse, number> = { request: 0, body: 0, response: 0, watch: 0 };
   /** Whether the process is close to its memory limit (memory-pressure.ts). Large requests then get less. */
   isUnderPressure = false;

@@ -5,7 +5,7 @@ import { watchMemoryPressure } from './memory-pressure.ts';
 
 function watch() {
   const clock = new ManualClock();
-  const state = { liveMiB: 200, garbageMiB: 0, reclaims: 0, isUnderPressure: false };
+  const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, garbageMiB: 0, reclaims: 0, isUnderPressure: false };
   const memory = {
     residentBytes: () => (state.liveMiB + state.garbageMiB) * 2 ** 20,
     reclaim() {
@@ -14,10 +14,11 @@ function watch() {
       clock.sleepThrough(100);
     },
   };
-  watchMemoryPressure(memory, 512 * 2 ** 20, clock, (isUnderPressure) => Object.assign(state, { isUnderPressure }));
-  return (change: Partial<typeof state>) => {
+  const readLimit = () => ({ bytes: state.limitMiB * 2 ** 20, socketBytes: state.socketMiB * 2 ** 20 });
+  watchMemoryPressure(memory, readLimit, clock, (isUnderPressure) => Object.assign(state, { isUnderPressure }));
+  return (change: Partial<typeof state>, afterMs = 500) => {
     Object.assign(state, change);
-    clock.advance(500);
+    clock.advance(afterMs);
     return [state.reclaims, state.isUnderPressure];
   };
 }
@@ -34,4 +35,11 @@ test('live memory near the limit is pressure, and only growth repeats the collec
   assert.deepEqual(after({ garbageMiB: 10 }), [1, true]);
   assert.deepEqual(after({ garbageMiB: 20 }), [2, true]);
   assert.deepEqual(after({ liveMiB: 300 }), [2, false]);
+});
+
+test('a lowered limit and socket buffers cause pressure', () => {
+  const after = watch();
+  assert.deepEqual(after({ limitMiB: 240 }, 2000), [1, true]);
+  assert.deepEqual(after({ limitMiB: 512 }, 2000), [1, false]);
+  assert.deepEqual(after({ socketMiB: 250 }, 2000), [1, true]);
 });

@@ -10,6 +10,9 @@ export type ProcessMemory = {
   reclaim(): void;
 };
 
+/** `socketBytes` count toward the limit, but are not resident. */
+type Limit = { readonly bytes: number; readonly socketBytes: number };
+
 const PRESSURE_SHARE = 0.8;
 /** Reclaiming again is worthwhile only after the process has grown by this share of its limit, or after some time. */
 const GROWTH_SHARE = 1 / 32;
@@ -18,22 +21,29 @@ const STEADY_TIME_SHARE = 1 / 50;
 /** The fastest growth to expect. Checks are rare while the limit is far away, because each one wakes an idle member. */
 const GROWTH_BYTES_PER_MS = 1 << 20;
 const CHECK_INTERVAL_MS = { min: 10, max: 1000 };
+const LIMIT_INTERVAL_MS = 900;
 
-/** @param report receives whether the process is close to its limit even without its garbage */
+/**
+ * @param readLimit called about once per second, because a container can be resized
+ * @param report receives whether the process is close to its limit even without its garbage
+ */
 export function watchMemoryPressure(
   memory: ProcessMemory,
-  limitBytes: number,
+  readLimit: () => Limit,
   clock: Clock,
   report: (isUnderPressure: boolean) => void,
 ): Timer {
-  const pressureBytes = limitBytes * PRESSURE_SHARE;
+  let limit = readLimit();
+  let limitReadMs = clock.nowMs();
   let lowestBytes = 0;
   let steadyDueMs = 0;
   const check = (): void => {
     let bytes = memory.residentBytes();
     const startMs = clock.nowMs();
+    if (startMs - limitReadMs >= LIMIT_INTERVAL_MS) [limit, limitReadMs] = [readLimit(), startMs];
+    const pressureBytes = limit.bytes * PRESSURE_SHARE - limit.socketBytes;
     lowestBytes = Math.min(lowestBytes, bytes);
-    if (bytes > pressureBytes && (bytes > lowestBytes + limitBytes * GROWTH_SHARE || startMs > steadyDueMs)) {
+    if (bytes > pressureBytes && (bytes > lowestBytes + limit.bytes * GROWTH_SHARE || startMs > steadyDueMs)) {
       memory.reclaim();
       bytes = memory.residentBytes();
       lowestBytes = bytes;

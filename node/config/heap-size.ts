@@ -1,12 +1,10 @@
 /** The smallest heap with which a member starts. */
 const MIN_HEAP_MIB = 64;
-const UNLIMITED_HEAP_MIB = 1024;
 
 /**
  * The size of V8's old generation: half of the memory limit. RocksDB, buffers and the Raft log need the rest, and V8 must
  * collect before the kernel kills the process.
  */
 export function heapMiB(memoryLimitBytes: number): number {
-  if (!Number.isFinite(memoryLimitBytes)) return UNLIMITED_HEAP_MIB;
   return Math.max(MIN_HEAP_MIB, Math.floor(memoryLimitBytes / 2 / 2 ** 20));
 }

@@ -172,7 +172,8 @@ const shape = {
   memoryLimitBytes: maybe(sizeBytes('128MiB', '16TiB'), 'Limits', 'memory-limit', {
     placeholder: 'SIZE',
     help:
-      "Memory that the member may use. Defaults to the container's limit. It determines the memory budget for " +
+      "Memory that the member may use. Defaults to the lowest limit of its cgroups, or else the machine's memory. Set it " +
+      'if the container cannot see the limit of a parent cgroup. It determines the memory budget for ' +
       'clients and, unless it is set in a configuration file, the heap size.',
   }),
   maxRequestBytes: always(sizeBytes('1KiB', '64MiB'), 'Limits', 'max-request-size', '1.5MiB', {

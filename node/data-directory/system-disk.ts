@@ -1,5 +1,7 @@
 /** `Disk` on the real file system. No system call runs on the main thread, so a hung disk cannot freeze the process. */
-import { type FileHandle, mkdir, open, readdir, rename, rm, statfs, unlink } from 'node:fs/promises';
+
+import { type FileHandle, mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises';
+import { diskSizeOf } from '../process/disk-size.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { syncFile, syncFileData } from './sync-file.ts';
 import { SyncThread } from './sync-thread.ts';
@@ -32,10 +34,7 @@ export const systemDisk: Disk = {
       await handle.close();
     }
   },
-  freeBytes: async (directory) => {
-    const { bavail, bsize } = await statfs(directory);
-    return bavail * bsize;
-  },
+  freeBytes: async (directory) => (await diskSizeOf(directory)).freeBytes,
 };
 
 let durableWrites = 0;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { type DiskSize, diskSizeOf, freshUnlessHung, lastMeasured } from './disk-size.ts';
+import { type DiskSize, diskSizeIn, diskSizeOf, freshUnlessHung, lastMeasured } from './disk-size.ts';
 
 test('a hung disk reports its last measurement', async () => {
   const measured = [
@@ -39,4 +39,9 @@ test('only the first scrape waits for a hung disk, and a late measurement is kep
   measured = Promise.withResolvers();
   await turn();
   assert.equal((await disk()).freeBytes, 1);
+});
+
+test('blocks are counted in fragments, which virtiofs reports smaller than its block size', () => {
+  const stats = { bsize: 1 << 20, frsize: 4096, blocks: 1000, bavail: 10 };
+  assert.deepEqual(diskSizeIn(stats), { freeBytes: 40_960, sizeBytes: 4_096_000 });
 });

@@ -1,4 +1,5 @@
 /** Reports the size and free space of a directory's file system. */
+import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -7,8 +8,12 @@ const MAX_WAIT_MS = 1000;
 export type DiskSize = { readonly freeBytes: number; readonly sizeBytes: number };
 
 export async function diskSizeOf(directory: string): Promise<DiskSize> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+  return diskSizeIn(await statfs(directory));
+}
+
+/** Block counts are in units of `frsize`. On virtiofs, `bsize` is 256 times as large. */
+export function diskSizeIn({ bavail, blocks, frsize }: Pick<StatsFs, 'bavail' | 'blocks' | 'frsize'>): DiskSize {
+  return { freeBytes: bavail * frsize, sizeBytes: blocks * frsize };
 }
 
 /**

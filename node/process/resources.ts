@@ -1,13 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Resources } from '../admission/admission-limits.ts';
-import { containerMemoryBytes } from './container-memory.ts';
 
-/** The resources of this process. @param memoryLimitBytes the value of `--memory-limit` */
-export function processResources(memoryLimitBytes: number | null): Resources {
+/** The resources of this process. */
+export function processResources(memoryBytes: number): Resources {
   return {
-    memoryBytes: memoryLimitBytes ?? Math.min(containerMemoryBytes(), totalmem()),
+    memoryBytes,
     heapBytes: getHeapStatistics().heap_size_limit,
     openFiles: openFileLimit(),
   };

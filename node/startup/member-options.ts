@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import type { Config } from '../config/config.ts';
+import { memoryLimit } from '../process/memory-limit.ts';
 import { processResources } from '../process/resources.ts';
 import type { MemberOptions } from '../server/options.ts';
 import type { Addresses } from './addresses.ts';
@@ -24,7 +25,7 @@ export const RECONNECT = { minMs: 20, maxMs: 400 } as const;
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
   const initialCluster = configuredInitialCluster(addresses);
-  const resources = processResources(config.memoryLimitBytes);
+  const resources = processResources(memoryLimit(config.memoryLimitBytes).bytes);
   return {
     ...(initialCluster === null ? {} : { initialCluster }),
     name: addresses.name,

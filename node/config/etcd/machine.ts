@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { diskSizeIn } from '../../process/disk-size.ts';
 import { hasEtcdData } from './data-layout.ts';
 import type { Machine } from './translate.ts';
 
@@ -17,8 +18,7 @@ export function thisMachine(): Machine {
 
 /** The file system of a directory, or of its nearest accessible ancestor. */
 export function volumeOf(directory: string): { readonly sizeBytes: number; readonly freeBytes: number } {
-  const { bsize, blocks, bavail } = statfsSync(nearestExisting(directory));
-  return { sizeBytes: bsize * blocks, freeBytes: bsize * bavail };
+  return diskSizeIn(statfsSync(nearestExisting(directory)));
 }
 
 export function nearestExisting(path: string): string {

@@ -188,6 +188,7 @@ test('the disk reserve follows the volume, and the request timeout the election 
   const volumeBytes = (): number => 256 << 20;
   assert.deepEqual(derived({}), [256, 384, 15_000]);
   assert.deepEqual(derived({ volumeBytes }), [64, 96, 15_000]);
+  assert.deepEqual(derived({ volumeBytes: () => 200 << 20 }), [64, 96, 15_000]);
   assert.deepEqual(
     derived({ volumeBytes, env: { QUORATE_MIN_FREE_SPACE: '100MiB', QUORATE_REQUEST_TIMEOUT: '1s' } }),
     [100, 384, 1000],

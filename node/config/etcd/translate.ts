@@ -100,14 +100,17 @@ function rejectMissedData(flags: Flags, dataDir: string, env: Environment, { has
   }
 }
 
-/** etcd runs on volumes that are smaller than the default reserve, so that takes at most a quarter of the volume. */
+/** With a smaller reserve, RocksDB's flushes and the Raft log can fill the volume before writes are rejected. */
+const MIN_RESERVE_BYTES = 64 << 20;
+
+/** etcd runs on volumes that are smaller than the default reserve, so that shrinks to a quarter of the volume. */
 function diskReserve(
   { minFreeBytes, resumeFreeBytes }: Config,
   env: Environment,
   volumeBytes: number,
 ): Partial<Config> {
   if (env['QUORATE_MIN_FREE_SPACE'] || env['QUORATE_RESUME_FREE_SPACE']) return {};
-  const scale = Math.min(1, volumeBytes / 4 / minFreeBytes);
+  const scale = Math.min(1, Math.max(MIN_RESERVE_BYTES, volumeBytes / 4) / minFreeBytes);
   return { minFreeBytes: Math.round(scale * minFreeBytes), resumeFreeBytes: Math.round(scale * resumeFreeBytes) };
 }
 

@@ -1,0 +1,38 @@
+/** Keeps a running member within its memory limit, which changes when its container is resized. */
+
+import type { Admission } from '../admission/admission.ts';
+import { admissionLimits } from '../admission/admission-limits.ts';
+import { watchMemoryPressure } from '../admission/memory-pressure.ts';
+import type { Config } from '../config/config.ts';
+import { type MemoryLimit, memoryLimit } from '../process/memory-limit.ts';
+import { processMemory } from '../process/process-memory.ts';
+import { processResources } from '../process/resources.ts';
+import type { Timer } from '../runtime/clock.ts';
+import type { Observer } from '../server/observer.ts';
+
+/** @param root as in `memoryLimit` */
+export function followMemoryLimit(
+  config: Pick<Config, 'memoryLimitBytes' | 'clientTls'>,
+  admission: Admission,
+  log: Observer['log'],
+  root?: string,
+): Timer {
+  let knownBytes: number | null = null;
+  const readLimit = (): MemoryLimit => {
+    const limit = memoryLimit(config.memoryLimitBytes, root);
+    if (limit.bytes === knownBytes) return limit;
+    const resources = processResources(limit.bytes);
+    admission.setLimits(admissionLimits(resources, config.clientTls !== null));
+    log('info', knownBytes === null ? 'memory_limit' : 'memory_limit_changed', {
+      limit_bytes: limit.bytes,
+      origin: limit.origin,
+      budget_bytes: admission.memory.limitBytes,
+      heap_bytes: resources.heapBytes,
+    });
+    knownBytes = limit.bytes;
+    return limit;
+  };
+  return watchMemoryPressure(processMemory, readLimit, admission.clock, (isUnderPressure) => {
+    admission.memory.isUnderPressure = isUnderPressure;
+  });
+}
