@@ -28,7 +28,7 @@ export async function inspectEtcdData(
     else
       throw new ImportRefused(
         `${message}. Move their clients to the v3 API. To discard the keys, remove ` +
-          'ETCD_ENABLE_V2, or enable-v2 in the configuration file',
+          'the setting enable-v2 (ETCD_ENABLE_V2)',
       );
   }
   if (plan.self === undefined && !settings.forceNewCluster) {

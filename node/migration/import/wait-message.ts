@@ -6,7 +6,7 @@ import type { PeerReport } from './peer-poller.ts';
 
 export const OTHER_LINEAGE = 'belongs to another etcd cluster, or was not restored from the same snapshot';
 
-export const DATA_DIFFERS =
+const DATA_DIFFERS =
   "its data differs from this member's, so the import needs a majority with equal data. If there is none, start the " +
   'member with the right data with --force-new-cluster, which removes the others and discards their data';
 
