@@ -4,7 +4,7 @@
  */
 
 import { Command, InvalidArgumentError } from 'commander';
-import { parsePositive } from '../cli/values.ts';
+import { parsePositive } from '../cli/terminal/values.ts';
 import { measureBackup, measureFollow } from './backup.ts';
 import { measureCaches } from './caches.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';

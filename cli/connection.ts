@@ -4,10 +4,10 @@ import { type Command, Option } from 'commander';
 import type { Client } from '../client/client.ts';
 import type { ClientOptions } from '../client/options.ts';
 import type { ClientTls } from '../client/tls.ts';
-import { UserError } from '../node/config/user-error.ts';
-import { readDocument } from './input.ts';
+import { UserError } from '../node/text/user-error.ts';
 import { askPassword, readPassword } from './password.ts';
-import { parseDurationMs, parseEndpointsOrAddresses, parseUser, type User } from './values.ts';
+import { readDocument } from './terminal/input.ts';
+import { parseDurationMs, parseEndpointsOrAddresses, parseUser, type User } from './terminal/values.ts';
 
 /** The client URLs of the first three members of `quorate up`. */
 export const defaultEndpoints: readonly string[] = [2379, 2381, 2383].map((port) => `http://127.0.0.1:${port}`);

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { enableCompileCache } from 'node:module';
 import { compileCacheDirectory } from './compile-cache.ts';
 import { resolveCommand } from './container-command.ts';
-import { endAfter } from './end-process.ts';
 import { applyMemoryFlags } from './memory-flags.ts';
+import { endAfter } from './terminal/end-process.ts';
 
 // By default, SIGUSR1 opens a debugger without authentication, and SIGUSR2 ends the process. etcd ignores both.
 for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});

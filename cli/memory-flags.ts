@@ -4,9 +4,9 @@
  * benefit. V8's parallel GC threads stay enabled, because otherwise their work moves to the main thread.
  */
 
-import { heapMiB } from '../node/config/heap-size.ts';
-import { readSize } from '../node/config/size.ts';
+import { heapMiB } from '../node/process/heap-size.ts';
 import { memoryLimit } from '../node/process/memory-limit.ts';
+import { readSize } from '../node/text/size.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
 
 const limitMiB = memoryLimit(givenLimitBytes(process.argv, process.env)).bytes / 2 ** 20;

@@ -1,7 +1,7 @@
 /** Parses options that name a point in the past. */
 import { InvalidArgumentError } from 'commander';
 import { parseTimeMs } from '../node/text/time-of-day.ts';
-import { parsePositive } from './values.ts';
+import { parsePositive } from './terminal/values.ts';
 
 /** A revision, or a time. */
 export type Moment = number | Date;

@@ -2,11 +2,11 @@
  * The commands of `quorate`. Each is loaded on demand, so that `quorate get` does not load what `quorate node` needs.
  */
 import { Command } from 'commander';
-import { UserError } from '../node/config/user-error.ts';
 import { VERSION } from '../node/process/version.ts';
+import { UserError } from '../node/text/user-error.ts';
 import { completionsOf, resolveWords, typedWords } from './command-line.ts';
-import { printLines } from './output.ts';
-import { type ErrorTexts, reportError } from './report-error.ts';
+import { printLines } from './terminal/output.ts';
+import { type ErrorTexts, reportError } from './terminal/report-error.ts';
 
 type Definition = {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Looks up RaftClusters by the names that users pass. */
-import { UserError } from '../node/config/user-error.ts';
+import { UserError } from '../node/text/user-error.ts';
 import type { RaftCluster } from '../operator/api/types.ts';
 import { isKubeError } from '../operator/kube/errors.ts';
 import { raftClusterKind, readCluster } from '../operator/observe/cluster-kind.ts';

@@ -1,6 +1,6 @@
 /** The commands of `kubectl-quorate`. */
 import { Command } from 'commander';
-import { type ErrorTexts, reportError } from '../cli/report-error.ts';
+import { type ErrorTexts, reportError } from '../cli/terminal/report-error.ts';
 import { VERSION } from '../node/process/version.ts';
 import * as drill from './commands/drill.ts';
 import * as logs from './commands/logs.ts';

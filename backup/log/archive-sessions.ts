@@ -3,8 +3,10 @@ import { QuorateError } from '../../client/errors.ts';
 import type { Entry } from '../../node/raft/types.ts';
 import { lastWriter } from '../../node/store/lineage.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
+import { ArchivedLog, writerAfter } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
+import { firstBefore, lastAfter, lastOf, type Span } from '../catalog/spans.ts';
 import type { Destination } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import type { Retrier } from '../retrier.ts';
@@ -17,10 +19,8 @@ import {
   timelineNumbers,
 } from '../timelines/timelines.ts';
 import { archiveEntries } from './archive-entries.ts';
-import { ArchivedLog, writerAfter } from './archived-log.ts';
 import type { Wanted } from './base-backup.ts';
 import { type ArchivedCluster, type MemberLog, memberLogs } from './member-logs.ts';
-import { firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
 
 /** How often a session checks whether another process has started a timeline, or an object has expired. */
 const CHECK_MS = 60_000;

@@ -7,12 +7,12 @@ import { QuorateError } from '../../client/errors.ts';
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { compared } from '../catalog/testing/records.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
 import type { Destination } from '../destination/types.ts';
 import { PermanentError } from '../error.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { archiveLog } from './archiver.ts';
 
 const clusterId = 'c1';

@@ -4,8 +4,8 @@ import { EntryKind } from '../../node/raft/types.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { del, entry, put } from '../../node/store/testing/store-under-test.ts';
 import type { Command, Proposal } from '../../node/store/types.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { visitChanges } from './changes.ts';
 
 const DAY_MS = 86_400_000;

@@ -10,12 +10,12 @@ import { readMeta } from '../../node/store/layout/meta.ts';
 import { historyKey, positionOfHistory } from '../../node/store/layout/row-keys.ts';
 import { decodeAuthorship, decodeEvent } from '../../node/store/layout/row-values.ts';
 import { changeOf, type KeyChange as StoredChange } from '../../node/store/reads/key-history.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { newestUpTo, takenBefore } from '../catalog/choose.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { readBackup } from '../snapshots/read-snapshot.ts';
 import { withStore } from '../snapshots/scratch-store.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { replay } from './replay.ts';
 
 const PAGE_ROWS = 1000;

@@ -11,7 +11,7 @@ import { NEWEST_FORMAT } from '../../node/store/formats.ts';
 import { type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
-import type { ArchivedLog } from './archived-log.ts';
+import type { ArchivedLog } from '../catalog/archived-log.ts';
 import { isAfter, type Position } from './position-at-time.ts';
 
 const BATCH_ENTRIES = 1000;

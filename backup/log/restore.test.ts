@@ -6,8 +6,8 @@ import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { putReplication } from '../../node/store/replication/rows.ts';
 import { NO_FOLLOWER } from '../../node/store/replication/state.ts';
 import { entry, put } from '../../node/store/testing/store-under-test.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { type Restored, restore } from './restore.ts';
 
 test('skips a backup with entries after the time, whatever its own timestamp says', async (t) => {

@@ -8,6 +8,7 @@ import { readMeta } from '../../node/store/layout/meta.ts';
 import { newestRecordedTime, recordedTimes } from '../../node/store/layout/revision-times.ts';
 import type { Lineage } from '../../node/store/lineage.ts';
 import { isIncomplete } from '../../node/store/replication/state.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { CLOCK_SKEW_MS, datedBefore, newestUpTo, takenBefore } from '../catalog/choose.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
@@ -17,7 +18,6 @@ import { restoreSnapshotFile, writeSnapshotFile } from '../snapshots/restore.ts'
 import { withStore } from '../snapshots/scratch-store.ts';
 import { extendsState } from '../timelines/assign.ts';
 import { readTimelines } from '../timelines/timelines.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { findPositions, mayHavePassed, shownAt } from './position-at-time.ts';
 import { committedEntriesAfter, replay } from './replay.ts';
 

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { entry, put } from '../../node/store/testing/store-under-test.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { verifyReplay } from './verify-replay.ts';
 
 /** Encodes a put as a log entry. */

@@ -1,11 +1,12 @@
 /** Verifies the archived log. Replaying it onto one backup must produce the keys of the next backup. */
+
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
 import { stateOf } from '../snapshots/read-back.ts';
 import { readBackup } from '../snapshots/read-snapshot.ts';
 import { withStore } from '../snapshots/scratch-store.ts';
-import { ArchivedLog } from './archived-log.ts';
 import { replay } from './replay.ts';
 
 /**

@@ -1,7 +1,7 @@
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { outdated } from '../catalog/choose.ts';
 import type { BackupRecord } from '../catalog/record.ts';
-import { ArchivedLog } from '../log/archived-log.ts';
 import { allRecords, lastSequence, readTimelines } from '../timelines/timelines.ts';
 
 /** A snapshot without a record may still be in verification. After this long it counts as abandoned. */

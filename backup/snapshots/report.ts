@@ -3,9 +3,9 @@
  * holds 4 KiB.
  */
 
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
-import { ArchivedLog } from '../log/archived-log.ts';
 import { allRecords, readTimelines } from '../timelines/timelines.ts';
 
 export type BackupReport = {

@@ -2,8 +2,8 @@
 import type { Entry } from '../../node/raft/types.ts';
 import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/lineage.ts';
+import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../catalog/archived-log.ts';
 import { lineageOf } from '../catalog/record.ts';
-import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../log/archived-log.ts';
 import { readTimelines, renewStart, startTimeline, type Timeline } from './timelines.ts';
 
 export type ClusterState = {

@@ -11,10 +11,10 @@ import { text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { encodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import type { Lineage } from '../../node/store/lineage.ts';
+import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageSchema, RecordUnreadable } from '../catalog/record.ts';
 import { ObjectExists, ObjectMissing } from '../destination/types.ts';
-import { ArchivedLog } from '../log/archived-log.ts';
 
 const startSchema = z.object({ started_at: z.iso.datetime(), sequence: z.int(), lineage: lineageSchema });
 type Start = z.infer<typeof startSchema>;

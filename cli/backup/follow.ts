@@ -2,7 +2,7 @@
 import { openDestination } from '../../backup/destination/open.ts';
 import { archiveLog } from '../../backup/log/archiver.ts';
 import { interruption } from '../interruption.ts';
-import { printJson, printLines } from '../output.ts';
+import { printJson, printLines } from '../terminal/output.ts';
 import type { BackupOptions } from './options.ts';
 import { prepareBackup } from './prepare-backup.ts';
 import { FollowReadiness, serveReadiness } from './readiness.ts';

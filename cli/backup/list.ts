@@ -2,8 +2,8 @@
 
 import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
-import { printJson, printLines } from '../output.ts';
-import { formatBytes, renderTable } from '../table.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { formatBytes, renderTable } from '../terminal/table.ts';
 import { catalogs, warn } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
 

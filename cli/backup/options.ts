@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { ArchiveKeys } from '../../backup/archive/encryption.ts';
 import type { StoreOptions } from '../../backup/destination/open.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
-import { readDocument } from '../input.ts';
-import { parseDataDirectory } from '../values.ts';
+import { readDocument } from '../terminal/input.ts';
+import { parseDataDirectory } from '../terminal/values.ts';
 
 /** The object store options, which are passed to `openDestination`. */
 type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;

@@ -1,6 +1,6 @@
 /** `quorate backup prune` */
 import { pruneBackups } from '../../backup/snapshots/prune.ts';
-import { printJson, printLines } from '../output.ts';
+import { printJson, printLines } from '../terminal/output.ts';
 import { onlyCatalog } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
 

@@ -5,8 +5,8 @@ import { Catalog } from '../../backup/catalog/catalog.ts';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { pruneBackups } from '../../backup/snapshots/prune.ts';
 import { reportOf } from '../../backup/snapshots/report.ts';
-import { Progress, printJson } from '../output.ts';
-import { formatBytes } from '../table.ts';
+import { Progress, printJson } from '../terminal/output.ts';
+import { formatBytes } from '../terminal/table.ts';
 import type { BackupOptions } from './options.ts';
 import { prepareBackup } from './prepare-backup.ts';
 

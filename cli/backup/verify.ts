@@ -6,7 +6,7 @@ import { verifyReplay } from '../../backup/log/verify-replay.ts';
 import { readBack } from '../../backup/snapshots/read-back.ts';
 import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
 import { selectTimeline } from '../../backup/timelines/select.ts';
-import { printJson, printLines } from '../output.ts';
+import { printJson, printLines } from '../terminal/output.ts';
 import { timelinesOf } from './catalogs.ts';
 import type { TimelineOptions } from './options.ts';
 import { inScratchDirectory } from './scratch-directory.ts';

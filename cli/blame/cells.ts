@@ -1,7 +1,7 @@
 /** Formats the time, author and value of a change for display. */
 import type { Bytes } from '../../client/bytes.ts';
 import type { KeyChange } from '../../client/history.ts';
-import { formatBytes } from '../table.ts';
+import { formatBytes } from '../terminal/table.ts';
 
 /** Longer values are shown as their size. */
 const LONGEST_SHOWN = 60;

@@ -1,8 +1,8 @@
 /** `quorate auth` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
-import { printOutcome } from '../output.ts';
+import { printOutcome } from '../terminal/output.ts';
 import { connectToUsers } from '../users.ts';
 
 export function define(command: Command): void {

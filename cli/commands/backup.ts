@@ -7,7 +7,7 @@ import type { RestoreOptions } from '../backup/restore.ts';
 import type { RunOptions } from '../backup/run.ts';
 import type { VerifyOptions } from '../backup/verify.ts';
 import { type Moment, parseMoment, parseSince } from '../moment.ts';
-import { parsePositive } from '../values.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 const TIMELINE = [
   '--timeline <N>',

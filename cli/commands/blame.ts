@@ -1,12 +1,12 @@
 /** `quorate blame` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { type Cell, renderTable } from '../table.ts';
-import { parsePositive } from '../values.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { type Cell, renderTable } from '../terminal/table.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 type Options = ConnectionOptions & { limit: number };
 

@@ -1,8 +1,8 @@
 /** `quorate compact` */
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines } from '../output.ts';
-import { parsePositive } from '../values.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(

@@ -1,10 +1,10 @@
 /** `quorate del` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { parseWhole } from '../values.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { parseWhole } from '../terminal/values.ts';
 
 type Options = ConnectionOptions & { prefix?: true; all?: true; ifRevision?: number; prev?: true };
 

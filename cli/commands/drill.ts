@@ -1,12 +1,12 @@
 /** `quorate drill` */
 import { type Command, InvalidArgumentError } from 'commander';
-import { durationMs } from '../../node/config/values.ts';
+import { durationMs } from '../../node/text/values.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
-import { linesOf } from '../drill/events.ts';
-import { fileNameOf, writeReport } from '../drill/report-file.ts';
+import { linesOf } from '../drill/report/events.ts';
+import { fileNameOf, writeReport } from '../drill/report/report-file.ts';
 import { interruption } from '../interruption.ts';
-import { printJson, printLines } from '../output.ts';
-import { parsePositive } from '../values.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 type Options = ConnectionOptions & {
   for?: number;

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
 import { CompactedError } from '../../client/errors.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { EXPORT_BEGIN, EXPORT_END } from '../import/entries.ts';
-import { Progress } from '../output.ts';
-import { unicodeEscapes } from '../printable.ts';
-import { parsePositive } from '../values.ts';
+import { Progress } from '../terminal/output.ts';
+import { unicodeEscapes } from '../terminal/printable.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(

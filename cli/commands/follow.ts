@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { systemClock } from '../../standby/clock.ts';
 import type { Source } from '../../standby/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
@@ -20,8 +20,8 @@ import {
   sourceAccessOf,
 } from '../follow/source-access.ts';
 import { interruption } from '../interruption.ts';
-import { Progress, printJson, printLines } from '../output.ts';
-import { parseEndpoints } from '../values.ts';
+import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { parseEndpoints } from '../terminal/values.ts';
 
 type FollowOptions = ConnectionOptions &
   SourceAccessOptions & {

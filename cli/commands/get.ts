@@ -1,11 +1,11 @@
 /** `quorate get` */
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines, printValue } from '../output.ts';
-import { printable } from '../printable.ts';
-import { parsePositive } from '../values.ts';
+import { printJson, printLines, printValue } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 type Options = ConnectionOptions & {
   prefix?: true;

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, defaultEndpoints } from '../connection.ts';
 import { roleOf } from '../members-view.ts';
-import { printJson, printLines } from '../output.ts';
+import { printJson, printLines } from '../terminal/output.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(

@@ -3,16 +3,16 @@ import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { KeyValue } from '../../client/key-value.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { batchesOf, existingOf } from '../import/batches.ts';
 import { type Entry, entriesOf, type Renaming } from '../import/entries.ts';
 import { recordsOf } from '../import/records.ts';
 import { chunksOf, openSource } from '../import/source.ts';
-import { Progress, printOutcome } from '../output.ts';
-import { printable } from '../printable.ts';
 import { connectRunner } from '../rewind/connect-runner.ts';
 import { stepsOf } from '../rewind/steps.ts';
+import { Progress, printOutcome } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
 
 type Options = ConnectionOptions & Renaming & { dryRun?: true; overwrite?: true; includeLeased?: true };
 

@@ -1,12 +1,12 @@
 /** `quorate lease` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { renderTable } from '../table.ts';
-import { parseLease, parsePositive } from '../values.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { renderTable } from '../terminal/table.ts';
+import { parseLease, parsePositive } from '../terminal/values.ts';
 
 export function define(command: Command): void {
   command.addHelpText(

@@ -1,11 +1,11 @@
 /** `quorate limit` */
 import type { Command } from 'commander';
 import type { ApiLimitedPrefix } from '../../client/types.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines, printOutcome } from '../output.ts';
-import { formatBytes, renderTable } from '../table.ts';
-import { parsePositive, parseSizeBytes } from '../values.ts';
+import { printJson, printLines, printOutcome } from '../terminal/output.ts';
+import { formatBytes, renderTable } from '../terminal/table.ts';
+import { parsePositive, parseSizeBytes } from '../terminal/values.ts';
 
 type LimitOptions = ConnectionOptions & { keys?: number; bytes?: number; writesPerSecond?: number };
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printOutcome } from '../output.ts';
+import { printOutcome } from '../terminal/output.ts';
 
 /** A directory that fills the rest of a page is skipped, so larger pages would mostly be discarded. */
 const PAGE_KEYS = 250;

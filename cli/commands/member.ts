@@ -2,12 +2,12 @@
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import type { JoinProgress } from '../../client/join.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { memberId, nameOf } from '../members.ts';
-import { Progress, printJson, printLines } from '../output.ts';
-import { renderTable } from '../table.ts';
-import { parsePositive } from '../values.ts';
+import { memberId, nameOf } from '../terminal/members.ts';
+import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { renderTable } from '../terminal/table.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 type AddOptions = ConnectionOptions & { learner?: true; replace?: number };
 

@@ -1,10 +1,10 @@
 /** `quorate put` */
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { readInput } from '../input.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { parseLease, parseWhole } from '../values.ts';
+import { readInput } from '../terminal/input.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { parseLease, parseWhole } from '../terminal/values.ts';
 
 type Options = ConnectionOptions & { lease?: string; ifRevision?: number; ifAbsent?: true; prev?: true };
 

@@ -3,18 +3,18 @@ import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
 import type { RangeOptions } from '../../client/options.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { type Moment, parseMoment } from '../moment.ts';
-import { Progress, printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
 import { type Change, changesBetween, shrinkingFirst } from '../rewind/changes.ts';
 import { connectRunner } from '../rewind/connect-runner.ts';
 import { LeaseCache } from '../rewind/lease-cache.ts';
 import { revisionOf } from '../rewind/revision-of.ts';
 import type { StepRunner } from '../rewind/step-runner.ts';
 import { type Step, stepsOf } from '../rewind/steps.ts';
+import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
 
 type Options = ConnectionOptions & { prefix?: true; to: Moment; yes?: true };
 

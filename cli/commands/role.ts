@@ -2,9 +2,9 @@
 import { Argument, type Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys, grantedKeys, type KeysOptions } from '../granted-keys.ts';
-import { printJson, printLines, printOutcome } from '../output.ts';
-import { printable } from '../printable.ts';
-import { renderTable } from '../table.ts';
+import { printJson, printLines, printOutcome } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { renderTable } from '../terminal/table.ts';
 import { connectToUsers, permissionsOf } from '../users.ts';
 
 const rights = ['read', 'write', 'readwrite'];

@@ -2,13 +2,13 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifDiskIsFull } from '../../backup/full-disk.ts';
-import { UserError } from '../../node/config/user-error.ts';
 import { compressionOf, decompress } from '../../node/migration/snapshot-file/compressed.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/migration/snapshot-file/etcd-snapshot.ts';
 import type { ConversionSummary } from '../../node/migration/snapshot-file/load-database.ts';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
-import { withTemporary } from '../atomic-files.ts';
-import { formatBytes } from '../table.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { withTemporary } from '../terminal/atomic-files.ts';
+import { formatBytes } from '../terminal/table.ts';
 
 /** The default of --max-request-size. */
 const USUAL_REQUEST_BYTES = 1.5 * 2 ** 20;

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { chmod, copyFile } from 'node:fs/promises';
 import http from 'node:http';
 import { fileURLToPath } from 'node:url';
-import { UserError } from '../../node/config/user-error.ts';
 import { downloadSnapshot } from '../../node/restore/download-snapshot.ts';
-import { createAtomically } from '../atomic-files.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically } from '../terminal/atomic-files.ts';
 
 /** Downloads a URL into a file that does not exist yet. */
 export type Fetch = (url: string, file: string) => Promise<void>;

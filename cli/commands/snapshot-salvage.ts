@@ -1,10 +1,10 @@
 /** `quorate snapshot salvage` */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { UserError } from '../../node/config/user-error.ts';
 import { CannotSalvage, type Loss, salvage } from '../../node/restore/salvage/salvage.ts';
-import { createAtomically, withTemporary } from '../atomic-files.ts';
-import { printLines } from '../output.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
+import { printLines } from '../terminal/output.ts';
 
 export async function salvageSnapshot(file: string, dataDirectory: string): Promise<void> {
   if (existsSync(file)) {

@@ -8,16 +8,16 @@ import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
 import type { SnapshotOptions } from '../../client/index.ts';
-import { UserError } from '../../node/config/user-error.ts';
 import { syncFile } from '../../node/data-directory/sync-file.ts';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
-import { createAtomically, withTemporary } from '../atomic-files.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
 import { flagAlias } from '../flag-alias.ts';
-import { Progress, printJson, printLines } from '../output.ts';
-import { formatBytes, renderTable } from '../table.ts';
+import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
+import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { formatBytes, renderTable } from '../terminal/table.ts';
+import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
 import { decidePlan, HOST, plannedMembers, recordOf } from '../up/plan.ts';
-import { parseDataDirectory, parsePositive } from '../values.ts';
 import {
   convertInPlace,
   summaryOfEtcd,

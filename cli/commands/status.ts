@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { type MemberView, statusHeaders, statusRows, viewMembers } from '../members-view.ts';
-import { printJson, printLines } from '../output.ts';
 import { replicationLine } from '../replication-line.ts';
-import { renderTable } from '../table.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { renderTable } from '../terminal/table.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(

@@ -1,8 +1,8 @@
 /** `quorate transfer-leader` */
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { memberId, nameOf } from '../members.ts';
-import { printJson, printLines } from '../output.ts';
+import { memberId, nameOf } from '../terminal/members.ts';
+import { printJson, printLines } from '../terminal/output.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(

@@ -2,11 +2,11 @@
 import type { Command } from 'commander';
 import type { TxnResponse, TxnResult } from '../../client/transaction.ts';
 import type { ApiTxn } from '../../client/types.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { readDocument } from '../input.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
+import { readDocument } from '../terminal/input.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(

@@ -1,7 +1,7 @@
 /** `quorate up` */
 import type { Command } from 'commander';
+import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
 import type { UpOptions } from '../up/up.ts';
-import { parseDataDirectory, parsePositive } from '../values.ts';
 
 export function define(command: Command): void {
   command

@@ -1,14 +1,14 @@
 /** `quorate user` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys } from '../granted-keys.ts';
-import { printJson, printLines, printOutcome } from '../output.ts';
 import { askPassword, readPassword } from '../password.ts';
-import { printable } from '../printable.ts';
-import { renderTable } from '../table.ts';
+import { printJson, printLines, printOutcome } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { renderTable } from '../terminal/table.ts';
+import { parseUser, type User } from '../terminal/values.ts';
 import { connectToUsers, permissionsOf } from '../users.ts';
-import { parseUser, type User } from '../values.ts';
 
 type PasswordOptions = ConnectionOptions & { newPasswordFile?: string };
 type AddOptions = PasswordOptions & { password: boolean };

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import { VERSION } from '../../node/process/version.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines } from '../output.ts';
+import { printJson, printLines } from '../terminal/output.ts';
 
 /** The timeout for the cluster's version. It is short because there may be no cluster. */
 const TIMEOUT = '1s';

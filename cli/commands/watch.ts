@@ -1,12 +1,12 @@
 /** `quorate watch` */
 import type { Command } from 'commander';
 import type { WatchEvent } from '../../client/watch.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { parsePositive } from '../values.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 type Options = ConnectionOptions & { prefix?: true; startRevision?: number; prev?: true; count?: number };
 

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
-import { createAtomically } from '../atomic-files.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { parsePositive } from '../values.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically } from '../terminal/atomic-files.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { parsePositive } from '../terminal/values.ts';
 import { callTarget, type Target, targetNamed } from './targets.ts';
 
 export type ProfileFlags = { readonly member?: string; readonly seconds: number; readonly file: string };

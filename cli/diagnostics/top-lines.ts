@@ -1,6 +1,6 @@
 /** Formats one member's load as tables. Empty tables are omitted. */
 import type { ApiLimitUsage, ApiLoad, ApiShownRange, ApiTop } from '../../client/types.ts';
-import { type Cell, formatBytes, renderTable } from '../table.ts';
+import { type Cell, formatBytes, renderTable } from '../terminal/table.ts';
 
 const LOAD_HEADERS = ['REQUESTS/S', 'ROWS/S', 'IN/S', 'OUT/S'];
 

@@ -1,10 +1,10 @@
 /** The options and behavior that `quorate top` and `kubectl quorate top` share. */
 import { type Command, Option } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/config/user-error.ts';
-import { printJson, printLines } from '../output.ts';
-import { printable } from '../printable.ts';
-import { parsePositive } from '../values.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import { parsePositive } from '../terminal/values.ts';
 import { callTarget, type Target, type TargetCall, targetNamed } from './targets.ts';
 import { topLines } from './top-lines.ts';
 

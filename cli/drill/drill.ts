@@ -10,11 +10,11 @@ import type { ClientOptions } from '../../client/options.ts';
 import { isTransientError } from '../../client/retry.ts';
 import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
-import { nameOf } from '../members.ts';
+import { nameOf } from '../terminal/members.ts';
 import { CountedKey } from './counted-key.ts';
-import type { DrillEvent, Report } from './events.ts';
-import { Gaps, LOOK_EVERY_MS } from './gaps.ts';
 import { takeLock, waitUntilHealthy } from './preconditions.ts';
+import type { DrillEvent, Report } from './report/events.ts';
+import { Gaps, LOOK_EVERY_MS } from './report/gaps.ts';
 import { checkedRead, Violation, writeAndRead } from './writers.ts';
 
 const PREFIX = 'quorate-drill/';

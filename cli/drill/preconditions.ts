@@ -4,7 +4,7 @@ import { QuorateError } from '../../client/errors.ts';
 import { isTransientError } from '../../client/retry.ts';
 import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { viewMembers } from '../members-view.ts';
 
 export type WaitOptions = {

@@ -2,12 +2,12 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { SourceCredentials } from '../../standby/grpc-source.ts';
 import { type ConnectionOptions, readToken } from '../connection.ts';
-import { readDocument } from '../input.ts';
 import { askPassword, readPassword } from '../password.ts';
-import { parseUser, type User } from '../values.ts';
+import { readDocument } from '../terminal/input.ts';
+import { parseUser, type User } from '../terminal/values.ts';
 
 export type SourceAccessOptions = {
   sourceUser?: User;

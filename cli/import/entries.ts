@@ -1,7 +1,8 @@
 /** Converts the records of the supported formats to the keys and values to import. Pure. */
-import { UserError } from '../../node/config/user-error.ts';
+
 import { bytesOfBase64 } from '../../node/text/base64.ts';
-import { printable } from '../printable.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { printable } from '../terminal/printable.ts';
 import type { JsonRecord } from './records.ts';
 
 /** The first and the last record of `quorate export`. The number is the version of the format. */

@@ -3,9 +3,9 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { UserError } from '../../node/config/user-error.ts';
 import { reasonOf } from '../../node/text/file-error-reason.ts';
-import { standardInput } from '../input.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { standardInput } from '../terminal/input.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 

@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { Moment } from '../moment.ts';
 
 /** @throws UserError if the time occurred more than once because the cluster's clock was set back */

@@ -1,8 +1,8 @@
 /** Runs one step (one transaction) of a rewind or an import, unless one of its keys has changed since it was read. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/config/user-error.ts';
-import { printable } from '../printable.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { printable } from '../terminal/printable.ts';
 import { fitsTransaction, type Step, transactionOf, type Write } from './steps.ts';
 
 /**

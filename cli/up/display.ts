@@ -1,6 +1,6 @@
 /** The output of `quorate up`: a live table on a terminal, and otherwise one line per event. */
 import { type MemberView, roleOf } from '../members-view.ts';
-import { renderTable } from '../table.ts';
+import { renderTable } from '../terminal/table.ts';
 import type { PlannedMember } from './plan.ts';
 
 export interface Display {

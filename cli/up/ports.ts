@@ -1,6 +1,6 @@
 /** Checks all ports before any member starts, so that a failure leaves nothing running. */
 import { createServer } from 'node:net';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { HOST, OTHER_PORTS_REMEDY, type PlannedMember } from './plan.ts';
 
 /**

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
-import { UserError } from '../../node/config/user-error.ts';
 import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { decidePlan, plannedMembers, recordOf } from './plan.ts';
 import { assertPortsFree } from './ports.ts';

@@ -1,7 +1,7 @@
 /** Creates a client for a RaftCluster, for requests that any member can serve. */
 
 import { type Client, createClient } from '../../client/client.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { warn } from '../common-options.ts';
 import type { Kubernetes } from './kubernetes.ts';

@@ -2,8 +2,8 @@
  * Connects to the API server that the user's kubeconfig names. The kubeconfig and context are selected as in kubectl.
  */
 import { existsSync } from 'node:fs';
-import { UserError } from '../../node/config/user-error.ts';
 import { VERSION } from '../../node/process/version.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
 import type { ApiServer } from '../../operator/kube/api-server.ts';
 import { systemClock } from '../../operator/kube/clock.ts';

@@ -1,13 +1,13 @@
 /** `kubectl quorate drill`: injects faults into a cluster under a test workload, and verifies that no data is lost. */
 
 import { type Command, Option } from 'commander';
-import { linesOfReport } from '../../cli/drill/events.ts';
-import { gapLength } from '../../cli/drill/gaps.ts';
-import { fileNameOf, writeReport } from '../../cli/drill/report-file.ts';
-import { printJson, printLines } from '../../cli/output.ts';
+import { linesOfReport } from '../../cli/drill/report/events.ts';
+import { gapLength } from '../../cli/drill/report/gaps.ts';
+import { fileNameOf, writeReport } from '../../cli/drill/report/report-file.ts';
+import { printJson, printLines } from '../../cli/terminal/output.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { isTransientError } from '../../client/retry.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { withClient } from '../access/client.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';

@@ -1,7 +1,7 @@
 /** `kubectl quorate logs` */
 import type { Command } from 'commander';
-import { printJson, printLines } from '../../cli/output.ts';
-import { parseWhole } from '../../cli/values.ts';
+import { printJson, printLines } from '../../cli/terminal/output.ts';
+import { parseWhole } from '../../cli/terminal/values.ts';
 import { commandContainer, labels, memberContainer } from '../../operator/api/names.ts';
 import { isKubeError, type KubeError } from '../../operator/kube/errors.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';

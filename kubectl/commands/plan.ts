@@ -1,8 +1,8 @@
 /** `kubectl quorate plan`: shows the operator's next steps, or previews the steps that a change would cause. */
 import type { Command } from 'commander';
-import { printJson, printLines } from '../../cli/output.ts';
-import { parseWhole } from '../../cli/values.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { printJson, printLines } from '../../cli/terminal/output.ts';
+import { parseWhole } from '../../cli/terminal/values.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';

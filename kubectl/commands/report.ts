@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { createAtomically } from '../../cli/atomic-files.ts';
-import { printJson, printLines } from '../../cli/output.ts';
-import { parsePositive } from '../../cli/values.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { createAtomically } from '../../cli/terminal/atomic-files.ts';
+import { printJson, printLines } from '../../cli/terminal/output.ts';
+import { parsePositive } from '../../cli/terminal/values.ts';
 import { VERSION } from '../../node/process/version.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';
 import { chooseCluster } from '../clusters.ts';

@@ -1,8 +1,8 @@
 /** `kubectl quorate snapshot` */
 import type { Command } from 'commander';
-import { Progress, printJson } from '../../cli/output.ts';
-import { formatBytes } from '../../cli/table.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { Progress, printJson } from '../../cli/terminal/output.ts';
+import { formatBytes } from '../../cli/terminal/table.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { withClient } from '../access/client.ts';
 import { openKubernetes } from '../access/kubernetes.ts';
 import { chooseCluster } from '../clusters.ts';

@@ -1,6 +1,6 @@
 /** `kubectl quorate status` */
 import type { Command } from 'commander';
-import { printJson, printLines } from '../../cli/output.ts';
+import { printJson, printLines } from '../../cli/terminal/output.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { queryMember } from '../../operator/observe/query-members.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';

@@ -1,7 +1,7 @@
 /** `kubectl quorate transfer-leader` */
 import type { Command } from 'commander';
-import { memberId, nameOf } from '../../cli/members.ts';
-import { printJson, printLines } from '../../cli/output.ts';
+import { memberId, nameOf } from '../../cli/terminal/members.ts';
+import { printJson, printLines } from '../../cli/terminal/output.ts';
 import { withClient } from '../access/client.ts';
 import { openKubernetes } from '../access/kubernetes.ts';
 import { chooseCluster } from '../clusters.ts';

@@ -1,7 +1,7 @@
 /** The report of a drill (a fault injection test) on a RaftCluster. A drill that fails also produces a report. */
-import type { Report } from '../../cli/drill/events.ts';
+import type { Report } from '../../cli/drill/report/events.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { type DrillInJob, drillInJob } from './drill-in-job.ts';
 import type { FaultResult } from './inject-faults.ts';

@@ -3,8 +3,8 @@
  * a Job, and this process injects the faults. The Job is always deleted at the end.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../cli/drill/events.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import type { Report } from '../../cli/drill/report/events.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { jobKind, type Pod } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';

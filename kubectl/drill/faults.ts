@@ -1,6 +1,6 @@
 /** The faults that `kubectl quorate drill` injects, in order. Each is a routine administrative operation. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { podSelector } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';

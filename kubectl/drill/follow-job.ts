@@ -1,7 +1,7 @@
 /** Waits for the pod of a Job and reads the output of its containers. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../node/config/user-error.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { commandContainer } from '../../operator/api/names.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, ObjectName, Stored } from '../../operator/kube/types.ts';

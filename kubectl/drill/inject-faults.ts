@@ -3,8 +3,8 @@
  * until the time is up or a problem is found. Meanwhile, the writers (test clients in a Job) write to the cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Gap } from '../../cli/drill/gaps.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import type { Gap } from '../../cli/drill/report/gaps.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import type { Pod } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type Fault, faults, type Target, unhealed } from './faults.ts';

@@ -1,7 +1,7 @@
 /** The progress that the writers (the test clients of `kubectl quorate drill`) have reported so far. */
 
-import type { DrillEvent, Report } from '../../cli/drill/events.ts';
-import type { Gap } from '../../cli/drill/gaps.ts';
+import type { DrillEvent, Report } from '../../cli/drill/report/events.ts';
+import type { Gap } from '../../cli/drill/report/gaps.ts';
 
 export class WorkloadProgress {
   hasBegun = false;

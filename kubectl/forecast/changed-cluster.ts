@@ -3,8 +3,8 @@
  * server's defaults and validation rules.
  */
 import { parseAllDocuments } from 'yaml';
-import { readInput } from '../../cli/input.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { readInput } from '../../cli/terminal/input.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { mergePatch } from '../../operator/actions/merge-patch.ts';
 import { apiVersion, kind } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';

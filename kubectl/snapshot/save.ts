@@ -1,11 +1,11 @@
 /** Saves a backup to standard output, or to a file that gets its final name only when it is complete. */
 import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { createAtomically } from '../../cli/atomic-files.ts';
-import { UserError } from '../../node/config/user-error.ts';
+import { createAtomically } from '../../cli/terminal/atomic-files.ts';
 import type { SnapshotSummary } from '../../node/data-directory/snapshot-chain.ts';
 import { syncFile } from '../../node/data-directory/sync-file.ts';
 import { verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
+import { UserError } from '../../node/text/user-error.ts';
 
 type Received = AsyncIterable<Uint8Array>;
 type OnProgress = (sizeBytes: number) => void;

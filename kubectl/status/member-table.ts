@@ -2,7 +2,7 @@
  * The member table of one RaftCluster. It shows the status that each member reports. For a member that does not
  * respond, it shows the operator's information from the RaftCluster status.
  */
-import { type Cell, renderTable } from '../../cli/table.ts';
+import { type Cell, renderTable } from '../../cli/terminal/table.ts';
 import type { ApiStatus } from '../../client/types.ts';
 import { parsePodName } from '../../operator/api/names.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';

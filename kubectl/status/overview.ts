@@ -1,5 +1,5 @@
 /** The overview table of several RaftClusters: readiness, leader and cause. */
-import { type Cell, renderTable } from '../../cli/table.ts';
+import { type Cell, renderTable } from '../../cli/terminal/table.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import type { OperatorPresence } from '../access/operator-presence.ts';
 import { conditionOf } from './cluster-lines.ts';

@@ -1,5 +1,6 @@
 /** Builds the member's configuration from the settings: groups related ones and rejects conflicting ones. */
 import type { z } from 'zod';
+import type { NamedUrl } from '../text/values.ts';
 import {
   type ApiPolicies,
   type AutoCompaction,
@@ -11,7 +12,6 @@ import type { EtcdImport } from './etcd/data-layout.ts';
 import type { NetworkConfig } from './listeners.ts';
 import { type MembershipPolicy, NODE_MEMBERSHIP_POLICY, type PeerBootstrap } from './membership.ts';
 import { aboutSetting, type SettingName, type Settings, settings } from './settings.ts';
-import type { NamedUrl } from './values.ts';
 
 /** How a member with an empty data directory gets into a cluster. URLs are client URLs, and may contain templates. */
 export type BootstrapMode =

@@ -4,12 +4,12 @@
 
 import type { z } from 'zod';
 import { reasonOf } from '../text/file-error-reason.ts';
+import { unexpandedPathProblem } from '../text/unexpanded-path.ts';
 import { type Config, configSchema } from './config.ts';
 import { etcdSettingAdvice } from './etcd/node-advice.ts';
 import { loadYaml } from './load-yaml.ts';
 import { aboutSetting, configFile, type SettingName, settingNames, settingVariables, variableOf } from './settings.ts';
 import { suggestName } from './suggest-name.ts';
-import { unexpandedPathProblem } from './unexpanded-path.ts';
 
 /** A configuration error by the user. The message has one line per problem, and needs no stack trace. */
 export class ConfigError extends Error {

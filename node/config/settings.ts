@@ -4,7 +4,6 @@
  */
 import * as z from 'zod';
 import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
-import { authToken } from './auth-token-setting.ts';
 import {
   bool,
   durationMs,
@@ -20,7 +19,8 @@ import {
   textMatching,
   url,
   urls,
-} from './values.ts';
+} from '../text/values.ts';
+import { authToken } from './auth-token-setting.ts';
 
 export type About = {
   readonly group: Group;

@@ -15,12 +15,12 @@ import { IMPORT_BYTES_PER_SECOND, importSpaceBytes, importSpaceProblem, mebibyte
 import { assertImportable, assertNotCorrupt, inspectEtcdData } from '../migration/import/inspect.ts';
 import type { ImportSettings } from '../migration/import/options.ts';
 import { hasStartedBefore, reasonOf } from '../migration/import-etcd.ts';
-import { loadTls } from '../process/tls-files.ts';
 import { documentText } from '../text/utf8.ts';
 import { resolveAddresses } from './addresses.ts';
 import { authTokens } from './auth-tokens.ts';
 import { importSettings } from './import-settings.ts';
 import { startModeOf } from './start-mode.ts';
+import { loadTls } from './tls-files.ts';
 
 export type Finding = {
   readonly status: 'ok' | 'warning' | 'failed';

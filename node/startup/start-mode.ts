@@ -7,12 +7,12 @@ import type { Config } from '../config/config.ts';
 import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../config/parse-config.ts';
-import { clientCredentials, type MemberTls } from '../process/tls-files.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { documentText } from '../text/utf8.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
 import type { Addresses } from './addresses.ts';
+import { clientCredentials, type MemberTls } from './tls-files.ts';
 
 export type StartMode = {
   /** The directory of the member's own files. */

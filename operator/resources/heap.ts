@@ -1,7 +1,7 @@
 /**
  * How much of the container's memory limit V8 may use for its heap; RocksDB, buffers and the Raft log need the rest.
  */
-import { heapMiB } from '../../node/config/heap-size.ts';
+import { heapMiB } from '../../node/process/heap-size.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { gapLength } from '../../cli/drill/gaps.ts';
+import { gapLength } from '../../cli/drill/report/gaps.ts';
 import { Program } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { command, eventually } from './kubectl.ts';

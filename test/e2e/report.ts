@@ -1,5 +1,5 @@
 /** Reports measurements from the tests, which docs/kubernetes/operator-behavior.md quotes. */
-import { type Gap, gapLength } from '../../cli/drill/gaps.ts';
+import { type Gap, gapLength } from '../../cli/drill/report/gaps.ts';
 
 export function report(what: string, value: string): void {
   console.log(`MEASURED ${what}: ${value}`);

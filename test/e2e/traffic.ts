@@ -1,7 +1,7 @@
 /** Background traffic for tests: `quorate drill` in a pod. Its log reports progress and the final verdict. */
 import assert from 'node:assert/strict';
-import type { DrillEvent } from '../../cli/drill/events.ts';
-import type { Gap } from '../../cli/drill/gaps.ts';
+import type { DrillEvent } from '../../cli/drill/report/events.ts';
+import type { Gap } from '../../cli/drill/report/gaps.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
 import { restrictedPod } from './restricted-pod.ts';
 

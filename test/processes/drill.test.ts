@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import type { Report } from '../../cli/drill/events.ts';
+import type { Report } from '../../cli/drill/report/events.ts';
 import { run, start } from '../cli/testing/program.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { type Lie, LyingRelay } from './lying-relay.ts';

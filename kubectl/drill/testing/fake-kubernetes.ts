@@ -4,7 +4,7 @@
  * - a Job whose log imitates the writers (the drill's test clients)
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DrillEvent, Report } from '../../../cli/drill/events.ts';
+import type { DrillEvent, Report } from '../../../cli/drill/report/events.ts';
 import type { RaftCluster } from '../../../operator/api/types.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import type { KubeErrorCode, KubeObject, ObjectName } from '../../../operator/kube/types.ts';

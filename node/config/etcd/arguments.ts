@@ -1,6 +1,7 @@
 /** Parses etcd's command line, which has the syntax of Go's `flag` package. */
+
+import { UserError } from '../../text/user-error.ts';
 import { suggestName } from '../suggest-name.ts';
-import { UserError } from '../user-error.ts';
 import { etcdFlags, spellings } from './flag-table.ts';
 import { checked, type Given } from './given-flags.ts';
 

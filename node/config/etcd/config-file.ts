@@ -1,9 +1,9 @@
 /** Reads etcd's flags from its YAML configuration file. */
 
 import { reasonOf } from '../../text/file-error-reason.ts';
+import { UserError } from '../../text/user-error.ts';
 import { loadYaml } from '../load-yaml.ts';
 import { suggestName } from '../suggest-name.ts';
-import { UserError } from '../user-error.ts';
 import { etcdFlags, type FlagName, spellings } from './flag-table.ts';
 import { bool, duration } from './flag-types.ts';
 import { checked, type Given, type Source, type Warning } from './given-flags.ts';

@@ -1,8 +1,9 @@
 /** The `QUORATE_*` variables that `quorate etcd` accepts: only those for settings that have no etcd flag. */
+
+import { UserError } from '../../text/user-error.ts';
 import type { Config } from '../config.ts';
 import { type Environment, parseConfig } from '../parse-config.ts';
 import { aboutSetting, type SettingName, settingVariables, variableOf } from '../settings.ts';
-import { UserError } from '../user-error.ts';
 
 const ownSettings: readonly SettingName[] = [
   'requestTimeoutMs',

@@ -1,6 +1,6 @@
 /** Decides whether a setting for a feature that Quorate lacks prevents the start, or is a leftover that etcd ignores too. */
 import { isDeepStrictEqual } from 'node:util';
-import { UserError } from '../user-error.ts';
+import { UserError } from '../../text/user-error.ts';
 import { etcdFlags } from './flag-table.ts';
 import type { Flags, Given, Warning } from './given-flags.ts';
 

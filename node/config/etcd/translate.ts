@@ -1,10 +1,10 @@
 /** Translates etcd's flags into a member's configuration. It does no I/O itself. */
 import { isAbsolute, join } from 'node:path';
+import { UserError } from '../../text/user-error.ts';
 import { type AutoCompaction, etcdAutoCompaction, etcdBackendQuota } from '../api-policies.ts';
 import { authToken } from '../auth-token-setting.ts';
 import type { Config } from '../config.ts';
 import type { Environment } from '../parse-config.ts';
-import { UserError } from '../user-error.ts';
 import { nestedDataDirectories } from './data-layout.ts';
 import { duration } from './flag-types.ts';
 import type { Flags, Warning } from './given-flags.ts';

@@ -31,7 +31,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'join the log objects of a cluster and its clone',
-    file: 'backup/log/archived-log.ts',
+    file: 'backup/catalog/archived-log.ts',
     find: 'return a === null || b === null || a === b;',
     replace: 'return true;',
     finds: /never existed/,

@@ -1,7 +1,7 @@
 import { systemDisk } from '../../../node/data-directory/system-disk.ts';
 import type { ImportOptions } from '../../../node/migration/import/options.ts';
-import { transportLog } from '../../../node/process/transport-log.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
+import { transportLog } from '../../../node/startup/transport-log.ts';
 import { timing } from '../../../node/transport/testing/members.ts';
 import type { Host } from './host.ts';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { cleanUpOnExit } from '../../../bench/clean-up-on-exit.ts';
-import { parsePositive } from '../../../cli/values.ts';
+import { parsePositive } from '../../../cli/terminal/values.ts';
 import { isInstalled } from '../../../tools/run-command.ts';
 import { EtcdTests, type Verdict } from './etcd-tests.ts';
 import { faultsOf } from './faults.ts';

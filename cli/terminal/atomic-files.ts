@@ -7,8 +7,8 @@ import { rmSync } from 'node:fs';
 import { access, mkdir, constants as mode, open, rename } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { UserError } from '../node/config/user-error.ts';
-import { syncFile } from '../node/data-directory/sync-file.ts';
+import { syncFile } from '../../node/data-directory/sync-file.ts';
+import { UserError } from '../../node/text/user-error.ts';
 
 /**
  * @param path the path to create, which must not exist; the result is durable once the call succeeds

@@ -1,6 +1,6 @@
 /** Prints command output as text, or as JSON with `--json`. */
 import { isUtf8 } from 'node:buffer';
-import type { Bytes } from '../client/bytes.ts';
+import type { Bytes } from '../../client/bytes.ts';
 import { escapeHidden, printable } from './printable.ts';
 
 /** Each element stays one line, whatever text it quotes. Use `printable` for fields that must also be distinct. */

@@ -1,6 +1,6 @@
 /** Finds members by ID or name. */
-import type { ApiCluster, ApiMember } from '../client/types.ts';
-import { UserError } from '../node/config/user-error.ts';
+import type { ApiCluster, ApiMember } from '../../client/types.ts';
+import { UserError } from '../../node/text/user-error.ts';
 
 export function memberId(cluster: ApiCluster, idOrName: string): number {
   const member =

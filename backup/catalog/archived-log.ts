@@ -11,9 +11,9 @@ import { originOf } from '../../node/store/codec/codec.ts';
 import { writerOf } from '../../node/store/lineage.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
-import type { Catalog } from '../catalog/catalog.ts';
 import { type Destination, ObjectExists, StoreUnavailable } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
+import type { Catalog } from './catalog.ts';
 import { chainAfter, firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
 
 /** Entries are packed and read in batches of about this size. */

@@ -3,7 +3,7 @@
  * key or user to a line-based reader. Invisible characters are escaped only for a terminal.
  */
 import { isUtf8 } from 'node:buffer';
-import type { Bytes } from '../client/bytes.ts';
+import type { Bytes } from '../../client/bytes.ts';
 
 const CONTROL = /[\p{Cc}\p{Cs}\u2028\u2029]/gu;
 /** Joiners and variation selectors are visible as part of an emoji. */

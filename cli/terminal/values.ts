@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
-import { parseDuration } from '../node/config/duration.ts';
-import { readSize } from '../node/config/size.ts';
-import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
+import { parseDuration } from '../../node/text/duration.ts';
+import { readSize } from '../../node/text/size.ts';
+import { unexpandedPathProblem } from '../../node/text/unexpanded-path.ts';
 
 /** Parses a duration of up to one minute, such as `500ms` or `5s`, into milliseconds. */
 export function parseDurationMs(text: string): number {

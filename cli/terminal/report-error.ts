@@ -1,7 +1,7 @@
 /** Prints an error, as one line if the user can fix it, and sets the exit code. */
 import { CommanderError } from 'commander';
-import { reasonOf } from '../node/text/file-error-reason.ts';
-import { ownerHint } from '../node/text/file-owner-hint.ts';
+import { reasonOf } from '../../node/text/file-error-reason.ts';
+import { ownerHint } from '../../node/text/file-owner-hint.ts';
 import { escapeHidden } from './printable.ts';
 
 export type ErrorTexts = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from '../test/fast-check.ts';
+import fc from '../../test/fast-check.ts';
 import { escapeHidden, printable } from './printable.ts';
 
 test('ordinary text is printed as it is', () => {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { Catalog } from '../catalog/catalog.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
 import { ArchivedLog } from './archived-log.ts';
+import { Catalog } from './catalog.ts';
 
 const entry = (index: number, data: Buffer | string = `${index}`): Entry => ({
   index,

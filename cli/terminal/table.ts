@@ -1,5 +1,5 @@
 /** Text tables with fitted column widths and right-aligned numbers. */
-import type { Bytes } from '../client/bytes.ts';
+import type { Bytes } from '../../client/bytes.ts';
 import { printable } from './printable.ts';
 
 export type Cell = Bytes | number | null;
