@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { forbiddenImports } from './import-rules.ts';
+import { directoryCycles, forbiddenImports } from './import-rules.ts';
 
 test('the Raft core may not import the store', () => {
   const problems = forbiddenImports(
@@ -67,4 +67,16 @@ test('only the public entry point of client-node may be imported', () => {
   const source = `export { KubeConfig } from '@kubernetes/client-node/dist/config.js';`;
   assert.deepEqual(forbiddenImports('kubectl/main.ts', source.replace('/dist/config.js', '')), []);
   assert.match(forbiddenImports('kubectl/main.ts', source)[0]!, /use @kubernetes\/client-node$/);
+});
+
+test('two directories may not import each other, even through different files', () => {
+  const sources = new Map([
+    ['node/startup/a.ts', `import '../bootstrap/b.ts';`],
+    ['node/bootstrap/b.test.ts', `import '../startup/a.ts';`],
+  ]);
+  assert.deepEqual(directoryCycles(sources), []);
+  sources.set('node/bootstrap/deep/c.ts', `import type { D } from '../../startup/d.ts';`);
+  assert.deepEqual(directoryCycles(sources), [
+    'node/bootstrap/deep/c.ts:1: node/bootstrap/ and node/startup/ import each other (node/startup/a.ts:1)',
+  ]);
 });

@@ -20,7 +20,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/runtime/': { allowed: ['client/types.ts'] },
   'node/raft/': { allowed: [], packages: [] },
   'node/admission/': {
-    allowed: ['node/runtime/', 'node/store/types.ts'],
+    allowed: ['node/runtime/'],
     packages: [],
   },
   'node/store/': { allowed: ['node/admission/'], packages: pureNode },
@@ -62,7 +62,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/admission/',
       'node/http2/',
       'node/etcd/proto/',
-      'node/migration/snapshot-file/to-etcd.ts',
       'node/runtime/',
       'node/server/types.ts',
       'node/server/member-status.ts',
@@ -191,7 +190,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   // This module may access a running member only through the client.
   'backup/': {
-    allowed: ['node/runtime/', 'client/', 'node/raft/types.ts', 'node/data-directory/', 'node/store/'],
+    allowed: ['node/process/', 'node/runtime/', 'client/', 'node/raft/types.ts', 'node/data-directory/', 'node/store/'],
   },
   'standby/': {
     allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/migration/snapshot-file/', 'node/store/'],
@@ -298,6 +297,34 @@ export function forbiddenImports(file: string, source: string): string[] {
     }
   }
   return problems;
+}
+
+/**
+ * Returns one message for each pair of product directories that import each other. It compares the top-level directories, and the
+ * directories directly below each of them.
+ */
+export function directoryCycles(sources: ReadonlyMap<string, string>): string[] {
+  const examples = new Map<string, string>();
+  const problems: string[] = [];
+  for (const [file, source] of sources) {
+    if (isOutsideProduct(file) || file.startsWith('tools/')) continue;
+    for (const { specifier, line } of importsOf(source)) {
+      if (!specifier.startsWith('.')) continue;
+      const target = path.posix.join(path.posix.dirname(file), specifier);
+      const depth = file.split('/')[0] === target.split('/')[0] ? 2 : 1;
+      const [from, to] = [file, target].map((each) => directoryAt(each, depth));
+      if (from === null || to === null || from === to || examples.has(`${from} ${to}`)) continue;
+      examples.set(`${from} ${to}`, `${file}:${line}`);
+      const opposite = examples.get(`${to} ${from}`);
+      if (opposite !== undefined) problems.push(`${file}:${line}: ${from} and ${to} import each other (${opposite})`);
+    }
+  }
+  return problems;
+}
+
+function directoryAt(file: string, depth: number): string | null {
+  const names = file.split('/');
+  return names.length > depth ? `${names.slice(0, depth).join('/')}/` : null;
 }
 
 function isOutsideProduct(file: string): boolean {

@@ -1,7 +1,6 @@
 /** One request or stream of a client: what it costs, and what it holds until it ends. */
 import type { Clock } from '../runtime/clock.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import type { Keys } from '../store/types.ts';
 import type { Client } from './client.ts';
 import type { FairQueue } from './fair-queue.ts';
 import { overloaded } from './limit-error.ts';
@@ -37,7 +36,7 @@ export class ClientRequest implements Pacer {
   /** Whether the request is a stream, whose duration says nothing about its cost. */
   isStream = false;
   user: string | null = null;
-  range: Keys | null = null;
+  range: { readonly key: Buffer; readonly rangeEnd: Buffer | null } | null = null;
   authFailure: AuthFailure | null = null;
   rowsScanned = 0;
   requestBytes = 0;

@@ -6,6 +6,7 @@ import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
+import type { EngineReader } from '../store/engine.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
@@ -76,6 +77,8 @@ export type EtcdOptions = {
   /** Shared with the HTTP API. */
   readonly adminCredentialsOf: (request: AdminRequest) => Promise<AdminCredentials>;
   readonly tokens: Tokens;
+  /** Converts the store's rows to a snapshot file in etcd's format. */
+  readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;
   /** `--require-auth`: only administrators are served while authentication is disabled. */
   readonly requiresAuth?: boolean;
   readonly log: { error(fields: object, event: string): void };
@@ -93,6 +96,7 @@ export class EtcdContext {
   readonly version: string;
   readonly peerScheme: string;
   readonly tokens: Tokens;
+  readonly etcdSnapshotOf: EtcdOptions['etcdSnapshotOf'];
   readonly reconfiguration: ReconfigurationRules | undefined;
   readonly #requiresAuth: boolean;
   readonly #hasDiskAlarm: () => boolean;
@@ -110,6 +114,7 @@ export class EtcdContext {
     peerScheme,
     adminCredentialsOf,
     tokens,
+    etcdSnapshotOf,
     reconfiguration,
     requiresAuth = false,
     hasDiskAlarm = () => false,
@@ -121,6 +126,7 @@ export class EtcdContext {
     this.#unchecked = member;
     this.member = member;
     this.limits = limits;
+    this.etcdSnapshotOf = etcdSnapshotOf;
     this.policies = policies;
     this.version = version;
     this.peerScheme = peerScheme;

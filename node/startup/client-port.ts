@@ -132,6 +132,7 @@ export async function startClientPort({
       requiresAuth: config.requireAuth,
       adminCredentialsOf: (request) => adminCredentialsOf(adminAuth, request, logger),
       tokens,
+      etcdSnapshotOf,
       log: logger,
       observe: grpcMetrics(metrics),
       meter: metrics.etcd?.calls,

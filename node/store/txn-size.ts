@@ -23,3 +23,16 @@ export function txnSize({ compares, success, failure }: Txn): number {
   for (const operation of failure) if (operation.kind === 'Txn') nested = Math.max(nested, txnSize(operation));
   return Math.max(compares.length, success.length, failure.length) + nested;
 }
+
+/** A decoded operation is an object with a few buffers. */
+const DECODED_OPERATION_BYTES = 512;
+
+/** Estimates the memory that a transaction takes once it is decoded, in addition to its bytes. */
+export function decodedTxnBytes({ compares, success, failure }: Txn): number {
+  let bytes = compares.length * DECODED_OPERATION_BYTES;
+  for (const branch of [success, failure]) {
+    for (const operation of branch)
+      bytes += DECODED_OPERATION_BYTES + (operation.kind === 'Txn' ? decodedTxnBytes(operation) : 0);
+  }
+  return bytes;
+}

@@ -6,6 +6,7 @@ import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { Drain } from '../../http-api/server/drain.ts';
 import { startTestMember } from '../../http-api/testing/test-member.ts';
+import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { createEtcdApi } from '../etcd-api.ts';
@@ -29,6 +30,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits & typeof 
     policies: { ...testPolicies, ...limits },
     version: '3.7.4',
     peerScheme: 'http',
+    etcdSnapshotOf,
     adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
     log,

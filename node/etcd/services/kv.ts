@@ -1,12 +1,12 @@
 /** `etcdserverpb.KV`. */
 
-import { decodedTxnBytes } from '../../admission/request-memory.ts';
 import { maxHeldResultBytes } from '../../admission/streamed-response.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import { validate } from '../../store/execute/validate.ts';
 import { isReadOnly } from '../../store/reads/read-only.ts';
+import { decodedTxnBytes } from '../../store/txn-size.ts';
 import type { Command, RangeResult, TxnResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode, etcdError } from '../errors.ts';

@@ -1,10 +1,12 @@
 /** Starts the client port on a `TestMember`, and a client for it. */
+
 import type { TestContext } from 'node:test';
 import { adminCredentialsOf } from '../../http-api/server/admin-auth.ts';
 import { Drain } from '../../http-api/server/drain.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import type { TestMember } from '../../http-api/testing/test-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
+import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { EtcdContext, type EtcdLimits, type EtcdOptions, type EtcdPolicies, fixedLimits } from '../context.ts';
 import { createEtcdApi } from '../etcd-api.ts';
@@ -57,6 +59,7 @@ export async function startTestEtcd(
           ...(limits.reconfiguration && { reconfiguration: limits.reconfiguration }),
           version: '3.7.4',
           peerScheme: 'http',
+          etcdSnapshotOf,
           adminCredentialsOf: (request) =>
             adminCredentialsOf(options.adminAuth ?? NO_ADMINS, request, { error: () => {} }),
           tokens: options.tokens ?? new SimpleTokens(),
@@ -108,6 +111,7 @@ export function contextOf(member: TestMember): EtcdContext {
     policies: testPolicies,
     version: '',
     peerScheme: 'http',
+    etcdSnapshotOf,
     adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
     log: { error: () => undefined },

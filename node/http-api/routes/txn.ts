@@ -1,7 +1,6 @@
 /** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
 
 import { LimitError } from '../../admission/limit-error.ts';
-import { decodedTxnBytes } from '../../admission/request-memory.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import { refusalOf } from '../../server/store-errors.ts';
@@ -9,7 +8,7 @@ import { validate } from '../../store/execute/validate.ts';
 import { keysWithPrefix } from '../../store/key-range.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { isReadOnly } from '../../store/reads/read-only.ts';
-import { DEFAULT_TXN_OPERATIONS } from '../../store/txn-size.ts';
+import { DEFAULT_TXN_OPERATIONS, decodedTxnBytes } from '../../store/txn-size.ts';
 import type { Compare, Failed, Keys, Result, Txn, TxnOperation } from '../../store/types.ts';
 import { itemsToJson, parseLeaseId, txnToJson } from '../json/json.ts';
 import { type JsonObject, objectOf } from '../json/json-object.ts';

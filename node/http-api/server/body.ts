@@ -4,7 +4,6 @@
  */
 
 import type { z } from 'zod';
-import { parsedJsonBytes } from '../../admission/request-memory.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
@@ -126,4 +125,9 @@ export async function readBodyAs<T>(
 
 function tooLarge(maxBytes: number): RequestError {
   return new RequestError('too_large', `the request body is larger than ${maxBytes} bytes`);
+}
+
+/** The parsed strings, and the keys and values that are decoded from them. */
+function parsedJsonBytes(bodyBytes: number): number {
+  return 2 * bodyBytes;
 }

@@ -1,7 +1,9 @@
 /** A client's connection to a member, as the etcd API's handlers see it. */
+
 import { EventEmitter } from 'node:events';
 import { EtcdContext, type EtcdOptions, fixedLimits } from '../../../node/etcd/context.ts';
 import { Call } from '../../../node/etcd/grpc/call.ts';
+import { etcdSnapshotOf } from '../../../node/migration/snapshot-file/to-etcd.ts';
 import type { AuthorizedMember } from '../../../node/server/auth/authorized-member.ts';
 import { SimpleTokens } from '../../../node/server/auth/user-tokens.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
@@ -80,6 +82,7 @@ function etcdOptions(member: LocalMember): EtcdOptions {
     policies: { anonymousStatus: false, bcryptCost: 4, grpcGateway: false },
     version: 'simulated',
     peerScheme: 'http',
+    etcdSnapshotOf,
     adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
     log: { error: () => {} },

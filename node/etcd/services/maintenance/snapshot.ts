@@ -3,7 +3,6 @@
  * (node/migration/snapshot-file/to-etcd.ts).
  */
 
-import { etcdSnapshotOf } from '../../../migration/snapshot-file/to-etcd.ts';
 import { openBackupSnapshot } from '../../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../../server/reads/paced-encoding.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -35,7 +34,7 @@ async function sendSnapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotRe
   try {
     const header = headerMessage(etcd.header(source.header.revision));
     const common = { header, version: etcd.storageVersion };
-    for await (const piece of pacedChunks(etcdSnapshotOf(source.rows), call.request)) {
+    for await (const piece of pacedChunks(etcd.etcdSnapshotOf(source.rows), call.request)) {
       if (call.isOver) return;
       for (let at = 0; at < piece.length; at += MAX_BLOB_BYTES) {
         if (call.isOver) return;
