@@ -81,3 +81,14 @@ test('the hash covers the keys from before the compaction, and the history after
   const hashes = await Promise.all(variants.map((writes) => hashOf(t, eventsOf(writes), own, common)));
   assert.equal(new Set(hashes).size, variants.length);
 });
+
+// etcd's check for duplicate keys misses a delete with --from-key.
+test('the hash omits a compacted key that one transaction put and then deleted', async (t) => {
+  const [kept, put] = eventsOf('a1 b1');
+  const events = [kept!, put!, { ...put!, kind: 'Delete', sub: 1 } as const];
+  const common = { compactedRevision: 3, revision: 3 };
+  assert.equal(
+    await hashOf(t, events, { compactedRevision: 0, revision: 3 }, common),
+    await hashOf(t, events, common, common),
+  );
+});

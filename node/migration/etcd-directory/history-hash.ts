@@ -31,9 +31,11 @@ export function hashHistory(path: string, history: History, signal: AbortSignal)
     let trackedBytes = 0;
     for await (const page of finishedRevision < compactedRevision ? pagesThrough(compactedRevision) : []) {
       for (const entry of page.filter(({ key }) => decodeNumber(key) > finishedRevision)) {
-        const { key, modRevision } = decodeEtcdEvent(entry).item;
+        const { kind, item } = decodeEtcdEvent(entry);
+        const { key, modRevision } = item;
         if (!lastChanges.has(key.toString('latin1'))) trackedBytes += key.length + BYTES_PER_TRACKED_KEY;
-        lastChanges.set(key.toString('latin1'), modRevision);
+        // A delete also supersedes a put of its own transaction.
+        lastChanges.set(key.toString('latin1'), kind === 'Delete' ? modRevision + 1 : modRevision);
       }
       if (trackedBytes > MAX_TRACKED_BYTES) return null;
     }
