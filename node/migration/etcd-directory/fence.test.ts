@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { fenceEtcd, isFenced, keepFenced, unfenceEtcd } from './fence.ts';
+import { findEtcdFiles } from './source.ts';
 
 function dataDirectory(t: TestContext): { root: string; snap: string; database: string } {
   const root = fs.mkdtempSync(join(tmpdir(), 'quorate-fence-'));
@@ -61,3 +62,15 @@ test('a running member restores a deleted fence, also when it stops, but not in 
   t.mock.timers.tick(1000);
   assert.ok(!isFenced(root));
 });
+
+for (const fence of ['directory', 'link of 0.3.0']) {
+  test(`a backup that cp has put into the fence is not silently ignored: ${fence}`, async (t) => {
+    const { root, database } = dataDirectory(t);
+    if (fence !== 'directory') fs.symlinkSync('fenced-by-quorate/see-FENCED.txt', database);
+    await fenceEtcd(root);
+    fs.writeFileSync(join(database, '.keep'), '');
+    assert.equal(await findEtcdFiles(root, null), null);
+    fs.writeFileSync(join(database, 'backup.db'), 'data');
+    await assert.rejects(findEtcdFiles(root, null), /db\/backup\.db was copied or moved into the fence/);
+  });
+}

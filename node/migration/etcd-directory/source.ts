@@ -45,9 +45,22 @@ export async function listEtcdFiles(
 ): Promise<EtcdFiles | null> {
   const snapDirectory = join(dataDirectory, 'member', 'snap');
   const walDirectory = customWalDirectory ?? join(dataDirectory, 'member', 'wal');
+  await assertNothingInFence(join(snapDirectory, 'db'));
   const database = existingFile(join(snapDirectory, 'db')) ?? existingFile(join(snapDirectory, FENCED_DATABASE_NAME));
   const segments = await listSegments(walDirectory);
   return database === null && segments.length === 0 ? null : { snapDirectory, walDirectory, database, segments };
+}
+
+/** At the fence, `cp BACKUP member/snap/db` succeeds without replacing anything. That must not pass for a restore. */
+async function assertNothingInFence(fence: string): Promise<void> {
+  if (statSync(fence, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+  const name = (await readdir(fence)).find((one) => !one.startsWith('.'));
+  if (name === undefined) return;
+  throw new ImportRefused(
+    `${join(fence, name)} was copied or moved into the fence, a directory that takes the place of etcd's database, ` +
+      `so it has no effect. To keep Quorate's data, move that file out of ${fence}. To restore a backup, replace ` +
+      'the data directory with the result of "etcdutl snapshot restore", which loses the later writes',
+  );
 }
 
 /** Returns the database's path. @throws ImportRefused unless there are both a database and a WAL */
