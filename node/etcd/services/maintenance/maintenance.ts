@@ -96,7 +96,7 @@ async function moveLeader(etcd: EtcdContext, targetId: bigint, call: Call): Prom
 const CANCEL = 2;
 
 /**
- * Rejects downgrades, because a cluster cannot return to an older data format (docs/internals/architecture.md). Returns
+ * Rejects downgrades, because a cluster cannot return to an older data format (docs/guides/upgrading.md). Returns
  * the errors that etcd returns when it has no valid downgrade target.
  */
 async function refuseDowngrade(action: number, version: string): Promise<never> {
