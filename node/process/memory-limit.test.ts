@@ -47,6 +47,24 @@ test("on cgroup v1, a hidden parent's hard limit counts, and the soft limit does
   assert.equal(memoryLimit(null, root).bytes, 512 * MIB);
 });
 
+test('on cgroup v1, the limit counts without memory.stat, which gVisor does not have', (t) => {
+  const root = rootWith(t, '4:memory:/abc', { 'memory/memory.limit_in_bytes': 256 * MIB });
+  assert.equal(memoryLimit(null, root).bytes, 256 * MIB);
+});
+
+test("a service's limit counts inside a container whose own cgroup is the root of the mount", (t) => {
+  const root = rootWith(t, '4:memory:/docker/abc/system.slice/quorate.service', {
+    'memory/memory.stat': `hierarchical_memory_limit ${768 * MIB}`,
+    'memory/system.slice/quorate.service/memory.stat': `hierarchical_memory_limit ${256 * MIB}`,
+  });
+  assert.equal(memoryLimit(null, root).bytes, 256 * MIB);
+});
+
+test("a cgroup's name may contain colons, spaces and characters outside ASCII", (t) => {
+  const root = rootWith(t, '0::/a:b/büro 1', { 'a:b/büro 1/memory.max': 256 * MIB });
+  assert.equal(memoryLimit(null, root).bytes, 256 * MIB);
+});
+
 test("without a lower limit, the machine's memory counts", (t) => {
   const unlimited = rootWith(t, '4:memory:/', { 'memory/memory.stat': `hierarchical_memory_limit ${V1_UNLIMITED}` });
   for (const root of [unlimited, rootWith(t, '0::/', { 'memory.max': 2 * totalmem() }), join(unlimited, 'absent')]) {

@@ -2,7 +2,7 @@
  * Finds the memory limit that the kernel enforces. `process.constrainedMemory()` ignores the parents of a cgroup, and
  * on cgroup v1 returns the soft limit if that is lower.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 
@@ -17,23 +17,36 @@ export type MemoryLimit = {
 /**
  * @param givenBytes the value of `--memory-limit`
  * @param root the directory that contains `proc` and `sys`
+ * @throws if no file descriptor is free
  */
 export function memoryLimit(givenBytes: number | null = null, root = '/'): MemoryLimit {
   if (givenBytes !== null) return { bytes: givenBytes, origin: '--memory-limit', socketBytes: 0 };
   const cgroups = textOf(join(root, 'proc/self/cgroup'));
   const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(cgroups)?.[1];
-  const names = (v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1] ?? '').split('/').filter((name) => name !== '');
+  const path = v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1] ?? '';
+  // On v1, `memory.stat` includes the parents that the mount hides. gVisor does not have that file.
+  const files = v1 === undefined ? ['memory.max'] : ['memory.limit_in_bytes', 'memory.stat'];
   let lowest: MemoryLimit = { bytes: totalmem(), origin: 'machine', socketBytes: 0 };
-  // In a container, the mount's root can be the process's own cgroup. The deeper directories then do not exist.
-  for (let depth = 0; depth <= names.length; depth += 1) {
-    const directory = join(root, 'sys/fs/cgroup', v1 === undefined ? '' : 'memory', ...names.slice(0, depth));
-    const origin = join(directory, v1 === undefined ? 'memory.max' : 'memory.stat');
-    // On v1, this field includes the parents that the mount hides.
-    const bytes = numberIn(origin, /^(?:hierarchical_memory_limit )?(\d+)$/m);
-    if (bytes === null || bytes >= lowest.bytes) continue;
-    lowest = { bytes, origin, socketBytes: numberIn(join(directory, 'memory.stat'), /^sock (\d+)$/m) ?? 0 };
+  for (const directory of visibleCgroups(join(root, 'sys/fs/cgroup', v1 === undefined ? '' : 'memory'), path)) {
+    for (const origin of files.map((file) => join(directory, file))) {
+      const bytes = numberIn(origin, /^(?:hierarchical_memory_limit )?(\d+)$/m);
+      if (bytes === null || bytes >= lowest.bytes) continue;
+      lowest = { bytes, origin, socketBytes: numberIn(join(directory, 'memory.stat'), /^sock (\d+)$/m) ?? 0 };
+    }
   }
   return lowest;
+}
+
+/** Whether an error means that the process or the system has no free file descriptor. */
+export function isOutOfFiles(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE');
+}
+
+/** The directories from the mount down to a cgroup. A container's mount starts at its own cgroup, partway down `path`. */
+function visibleCgroups(mount: string, path: string): string[] {
+  const names = path.split('/').filter((name) => name !== '');
+  while (names.length > 0 && !existsSync(join(mount, ...names))) names.shift();
+  return [mount, ...names.map((_, index) => join(mount, ...names.slice(0, index + 1)))];
 }
 
 function numberIn(path: string, pattern: RegExp): number | null {
@@ -44,8 +57,9 @@ function numberIn(path: string, pattern: RegExp): number | null {
 /** Returns an empty text if the file does not exist, as on systems other than Linux. */
 function textOf(path: string): string {
   try {
-    return readFileSync(path, 'latin1');
-  } catch {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (isOutOfFiles(error)) throw error;
     return '';
   }
 }

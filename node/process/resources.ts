@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import type { Resources } from '../admission/admission-limits.ts';
+import { isOutOfFiles } from './memory-limit.ts';
 
 /** The resources of this process. */
 export function processResources(memoryBytes: number): Resources {
@@ -15,7 +16,8 @@ function openFileLimit(): number {
   try {
     const limit = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1];
     return Number(limit ?? Number.POSITIVE_INFINITY);
-  } catch {
+  } catch (error) {
+    if (isOutOfFiles(error)) throw error;
     // Only Linux has this file.
     return Number.POSITIVE_INFINITY;
   }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -27,4 +28,33 @@ test('the budget follows a resized container, and each limit is logged once with
     ['memory_limit', 1 << 30, origin],
     ['memory_limit_changed', 512 << 20, origin],
   ]);
+});
+
+test('a member without free file descriptors keeps running, and keeps its limit', (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'quorate-cgroup-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  mkdirSync(join(root, 'sys/fs/cgroup'), { recursive: true });
+  writeFileSync(join(root, 'sys/fs/cgroup/memory.max'), `${512 << 20}\n`);
+  const script = `
+    import { closeSync, openSync, writeFileSync } from 'node:fs';
+    import { ManualClock } from '../../test/harness/manual-clock.ts';
+    import { testAdmission } from '../admission/testing/test-admission.ts';
+    import { followMemoryLimit } from './follow-memory-limit.ts';
+    const root = process.argv[1];
+    const clock = new ManualClock();
+    const limits = [];
+    const log = (level, event, fields) => limits.push(fields.limit_bytes);
+    followMemoryLimit({ memoryLimitBytes: null, clientTls: null }, testAdmission({}, clock), log, root);
+    const files = [];
+    try {
+      for (;;) files.push(openSync('/dev/null'));
+    } catch {}
+    clock.advance(5000);
+    for (const file of files) closeSync(file);
+    writeFileSync(root + '/sys/fs/cgroup/memory.max', String(1 << 30));
+    clock.advance(5000);
+    console.log(JSON.stringify(limits));`;
+  const node = [process.execPath, '--input-type=module', '--eval', script, root];
+  const output = execFileSync('sh', ['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...node], { cwd: import.meta.dirname });
+  assert.deepEqual(JSON.parse(output.toString()), [512 << 20, 1 << 30]);
 });

@@ -4,7 +4,7 @@ import type { Admission } from '../admission/admission.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import { watchMemoryPressure } from '../admission/memory-pressure.ts';
 import type { Config } from '../config/config.ts';
-import { type MemoryLimit, memoryLimit } from '../process/memory-limit.ts';
+import { isOutOfFiles, type MemoryLimit, memoryLimit } from '../process/memory-limit.ts';
 import { processMemory } from '../process/process-memory.ts';
 import { processResources } from '../process/resources.ts';
 import type { Timer } from '../runtime/clock.ts';
@@ -32,7 +32,21 @@ export function followMemoryLimit(
     knownBytes = limit.bytes;
     return limit;
   };
-  return watchMemoryPressure(processMemory, readLimit, admission.clock, (isUnderPressure) => {
+  const memory = { ...processMemory, residentBytes: keepingLast(processMemory.residentBytes) };
+  return watchMemoryPressure(memory, keepingLast(readLimit), admission.clock, (isUnderPressure) => {
     admission.memory.isUnderPressure = isUnderPressure;
   });
+}
+
+/** Repeats the last result while no file descriptor is free. Even the resident size is read from a file. */
+function keepingLast<T>(read: () => T): () => T {
+  let last = read();
+  return () => {
+    try {
+      last = read();
+    } catch (error) {
+      if (!isOutOfFiles(error)) throw error;
+    }
+    return last;
+  };
 }
