@@ -46,7 +46,12 @@ export function knownStates({ start, records }: Timeline): readonly Lineage[] {
 async function compareWithTimeline(timeline: Timeline, state: ClusterState): Promise<Continuity> {
   const verdicts = knownStates(timeline).map((known) => compareStates(state.lineage, known));
   if (verdicts.includes('Forked')) return 'Forked';
-  const copies = await new ArchivedLog(timeline.catalog).newestThrough(state.lineage.index);
+  const log = new ArchivedLog(timeline.catalog);
+  const copies = await log.newestThrough(state.lineage.index);
+  // Only later entries are left of an expired timeline. They restore nothing, and may belong to another history.
+  const isRemnant = verdicts.length + copies.length === 0 && (await log.last()) > state.lineage.index;
+  if (isRemnant && lastWriter(state.lineage) !== null && !(await extendsState(timeline, state.lineage)))
+    return 'Forked';
   for (const archived of copies) verdicts.push(await compareWithEntry(archived, state));
   if (verdicts.includes('Forked')) return 'Forked';
   return verdicts.includes('Continues') ? 'Continues' : 'Unknown';

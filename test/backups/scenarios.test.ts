@@ -175,6 +175,18 @@ test('the empty directory of an expired timeline does not make it the live one',
   assert.equal((await archive.backUp(cluster)).timeline, 1);
 });
 
+test('the last log object of an expired timeline does not stall the archiver of a wiped cluster', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const old = archive.destination.objects.size;
+  await cluster.write(1);
+  await archive.follow(cluster);
+  archive.destination.expire(old, true);
+  await cluster.start(archive.states.all[0]!);
+  await archive.follow(cluster);
+  await archive.checkLatest(cluster);
+});
+
 for (const newer of ['log', 'backup']) {
   test(`a restore reports a newer ${newer} on a timeline that release 0.3.0 has overlooked`, async () => {
     using archive = new Archive();
