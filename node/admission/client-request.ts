@@ -94,7 +94,10 @@ export class ClientRequest implements Pacer {
       this.maxQueuedMs -= this.queuedMs;
       this.queuedMs = 0;
     };
-    if (this.budget.waitingCount === 0 && body.tryAdd(bytes)) return void begin();
+    if (this.budget.waitingCount === 0 && body.tryAdd(bytes)) {
+      begin();
+      return undefined;
+    }
     const cause = 'too many large requests wait for its memory budget (--memory-limit)';
     return this.#wait('request_bodies', cause, (resume) => body.enqueue(bytes, resume), maxWaitMs).then(begin);
   }

@@ -35,7 +35,8 @@ export class Upload {
     };
     this.#transfer.stopClock();
     const waiting = this.#request.reserveBody(bytes, this.#evict, maxWaitMs);
-    return waiting === undefined ? void begin() : waiting.then(begin);
+    if (waiting === undefined) begin();
+    return waiting?.then(begin);
   }
 
   /** Sets the number of buffered bytes. @throws LimitError */

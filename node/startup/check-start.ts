@@ -123,14 +123,22 @@ async function contentFindings(files: EtcdFiles, settings: ImportSettings): Prom
     const text = '--force-new-cluster would remove all other members. Remove that setting, unless they are lost';
     findings.push({ status: 'failed', topic: 'flags', text });
   }
-  const checks = [() => assertImportable(etcdData, settings), () => assertNotCorrupt(backend.alarms)];
+  const checks: (() => void | Promise<void>)[] = [
+    () => assertImportable(etcdData, settings),
+    () => assertNotCorrupt(backend.alarms),
+  ];
   // A clean stop applies the remaining entries, so only a stopped etcd's entries and pages matter.
   const readAll = async (): Promise<void> => {
     await digestBackend(backend.path, new AbortController().signal);
     await assertDecodable(readEntries(wal, backend.consistentIndex, plan.position.index));
   };
   for (const check of isEtcdRunning(files) ? checks : [...checks, readAll]) {
-    findings.push(...(await guarded('data', async () => (await check()) ?? [])));
+    findings.push(
+      ...(await guarded('data', async () => {
+        await check();
+        return [];
+      })),
+    );
   }
   const members = plan.members.map(({ id, name, isLearner }) => `${name || id}${isLearner ? ' (learner)' : ''}`);
   return [data('ok', `member ${wal.memberId} of cluster ${wal.clusterId}, with ${members.join(', ')}`), ...findings];

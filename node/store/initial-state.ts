@@ -32,7 +32,7 @@ export const REVISION_GAP = 1_000_000_000_000;
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
 
 /** The revision clock counts 100,000 revisions per second from 2020, which is faster than a cluster writes. */
-const CLOCK_START_MS = Date.UTC(2020, 0);
+const CLOCK_START_MS = 1_577_836_800_000;
 const REVISIONS_PER_MS = 100;
 /** It wraps after a century, so that a wrong date cannot use up the exact integers. */
 const CLOCK_PERIOD_MS = 100 * 365 * 86_400_000;

@@ -28,7 +28,7 @@ async function start(t: TestContext) {
     member,
     format: () => member.replica!.state.clusterFormat,
     logged: () =>
-      log.mock.calls.map((call) => call.arguments.slice(1)).filter(([event]) => /format/.test(String(event))),
+      log.mock.calls.map((call) => call.arguments.slice(1)).filter(([event]) => /format/.test(event as string)),
     async codeOf(command: Command, options: Partial<WriteOptions> = {}): Promise<string> {
       const request = member.admission.begin(testClient(member.admission), 'the method');
       const result = await member

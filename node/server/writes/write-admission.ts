@@ -112,14 +112,13 @@ export class WriteAdmission {
 
   async #submitPreferringFormat(command: Command, { preferredFormat, ...options }: ProposalOptions): Promise<Result> {
     const { format, scanCostWithout = 0 } = preferredFormat!;
-    try {
-      const refusal = await this.raiseFormatFor(command, format, options);
-      if (refusal === null) return this.#submit(this.#deps.serving(), command, options);
-      // Only the log knows whether an idempotency key already has a result.
-      if (options.idempotency === undefined) return refusal;
-    } catch (error) {
-      if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
-    }
+    const refusal = await this.raiseFormatFor(command, format, options).catch((error: unknown) => {
+      if (error instanceof RequestError && error.code === 'invalid_request') return 'Unsupported' as const;
+      throw error;
+    });
+    if (refusal === null) return this.#submit(this.#deps.serving(), command, options);
+    // Only the log knows whether an idempotency key already has a result.
+    if (refusal !== 'Unsupported' && options.idempotency === undefined) return refusal;
     return this.#submit(this.#deps.serving(), command, { ...options, scanCost: scanCostWithout });
   }
 

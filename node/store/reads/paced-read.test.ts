@@ -76,7 +76,7 @@ test('a list consists of small encoded pages, and keeps exactly their memory res
   const chunks = chunksOf(encoded!);
   assert.deepEqual(items, []);
   assert.ok(chunks.every(({ length }) => length < MIB / 2));
-  assert.deepEqual(chunks.join('').match(/\S+/g), KEYS);
+  assert.deepEqual(chunks.map(String).join('').match(/\S+/g), KEYS);
   assert.deepEqual([request.heldBytes, request.rowsScanned], [KEYS.length * VALUE_BYTES, 2 * KEYS.length]);
 });
 
