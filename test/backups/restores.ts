@@ -33,9 +33,9 @@ export class Restores {
     this.#cluster = cluster;
   }
 
-  async jumpClock(): Promise<void> {
+  async jumpClock(direction: number = this.#random.pick([-1, 1])): Promise<void> {
     const random = this.#random;
-    const ms = random.pick([-1, 1]) * (random.pick([HOUR_MS / 20, HOUR_MS, YEAR_MS]) + random.below(60_000));
+    const ms = direction * (random.pick([HOUR_MS / 20, HOUR_MS, YEAR_MS]) + random.below(60_000));
     if (ms < 0) this.#setBackFromMs = Math.max(this.#setBackFromMs ?? 0, Date.now());
     this.#archive.clock.jump(ms);
     await (random.chance(0.5) ? this.#cluster.start() : this.#cluster.noteTime());
@@ -71,6 +71,19 @@ export class Restores {
       const hasBase = records.some(({ taken_at }) => new Date(taken_at) < time);
       assert.ok(!hasBase || (this.#setBackFromMs !== null && /ambiguous/.test(error.message)), error.message);
     }
+  }
+
+  /**
+   * Restores to a time before a backup with a slow clock. After a long idle period, that backup is still dated after
+   * its predecessor, so only the cluster's own times reveal the clock. Independent actions rarely produce this order.
+   */
+  async pastSlowClock(backUp: () => Promise<void>): Promise<void> {
+    this.forgetMoments();
+    this.#archive.clock.advance(this.#random.pick([0, 3 * HOUR_MS]));
+    await this.noteMoment();
+    await this.jumpClock(-1);
+    await backUp();
+    await this.toTime();
   }
 
   /** Creates new clusters from the backups, or from a snapshot of an earlier attempt. */

@@ -79,6 +79,10 @@ class Scenario {
       await act();
     }
     await this.#follow();
+    if (this.#hasTrueDates) {
+      trace.push(`a backup with a slow clock, at entry ${cluster.state.index}`);
+      await this.#restores.pastSlowClock(() => this.#backUp());
+    }
   }
 
   async #backUp(): Promise<void> {

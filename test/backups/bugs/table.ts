@@ -72,7 +72,7 @@ export const bugs: readonly Bug[] = [
     replace: '\\.json$',
     finds: /hides newer backups/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 11,
   },
   {
     name: 'keep archiving after the last base backup has expired',
@@ -81,7 +81,7 @@ export const bugs: readonly Bug[] = [
     replace: 'false',
     finds: /no backups found|has no backup yet/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 22,
   },
   {
     name: 'start every restore of a snapshot at the same revision',
@@ -99,6 +99,6 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /includes later writes/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 3,
   },
 ];
