@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMoment } from './moment.ts';
+import { parseMoment, parseSince } from './moment.ts';
 
 test('parses a revision, a local time of day, or a full timestamp', () => {
   assert.equal(parseMoment('412'), 412);
@@ -12,4 +12,22 @@ test('parses a revision, a local time of day, or a full timestamp', () => {
   for (const text of ['0', '-1', '24:05', '14:60', '2:05', 'yesterday', '2026-12-18', '2026-02-30T14:05:00Z', '']) {
     assert.throws(() => parseMoment(text), /It must be/, text);
   }
+});
+
+test('rejects a time of day that a change of the clocks repeats or skips', (t) => {
+  const zone = process.env['TZ'];
+  t.after(() => {
+    if (zone === undefined) delete process.env['TZ'];
+    else process.env['TZ'] = zone;
+  });
+  process.env['TZ'] = 'America/New_York';
+  t.mock.timers.enable({ apis: ['Date'], now: Date.parse('2026-11-01T12:00:00Z') });
+  assert.throws(() => parseMoment('01:30'), /twice today.* 2026-11-01T05:30:00.000Z or 2026-11-01T06:30:00.000Z/);
+  assert.deepEqual(parseSince('01:30'), new Date('2026-11-01T05:30:00Z'));
+  assert.deepEqual(parseMoment('00:59:59'), new Date('2026-11-01T04:59:59Z'));
+  assert.deepEqual(parseMoment('02:00'), new Date('2026-11-01T07:00:00Z'));
+  t.mock.timers.setTime(Date.parse('2026-03-08T12:00:00Z'));
+  assert.throws(() => parseMoment('02:30'), /does not occur today/);
+  assert.deepEqual(parseMoment('01:30'), new Date('2026-03-08T06:30:00Z'));
+  assert.deepEqual(parseMoment('03:00'), new Date('2026-03-08T07:00:00Z'));
 });
