@@ -27,9 +27,9 @@ export function takenBefore(records: readonly BackupRecord[], time: Date): reado
   return datedBefore(inOrder, time);
 }
 
-/** The backups whose timestamps are before a time, newest first. */
+/** The backups whose timestamps are at or before a time, newest first. */
 export function datedBefore(records: readonly BackupRecord[], time: Date): readonly BackupRecord[] {
-  return records.filter(({ taken_at }) => new Date(taken_at) < time).toReversed();
+  return records.filter(({ taken_at }) => new Date(taken_at) <= time).toReversed();
 }
 
 export function withId(records: readonly BackupRecord[], id: string): BackupRecord {

@@ -83,6 +83,8 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
       const reached = isOfTime
         ? await replayToTime(engine, archive, to, { base: record, lastBefore: [...dated][0]!, records })
         : await reachedAt(await replay(engine, archive, { revision: to }), await lineageIn(engine));
+      if (!reached.isTarget && !(await catalog.ids()).includes(record.id))
+        throw new BackupError(`backup ${record.id} was pruned during the restore: start the restore again`);
       if (isIncomplete((await readMeta(engine)).replication)) {
         throw new BackupError(
           `cannot restore revision ${reached.revision}: the cluster was a standby without a complete copy of its source. Choose another time or revision, such as ${record.revision}`,

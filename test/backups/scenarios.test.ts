@@ -59,7 +59,7 @@ test('backups with higher revisions age out after a rollback, and take their log
   const { cluster, saved, lost } = await archived(archive);
   await cluster.start(saved);
   const first = await archive.backUp(cluster, 2);
-  assert.equal(await archive.restore({ to: new Date(first.taken_at) }), lost);
+  assert.equal(await archive.restore({ to: new Date(Date.parse(first.taken_at) - 1) }), lost);
   await assert.rejects(archive.restore({ to: 1 }), /the live timeline, 2, has no backup at or before revision 1/);
   await assert.rejects(archive.restore({ timeline: 3 }), /timeline 3 does not exist/);
   const second = await archive.backUp(cluster, 2);
@@ -269,4 +269,29 @@ test('the log decides a time if only the clock of a backup was wrong', async () 
   archive.clock.jump(-3_600_000);
   await archive.backUp(cluster);
   assert.partialDeepStrictEqual(await archive.restoreFile(time), { revision, isTarget: true });
+});
+
+test('the listed time of a backup restores that backup', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const [first] = await archive.records();
+  await cluster.write(1);
+  const second = await archive.backUp(cluster);
+  for (const { taken_at, revision } of [first!, second])
+    assert.partialDeepStrictEqual(await archive.restoreFile(new Date(taken_at)), { revision, isTarget: true });
+});
+
+test('a restore fails if its backup and log are pruned meanwhile, instead of returning an old state', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const { destination } = archive;
+  const read = destination.read.bind(destination);
+  destination.read = async function* (name) {
+    yield* read(name);
+    if (!name.endsWith('.snapshot')) return;
+    destination.read = read;
+    await archive.backUp(cluster, 1);
+  };
+  await assert.rejects(archive.restoreFile('latest'), /was pruned during the restore/);
+  assert.equal((await archive.restoreFile('latest')).revision, cluster.state.revision);
 });
