@@ -105,7 +105,7 @@ export class ClientRequest implements Pacer {
   /** Stops counting the body toward the limit on bodies. @param isKept whether it remains in memory */
   settleBody(isKept: boolean): void {
     const body = this.#body!;
-    if (body.use !== 'body') return;
+    if (isKept && body.use !== 'body') return;
     const { bytes } = body;
     body.release();
     body.use = 'request';

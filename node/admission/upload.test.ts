@@ -31,18 +31,23 @@ function setUp() {
 
 test('a body that is late because its connection sends other bodies is not aborted', async () => {
   const { announce, advance, client } = setUp();
-  const bodies = Array.from({ length: 5 }, () => announce(client));
+  const bodies = Array.from({ length: 13 }, () => announce(client));
   for (let second = 0; second < 9; second += 1) {
     bodies[0]!.upload.advance(100_000);
     await advance(1000);
   }
   assert.ok(!bodies.some(({ isAborted }) => isAborted));
+  assert.ok(!bodies[12]!.isReserved);
   await advance(4000);
-  assert.deepEqual(
-    bodies.map(({ isAborted }) => isAborted),
-    [true, true, true, true, false],
-  );
-  assert.ok(bodies[4]!.isReserved, 'the wait does not count as a stall');
+  assert.ok(bodies.some(({ isAborted }) => isAborted));
+  assert.ok(bodies[12]!.isReserved && !bodies[12]!.isAborted, 'the wait does not count as a stall');
+});
+
+test('bodies that a proxy holds behind waiting ones make room for them, and none is aborted', async () => {
+  const { announce, advance, client } = setUp();
+  const bodies = Array.from({ length: 12 }, () => announce(client));
+  for (let step = 0; step < 30; step += 1) await advance(100);
+  assert.ok(bodies.every(({ isReserved, isAborted }) => isReserved && !isAborted));
 });
 
 test('slow requests never admit so many bodies that the admitted ones cannot be decoded', async () => {

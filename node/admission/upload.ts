@@ -10,6 +10,11 @@ import { Transfer } from './transfer.ts';
 export const UNRESERVED_BODY_BYTES: number = 16 << 10;
 /** A body can be late because others are ahead of it on its connection. It has stalled only if they are slower than this. */
 const CONNECTION_PACE = { bytesPerMs: 64, maxDelayMs: 5000 };
+/**
+ * A proxy that stops reading its client for one paused stream, as HAProxy does, holds admitted bodies behind waiting ones.
+ * A body that has been silent for this long lets others in.
+ */
+const SILENCE_MS = 1000;
 
 export class Upload {
   readonly #request: ClientRequest;
@@ -18,6 +23,7 @@ export class Upload {
   readonly #transfer: Transfer;
   #reservedBytes = 0;
   #isComplete = false;
+  #lastProgressMs = 0;
 
   /** @param onAbort is called if the client stalls while its memory is needed */
   constructor(request: ClientRequest, onAbort: (error: LimitError) => void) {
@@ -30,6 +36,7 @@ export class Upload {
   reserve(bytes: number, maxWaitMs?: number): Promise<void> | undefined {
     const begin = (): void => {
       this.#reservedBytes = bytes;
+      this.#lastProgressMs = this.#request.budget.clock.nowMs();
       this.#transfer.resize(0);
       this.#transfer.restartClock();
     };
@@ -50,6 +57,7 @@ export class Upload {
     if (this.#reservedBytes === 0) return;
     const { client } = this.#request;
     const nowMs = this.#request.budget.clock.nowMs();
+    this.#lastProgressMs = nowMs;
     const dueMs = Math.max(client.uploadDueMs, nowMs) + bytes / CONNECTION_PACE.bytesPerMs;
     client.uploadDueMs = Math.min(dueMs, nowMs + CONNECTION_PACE.maxDelayMs);
   }
@@ -63,14 +71,17 @@ export class Upload {
   }
 
   readonly #evict = (): void => {
-    if (!this.#transfer.hasStalled) return;
+    if (this.#reservedBytes === 0) return;
     const { budget, client } = this.#request;
-    if (this.#isComplete) {
-      // A request that runs for long, such as a campaign, must not hold up other bodies while there is room for both.
-      if (budget.bytesByUse.request < budget.limitBytes / 2) this.#request.settleBody(true);
-    } else if (budget.clock.nowMs() >= client.uploadDueMs) {
+    const nowMs = budget.clock.nowMs();
+    const { hasStalled } = this.#transfer;
+    // Neither a silent body nor a long request, such as a campaign, must hold up other bodies while there is room for both.
+    const isIdle = this.#isComplete ? hasStalled : nowMs - this.#lastProgressMs >= SILENCE_MS;
+    if (!this.#isComplete && hasStalled && nowMs >= client.uploadDueMs) {
       this.#request.settleBody(false);
       this.#onAbort(budget.refuse(client));
+    } else if (isIdle && budget.bytesByUse.request < budget.limitBytes / 2) {
+      this.#request.settleBody(true);
     }
   };
 }
