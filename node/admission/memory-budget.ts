@@ -151,11 +151,12 @@ export class MemoryBudget {
 
   /**
    * The last body may exceed their limit, so that smaller ones cannot starve it. That can use up the reserve, so the
-   * first body of each host has a larger one.
+   * first body of each connection has a larger one, and that of each host a still larger one.
    */
   #waitsForBodies({ use, client }: Reservation): boolean {
     if (use !== 'body' || this.#bodies.allows(client, 1)) return false;
-    return client.host.usage.bodies > 0 || this.#bodies.used >= 2 * this.#bodies.limit;
+    const factor = client.host.usage.bodies === 0 ? 2 : 5 / 4;
+    return client.usage.bodies > 0 || this.#bodies.used >= factor * this.#bodies.limit;
   }
 
   #fits(reservation: Reservation, bytes: number): boolean {

@@ -72,3 +72,12 @@ test("one host's bodies do not hold up another host's", async () => {
   await advance(1);
   assert.deepEqual([queued.isReserved, other.isReserved], [false, true]);
 });
+
+test("one connection's stalled bodies do not hold up another connection of its host", async () => {
+  const { announce, advance, client } = setUp();
+  // The fifth begins just below the limit, and exceeds it by more than the reserve for light connections.
+  const stalled = Array.from({ length: 20 }, () => announce(client, MIB - 1024));
+  const other = announce(undefined, 20_000);
+  await advance(1);
+  assert.deepEqual([stalled[4]!.isReserved, stalled[5]!.isReserved, other.isReserved], [true, false, true]);
+});

@@ -119,7 +119,7 @@ test('a body waits for memory before it is read, and is refused only if it canno
   const { memory } = admission;
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
-  const puts = ['a', 'b', 'c'].map((key) => put(`/v1/kv/${key}`, 'x'.repeat(1_200_000)));
+  const puts = ['a', 'b', 'c'].map((key) => put(`/v1/kv/${key}`, 'x'.repeat(1_400_000)));
   while (member.calls.length < 2 || memory.waitingCount < 1) await new Promise(setImmediate);
   const other = memory.reserve(testClient(admission), 'request');
   other.add(memory.limitBytes);
