@@ -29,7 +29,7 @@ export class Client {
   readonly usage: Usage = noUsage();
   /** The user of the latest authenticated request. */
   user: string | null = null;
-  /** Whether the client has run a diagnostic command, which requires an administrator. */
+  /** Whether the client has acted as an administrator. Such a guest is disconnected last (clients.ts). */
   isAdministrator = false;
   /** Until when the connection has kept up with sending its large bodies (upload.ts). */
   uploadDueMs = 0;

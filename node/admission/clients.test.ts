@@ -89,3 +89,28 @@ test('a TLS socket and its TCP socket are one client, until the connection close
   await once(remote, 'close');
   assert.equal(clients.size, 0);
 });
+
+test('a connection that is still receiving a response is not idle', () => {
+  const { admission, clock, connect, isConnected } = setUp(20);
+  // A snapshot, a log stream or a streamed range no longer counts as a request once its headers are sent.
+  const downloading = connect();
+  admission.begin(downloading, 'GET /v1/snapshot').hold(4096);
+  const reading = connect();
+  admission.memory.reserve(reading, 'response').add(1 << 20);
+  clock.advance(1000);
+  const leaked = Array.from({ length: 18 }, () => connect());
+  clock.advance(60_000);
+  connect();
+  connect();
+  assert.deepEqual([downloading, reading, leaked[0]!, leaked[1]!].map(isConnected), [true, true, false, false]);
+});
+
+test('guests become regular connections when the limit is raised', () => {
+  const { admission, clients, connect, watch } = setUp(4);
+  for (let n = 0; n < 4; n += 1) watch();
+  const guests = [connect(), connect(), connect()];
+  admission.setLimits({ budgetBytes: 1 << 20, maxOversizedBytes: 1 << 20, maxConnections: 6 });
+  clients.admitStream(guests[1]!);
+  clients.admitStream(guests[0]!);
+  assert.throws(() => clients.admitStream(guests[2]!), { code: 'overloaded' });
+});

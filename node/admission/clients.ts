@@ -65,6 +65,8 @@ export class Clients implements Iterable<Client> {
 
   /** Call before a client opens a stream that lasts, such as a watch. @throws LimitError */
   admitStream(client: Client): void {
+    // The limit may have grown with the container.
+    this.#promoteGuests();
     if (this.#guests.has(client) && !this.#displaceFor(client, true))
       throw this.#limits.record(client, overloaded('connections', this.#fullReason));
   }
@@ -129,13 +131,18 @@ export class Clients implements Iterable<Client> {
     host.clients.delete(client);
     if (host.clients.size === 0) this.#hosts.delete(host.address);
     this.#guests.delete(client);
-    const [oldestGuest] = this.#guests;
-    if (oldestGuest && this.size - this.#guests.size < this.maxConnections) this.#guests.delete(oldestGuest);
+    this.#promoteGuests();
+  }
+
+  #promoteGuests(): void {
+    for (const guest of this.#guests)
+      if (this.size - this.#guests.size < this.maxConnections) this.#guests.delete(guest);
   }
 }
 
+/** A download no longer counts as a request once it has begun, but it holds memory until it is sent. */
 function isIdle(client: Client, nowMs: number): boolean {
-  return client.requestCount === 0 && nowMs - client.lastActiveMs >= IDLE_MS;
+  return client.requestCount === 0 && client.usage.memory === 0 && nowMs - client.lastActiveMs >= IDLE_MS;
 }
 
 /** The connection that has been idle longest, or else the oldest that is not an administrator's. */

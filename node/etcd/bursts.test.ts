@@ -145,3 +145,14 @@ test('each API counts the refusals that other layers report', async (t) => {
   assert.equal((await post('/v3/kv/put', { key: 'aw==', value: 'x'.repeat(20) })).status, 400);
   assert.equal(member.admission.limits.states.get('request_size')!.refusedCount, 4);
 });
+
+test('a connection that downloads a snapshot is spared as a guest, unlike one that reads keys', async (t) => {
+  const { client, call, request, member } = await startTestEtcd(t);
+  const isSpared = () => [...member.admission.clients].map(({ isAdministrator }) => isAdministrator);
+  await call('KV/Range', 'RangeRequest', { key });
+  assert.deepEqual(isSpared(), [false]);
+  const types = ['etcdserverpb.SnapshotRequest', 'etcdserverpb.SnapshotResponse'] as const;
+  await client.outcome('/etcdserverpb.Maintenance/Snapshot', types, {});
+  await (await request('/v1/snapshot')).arrayBuffer();
+  assert.deepEqual(isSpared(), [true, true]);
+});

@@ -84,7 +84,6 @@ function assertMayDiagnose(exchange: Exchange): void {
   // This throws while the member has no store, and so cannot know whether authentication is enabled.
   if (!exchange.member.isAdministrator) exchange.api.member.position();
   exchange.member.require('administer');
-  exchange.clientRequest.client.isAdministrator = true;
 }
 
 function integerUpTo(query: Query, name: string, most: number): number | null {

@@ -96,6 +96,7 @@ class Caller {
   require<W extends HandlerWork>(work: W, ...args: Parameters<(typeof HANDLER_NEEDS)[W]>): void {
     const needs = (HANDLER_NEEDS[work] as (...args: unknown[]) => Needs)(...args);
     this.#checkUntilEnd(work, () => this.#check(this.#member.auth(), needs));
+    if (work === 'administer') this.#request.client.isAdministrator = true;
   }
 
   /** Repeats the checks that last for the whole request. Call before sending a response or a chunk. */
@@ -173,6 +174,8 @@ class Caller {
       await source.close?.();
       throw error;
     }
+    // The other streams are snapshots and the log, which only administrators may read.
+    if (!isWatch) this.#request.client.isAdministrator = true;
     return isWatch ? new MappedWatch(source as Watch, { beforeBatch: check }) : source;
   }
 
