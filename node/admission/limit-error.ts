@@ -5,7 +5,7 @@ import type { LimitName } from './limit-table.ts';
 export class LimitError extends RequestError {
   readonly limit: LimitName;
 
-  constructor(code: RequestError['code'], message: string, limit: LimitName = 'memory') {
+  constructor(code: RequestError['code'], message: string, limit: LimitName) {
     super(code, message);
     this.limit = limit;
   }

@@ -50,6 +50,12 @@ export const LIMITS = {
     'The request is rejected.',
     'Split the request, or raise the setting.',
   ),
+  response_pace: limit(
+    'count',
+    '60 s behind a pace of 64 KiB/s, for a range that does not fit into memory',
+    'The response is aborted.',
+    'Check the client and its network, or paginate the range.',
+  ),
   watches: limit(
     'bytes',
     '5/4 of `memory`. A watch counts as about 2 KiB: 20,000 watches with a memory limit of 256 MiB.',

@@ -33,17 +33,22 @@ export async function streamChunks(
     const drained = write(Buffer.isBuffer(chunk) ? chunk : await request.releaseAfter(chunk.read).catch(readFailed));
     allowedMs += chunk.length / SLOWEST_BYTES_PER_MS;
     const sinceMs = clock.nowMs();
-    if (drained !== undefined) await within(drained, allowedMs, clock);
+    if (drained !== undefined) await within(drained, allowedMs, clock, () => tooSlow(request));
     allowedMs = Math.min(MAX_DELAY_MS, allowedMs - (clock.nowMs() - sinceMs));
   }
 }
 
-function within(drained: Promise<void>, timeoutMs: number, clock: Clock): Promise<void> {
+function within(drained: Promise<void>, timeoutMs: number, clock: Clock, error: () => Error): Promise<void> {
   return new Promise((resolve, reject) => {
-    const message = 'the response was aborted, because the client read it at less than 64 KiB per second';
-    const timer = clock.after(timeoutMs, () => reject(new LimitError('timeout', message)));
+    const timer = clock.after(timeoutMs, () => reject(error()));
     void drained.then(() => resolve(timer.cancel()));
   });
+}
+
+/** Recorded here, because over HTTP the error only breaks the connection. */
+function tooSlow({ budget, client }: ClientRequest): LimitError {
+  const message = 'the response was aborted, because the client read it at less than 64 KiB per second';
+  return budget.limits.record(client, new LimitError('timeout', message, 'response_pace'));
 }
 
 /** The store closes under a response if the member stops or installs a Raft snapshot. */

@@ -96,6 +96,7 @@ function resultDiscarded(): LimitError {
   return new LimitError(
     'outcome_unknown',
     'the write was applied, but its result was discarded because this member is overloaded: request fewer keys in a write, or raise the memory limit (--memory-limit)',
+    'memory',
   );
 }
 

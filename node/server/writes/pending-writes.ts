@@ -191,9 +191,11 @@ export class PendingWrites implements WaitingClients {
     pending.recipient?.onResultDeferred?.();
     // Any other error would tell the client that it can safely repeat the write.
     response.read(pending.recipient ?? {}).then(pending.resolve, (error: Error) => {
-      const Failure = error instanceof LimitError ? LimitError : RequestError;
       const message = `the write was applied, but reading its result failed: ${error.message}`;
-      pending.reject(new Failure('outcome_unknown', message));
+      const code = 'outcome_unknown';
+      pending.reject(
+        error instanceof LimitError ? new LimitError(code, message, error.limit) : new RequestError(code, message),
+      );
     });
   }
 

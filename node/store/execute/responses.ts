@@ -38,7 +38,7 @@ export function plannedResponse(plan: Plan, changes: BatchChanges, held: HeldVie
       readAndRelease(held, (view) => {
         // Values that are already loaded cannot wait for memory, because more of them would pile up.
         if (!tryHoldResult(request, loadedBytes(plan)))
-          throw new LimitError('overloaded', 'the memory budget for clients is spent (--memory-limit)');
+          throw new LimitError('overloaded', 'the memory budget for clients is spent (--memory-limit)', 'memory');
         return pacedRead(
           request,
           (wrap) => complete(plan, changes, { view: view.through(wrap), encode }),

@@ -3,6 +3,7 @@ import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type Chunk, isInMemory } from '../../admission/chunk.ts';
+import type { LimitName } from '../../admission/limit-table.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
@@ -95,6 +96,8 @@ test('a response fails if its client stops reading or only trickles, but not if 
   await readAt(4000);
   await assert.rejects(readAt(30_000), /less than 64 KiB per second/);
   await assert.rejects(readAt(3_600_000), /less than 64 KiB per second/);
+  const refusalsOf = (limit: LimitName) => request.budget.limits.states.get(limit)?.refusedCount;
+  assert.deepEqual([refusalsOf('response_pace'), refusalsOf('memory')], [2, 0]);
 });
 
 test('a request that ends during the read of a page keeps its snapshot until the read stops', async (t) => {
@@ -112,5 +115,8 @@ test('a request that ends during the read of a page keeps its snapshot until the
 test('a response above the limit of a gRPC message is rejected', async (t) => {
   const { subject, recipient } = await setUp(t);
   const page = Buffer.allocUnsafe(128 * MIB);
-  await assert.rejects(list()(subject.store, { ...recipient, encode: () => page }), /exceed 2 GiB/);
+  await assert.rejects(list()(subject.store, { ...recipient, encode: () => page }), {
+    message: /exceed 2 GiB/,
+    limit: 'request_size',
+  });
 });

@@ -56,7 +56,8 @@ export class DeferredPages {
   defer(reader: EngineReader, range: Range, versions: readonly Version[], page: EncodedPage): EncodedPage {
     this.#responseBytes += page.bytes.length;
     if (this.#responseBytes > MAX_RESPONSE_BYTES) {
-      throw new LimitError('too_large', 'the response would exceed 2 GiB: paginate the range, or use RangeStream');
+      const message = 'the response would exceed 2 GiB: paginate the range, or use RangeStream';
+      throw new LimitError('too_large', message, 'request_size');
     }
     const isInKeyOrder = range.sort === null || range.sort.target === 'Key';
     const bookmark = isInKeyOrder ? spanBookmark(range, versions[0]!.key, page.lastKey) : listBookmark(versions);
