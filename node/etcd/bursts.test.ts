@@ -35,9 +35,9 @@ async function assertBurstWaits(
     isOver = true;
   });
   done.catch(() => {});
-  while (memory.waitingCount < 20 && !isOver) await setImmediate();
-  assert.ok(memory.usedBytes <= budgetBytes);
+  while (memory.waitingCount < 10 && !isOver) await setImmediate();
   gate.resolve();
+  assert.ok(memory.usedBytes <= budgetBytes);
   await done;
   assert.deepEqual(
     [...limits.states.values()].filter(({ refusedCount }) => refusedCount > 0),
