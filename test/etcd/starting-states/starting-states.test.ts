@@ -1,0 +1,20 @@
+/** A sample of `npm run starting-states`. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
+import { CLI } from '../../harness/member-commands.ts';
+import { checkSeed } from './oracle.ts';
+import { describeState, generateState } from './state.ts';
+
+/** A stale WAL, a forced member that returns, diverged members, an empty majority, and a member that has moved. */
+const SEEDS = [7, 14, 15, 24, 40];
+
+test('Quorate serves what etcd serves, or refuses with the true cause', async (t) => {
+  await using directory = await temporaryDirectory();
+  for (const seed of SEEDS) {
+    await t.test(`seed ${seed}: ${describeState(generateState(seed))}`, async () => {
+      const { violations, report } = await checkSeed(seed, directory.path, CLI);
+      assert.ok(violations.length === 0, report);
+    });
+  }
+});
