@@ -54,7 +54,7 @@ test('errors explain TLS configuration mistakes', async (t) => {
   );
   await assert.rejects(
     call(url, trusting(server)),
-    /without a response; check whether it requires a client certificate, /,
+    /the server requires a client certificate$/,
   );
   await assert.rejects(call(url, trusting(own)), /certificate is not signed by a trusted CA; /);
   await assert.rejects(
