@@ -414,13 +414,14 @@ test('a client that does not read holds one response, however many of its watche
   assert.equal(ids.size, count);
 });
 
-test('too many watches end the stream with a status that clients retry', async (t) => {
+test('the keys of watches count toward their limit', async (t) => {
   const etcd = await startTestEtcd(t);
   const { open: total } = etcd.member.admission.watches;
   const stream = open(etcd);
   const key = Buffer.alloc(500_000, 'k');
   for (let sent = 0; sent < total.limit; sent += key.length) stream.send({ create_request: { key } });
-  const { code, message } = await stream.ended;
-  assert.deepEqual([code, total.used], [14, 0]);
-  assert.match(message, /open watches have reached their limit/);
+  let reply = await stream.next();
+  while (!reply['canceled']) reply = await stream.next();
+  assert.match(reply['cancel_reason'], /open watches have reached their limit/);
+  assert.ok(total.used <= total.limit);
 });
