@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { cleanUpOnExit } from '../../../bench/clean-up-on-exit.ts';
-import { parsePositive, parseWhole } from '../../../cli/values.ts';
+import { parsePositive, parseWhole } from '../../../cli/terminal/values.ts';
 import { isInstalled } from '../../../tools/run-command.ts';
 import { installProgram } from '../../harness/shipped-program.ts';
 import { checkSeed } from './oracle.ts';
