@@ -67,6 +67,12 @@ test("Raft's configuration overrides the database's member list", () => {
   assert.deepEqual(voters('ab', { snapshot: snapshot(2, '') }), ['ab'], 'etcd 3.4 records no configuration');
 });
 
+test("the database's member list counts if the WAL ends before the changes that led to it", () => {
+  const stale = { snapshot: snapshot(0, ''), commitIndex: 1, lastIndex: 1, confChanges: [change(1, ADD, 'a')] };
+  assert.deepEqual(voters('abc', stale), ['abc']);
+  assert.deepEqual(voters('ab', { ...stale, snapshot: snapshot(1, 'a', 'b') }), ['a'], 'the WAL still knows the roles');
+});
+
 test('a learner that etcd rejected is not imported', () => {
   const ids = (...confChanges: WalEntry[]): string[] =>
     plan('ab', { snapshot: snapshot(1, 'a'), confChanges })

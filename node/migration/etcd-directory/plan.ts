@@ -48,7 +48,12 @@ export function planImport(
   const end = ends.sort(comparePositions).at(-1)!;
   const position = { term: end.term, index: Math.max(end.index, commitIndex) };
   const changes = wal.confChanges.filter(({ index }) => index > consistentIndex && index <= position.index);
-  const applied = appliedMembership(backend.membership, consistentIndex, wal);
+  const logged = appliedMembership(backend.membership, consistentIndex, wal);
+  // A WAL that ends before the database can lack membership changes, and make this member look like the only voter.
+  const lacksChanges =
+    Math.max(wal.lastIndex, wal.snapshot?.index ?? 0) < consistentIndex &&
+    backend.membership.members.some(({ id }) => !logged.members.some((member) => member.id === id));
+  const applied = lacksChanges ? backend.membership : logged;
   const memberships = [commitIndex, ...changes.map(({ index }) => index).filter((index) => index > commitIndex)].map(
     (last) => changes.filter(({ index }) => index <= last).reduce(applyConfChange, applied),
   );
