@@ -9,6 +9,7 @@ export type Cause =
   | 'Forced'
   | 'NoMajority'
   | 'OtherData'
+  | 'Ahead'
   | 'Moved'
   | 'NoData';
 
@@ -18,10 +19,11 @@ const CLAIMS: readonly (readonly [RegExp, ...Cause[]])[] = [
   [/holds no write-ahead log/, 'NoWal'],
   [/holds a write-ahead log, but|log in \S+ does not belong to/, 'ForeignWal'],
   [/not in its cluster's member list|permanently removed/, 'Removed'],
-  [/It was removed, or another member was started with --force-new-cluster/, 'Removed', 'Forced'],
+  [/cluster (?:\w+ )?has no member/, 'Removed', 'Forced'],
   [/never caught up/, 'EmptyLog'],
   [/was started with --force-new-cluster|would split the cluster|a quorum recovery at/, 'Forced'],
-  [/another etcd cluster|same snapshot|writes that they lack/, 'OtherData'],
+  [/writes that they lack/, 'OtherData', 'Ahead'],
+  [/another etcd cluster|same snapshot/, 'OtherData'],
   [/member update/, 'Moved'],
   [/waiting for (?:a member of )?the existing cluster/, 'NoMajority', 'NoData'],
   [/data directory is empty|was imported from etcd/, 'NoData'],
@@ -54,6 +56,7 @@ export function trueCauses(state: State, self: Machine): Cause[] {
     NoMajority: lacksMajority,
     // Members of one cluster cannot tell whose data is right. A member of another cluster must not stop a majority.
     OtherData: differing.some((other) => lacksMajority || hasClusterId(state, other) === hasClusterId(state, self)),
+    Ahead: started.some(({ forcesNewCluster, data }) => forcesNewCluster && data !== 'Current' && data !== self.data),
     Moved: self.hasMoved,
     NoData: self.data === 'Missing' && self.role !== 'Unstarted',
   };

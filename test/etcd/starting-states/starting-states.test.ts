@@ -6,8 +6,8 @@ import { CLI } from '../../harness/member-commands.ts';
 import { checkSeed } from './oracle.ts';
 import { describeState, generateState } from './state.ts';
 
-/** A stale WAL, a forced member that returns, diverged members, an empty majority, and a member that has moved. */
-const SEEDS = [7, 14, 15, 24, 40];
+/** A restore with a stale WAL, a forced member, diverged members, an empty majority, and a stale member list. */
+const SEEDS = [7, 14, 15, 24, 53];
 
 test('Quorate serves what etcd serves, or refuses with the true cause', async (t) => {
   await using directory = await temporaryDirectory();
