@@ -298,7 +298,7 @@ async function importEtcd(site: Site): Promise<void> {
   if (settings === null) return;
   const clientCertificates = config.clientTls?.requireClientCert ? 'Require' : 'None';
   const { importEtcdData } = await import('./migration/import-etcd.ts');
-  return importEtcdData({
+  await importEtcdData({
     ...settings,
     network: networkOptions(site),
     onStart: () => importProbes.open(addresses.listeners, clientTls && { files: clientTls, clientCertificates }, log),
@@ -306,6 +306,8 @@ async function importEtcd(site: Site): Promise<void> {
     log,
     signal,
   });
+  const { keepFenced } = await import('./migration/etcd-directory/fence.ts');
+  keepFenced(settings.dataDirectory, signal);
 }
 
 async function startMember(site: Site, metrics: Metrics, network: TcpNetworkOptions): Promise<LocalMember> {

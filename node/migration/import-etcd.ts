@@ -20,7 +20,7 @@ import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../d
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { MalformedMessage } from '../etcd/proto/reader.ts';
 import { digestBackend } from './etcd-directory/backend.ts';
-import { fenceEtcd, keepFenced } from './etcd-directory/fence.ts';
+import { fenceEtcd } from './etcd-directory/fence.ts';
 import { type Fingerprint, fingerprintOf, isUnchanged } from './etcd-directory/fingerprint.ts';
 import { ImportRefused, REPLACE_OR_RESTORE } from './etcd-directory/import-refused.ts';
 import { type EtcdFiles, findEtcdFiles } from './etcd-directory/source.ts';
@@ -50,7 +50,6 @@ export async function importEtcdData(options: ImportOptions): Promise<void> {
     if ((files !== null || dirname(directory) === join(dataDirectory, 'member')) && (await fenceEtcd(dataDirectory))) {
       options.log('info', 'etcd_fenced', { data_dir: dataDirectory });
     }
-    keepFenced(dataDirectory, options.signal);
   } catch (error) {
     const reason = reasonOf(error);
     throw reason === null ? error : new ConfigError([`cannot use etcd's data in ${dataDirectory}: ${reason}`]);
