@@ -307,7 +307,7 @@ async function importEtcd(site: Site): Promise<void> {
     signal,
   });
   const { keepFenced } = await import('./migration/etcd-directory/fence.ts');
-  keepFenced(settings.dataDirectory, signal);
+  void keepFenced(settings.dataDirectory, signal);
 }
 
 async function startMember(site: Site, metrics: Metrics, network: TcpNetworkOptions): Promise<LocalMember> {

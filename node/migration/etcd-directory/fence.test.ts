@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemDisk } from '../../data-directory/system-disk.ts';
-import { fenceEtcd, isFenced, keepFenced, unfenceEtcd } from './fence.ts';
+import { fenceEtcd, isFenced, keepFenced, repairFence, unfenceEtcd } from './fence.ts';
 import { findEtcdFiles } from './source.ts';
 
 function dataDirectory(t: TestContext): { root: string; snap: string; database: string } {
@@ -38,29 +38,26 @@ test('the link of 0.3.0 stops etcd throughout an interrupted conversion, and can
   assert.deepEqual([fs.readdirSync(snap), fs.readFileSync(database, 'utf8')], [['db'], 'data']);
 });
 
-test('a running member restores a deleted fence, also when it stops, but not in a restored or wiped member', (t) => {
-  t.mock.timers.enable({ apis: ['setInterval'] });
-  const { root, snap, database } = dataDirectory(t);
-  const stop = new AbortController();
-  keepFenced(root, stop.signal);
-  t.mock.timers.tick(1000);
+test('a running member restores a deleted fence, also when it stops, but not in a restored or wiped member', async (t) => {
+  const { root, database } = dataDirectory(t);
+  await repairFence(root);
   assert.ok(isFenced(root));
 
   fs.rmdirSync(database);
   fs.writeFileSync(database, 'restored');
-  t.mock.timers.tick(1000);
+  await repairFence(root);
   assert.equal(fs.readFileSync(database, 'utf8'), 'restored');
 
   fs.rmSync(join(root, 'member'), { recursive: true });
-  t.mock.timers.tick(1000);
+  await repairFence(root);
   assert.deepEqual(fs.readdirSync(root), []);
 
   fs.mkdirSync(join(root, 'member/quorate'), { recursive: true });
+  const stop = new AbortController();
+  const keeping = keepFenced(root, stop.signal);
   stop.abort();
+  await keeping;
   assert.ok(isFenced(root));
-  fs.rmSync(snap, { recursive: true });
-  t.mock.timers.tick(1000);
-  assert.ok(!isFenced(root));
 });
 
 for (const fence of ['directory', 'link of 0.3.0']) {

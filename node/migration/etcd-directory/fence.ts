@@ -1,11 +1,12 @@
 /**
  * Keeps etcd, and jobs that copy its database, from using a directory whose current data is Quorate's. The database is
- * renamed, and an empty directory takes its place. Nothing can read that as a file, and every way of copying the whole
- * data directory reproduces it.
+ * renamed, and an empty directory takes its place. Nothing can read that as a file, and every copy of the whole data
+ * directory that keeps empty directories reproduces it.
  */
-import { existsSync, lstatSync, mkdirSync } from 'node:fs';
-import { mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { existsSync, lstatSync } from 'node:fs';
+import { access, mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDiskFull } from '../../data-directory/errors.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { existingFile, FENCED_DATABASE_NAME } from './source.ts';
@@ -61,22 +62,27 @@ async function createLinkTarget(snapDirectory: string): Promise<void> {
   }
 }
 
+/** Repairs the fence every second until the signal aborts, and once more then. */
+export async function keepFenced(dataDirectory: string, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await sleep(REPAIR_INTERVAL_MS, undefined, { ref: false, signal }).catch(() => {});
+    await repairFence(dataDirectory);
+  }
+}
+
 /**
- * Restores the fence of `quorate etcd` if a cleanup deletes it along with etcd's files, until the signal aborts. It
- * leaves a database alone, and a `member` directory without Quorate's data: those are the user's restore or wipe.
+ * Restores the fence if a cleanup has deleted it along with etcd's files. It leaves a database alone, and a `member`
+ * directory without Quorate's data: those are the user's restore or wipe. No call blocks the main thread on a hung disk.
  */
-export function keepFenced(dataDirectory: string, signal: AbortSignal): void {
-  const repair = (): void => {
-    if (signal.aborted) clearInterval(timer);
-    try {
-      if (!existsSync(join(dataDirectory, 'member', 'quorate'))) return;
-      mkdirSync(join(dataDirectory, 'member', 'snap', 'db'), { recursive: true, mode: 0o700 });
-    } catch {
-      // `db` is a file, or the disk is full. The next start handles both.
-    }
-  };
-  const timer = setInterval(repair, REPAIR_INTERVAL_MS).unref();
-  signal.addEventListener('abort', repair, { once: true });
+export async function repairFence(dataDirectory: string): Promise<void> {
+  const member = join(dataDirectory, 'member');
+  try {
+    await access(join(member, 'quorate'));
+    await mkdir(join(member, 'snap'), { mode: 0o700 }).catch(() => {});
+    await mkdir(join(member, 'snap', 'db'), { mode: 0o700 });
+  } catch {
+    // `db` exists, or the disk is full, which the next start handles.
+  }
 }
 
 export function isFenced(dataDirectory: string): boolean {
