@@ -33,12 +33,12 @@ class Machine {
   }
 
   /** Resolves with the first status that satisfies the condition. */
-  async status(isWanted: (status: ApiStatus) => boolean): Promise<ApiStatus> {
-    for (;;) {
-      const status = await this.client.status();
-      if (isWanted(status)) return status;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+  status(isWanted: (status: ApiStatus) => boolean): Promise<ApiStatus> {
+    return until(`the wanted status of ${this.name}`, async () => {
+      // The process may not listen yet.
+      const status = await this.client.status().catch(() => null);
+      return status !== null && isWanted(status) ? status : null;
+    });
   }
 }
 
