@@ -52,10 +52,7 @@ test('errors explain TLS configuration mistakes', async (t) => {
     call(url.replace('https:', 'http:')),
     /without a response; try https:\/\/ instead of http:\/\/$/,
   );
-  await assert.rejects(
-    call(url, trusting(server)),
-    /the server requires a client certificate$/,
-  );
+  await assert.rejects(call(url, trusting(server)), /the server requires a client certificate$/);
   await assert.rejects(call(url, trusting(own)), /certificate is not signed by a trusted CA; /);
   await assert.rejects(
     call(plain.url.replace('http:', 'https:')),
