@@ -22,6 +22,8 @@ const CLAIMS: readonly (readonly [RegExp, ...Cause[]])[] = [
   [/cluster (?:\w+ )?has no member/, 'Removed', 'Forced'],
   [/never caught up/, 'EmptyLog'],
   [/was started with --force-new-cluster|would split the cluster|a quorum recovery at/, 'Forced'],
+  // The fork guard stops a forced member that has imported before the others noticed it.
+  [/this member started a new cluster, but cluster \w+ is running/, 'Forced'],
   [/writes that they lack/, 'OtherData', 'Ahead'],
   [/another etcd cluster|same snapshot/, 'OtherData'],
   [/member update/, 'Moved'],
