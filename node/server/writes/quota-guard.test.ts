@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
-import type { Command, PrefixLimit, Result } from '../../store/types.ts';
+import type { Command, PrefixLimit } from '../../store/types.ts';
 import { QuotaGuard } from './quota-guard.ts';
 
 /** A store with a quota on the prefix `t/`, and a guard in front of it. */
@@ -18,12 +18,11 @@ async function setUp(limits: Partial<PrefixLimit>) {
   /** @param timeMs leader time */
   const write = async (command: Command, timeMs = 0): Promise<string> => {
     try {
-      const submit = (): Promise<Result> => {
-        const result = applied.then(() => subject.apply(command, { timeMs }));
-        applied = result;
-        return result;
-      };
-      return (await guard.submit(command, subject.store, timeMs, submit)).kind;
+      const { usage, reads } = subject.store;
+      const release = await guard.reserve(command, { usage, newestVersions: (keys) => reads.newestVersions(keys) }, timeMs);
+      const result = applied.then(() => subject.apply(command, { timeMs }));
+      applied = result;
+      return (await result.finally(release)).kind;
     } catch (error) {
       return (error as { code: string }).code;
     }

@@ -12,7 +12,7 @@ import type { Version } from '../../store/layout/row-values.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
 import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
 import type { PrefixUsage } from '../../store/quotas/prefix-usage.ts';
-import type { Command, PrefixLimit, Put, Result } from '../../store/types.ts';
+import type { Command, PrefixLimit, Put } from '../../store/types.ts';
 
 export type GuardedStore = {
   readonly usage: PrefixUsage;
@@ -47,54 +47,41 @@ export class QuotaGuard {
   }
 
   /**
-   * Submits a command if it stays within all quotas.
+   * Counts a command's growth as in flight, if it stays within all quotas.
    *
-   * @param timeMs the cluster's monotonic time (leader/leader-time.ts)
+   * @param timeMs the cluster's monotonic time (leader-time.ts)
+   * @returns the function to call once the write has an outcome
    * @throws RequestError `limit_reached`, `rate_limited`
    */
-  submit(command: Command, store: GuardedStore, timeMs: number, submit: () => Promise<Result>): Promise<Result> {
+  async reserve(command: Command, store: GuardedStore, timeMs: number): Promise<() => void> {
     const shares = sharesOf(command, store.usage);
-    if (shares.length === 0) return submit();
-    const most = shares.map(({ prefix, puts }) => growthOf(prefix, [...puts.values()], null));
-    for (const { prefix } of most) {
+    let growths = shares.map(({ prefix, puts }) => growthOf(prefix, [...puts.values()], null));
+    for (const { prefix } of growths) {
       if (prefix.putsLeft(timeMs) - this.#pendingUsageOf(prefix).puts <= 0)
         throw this.#refused(prefix, tooFast(prefix.limit));
     }
-    if (most.every((growth) => this.#excess(growth) === null)) return this.#pass(most, submit);
-    return this.#submitExactly(shares, store, submit);
-  }
-
-  /**
-   * Checks the exact growth by looking up the versions that the puts would replace. A prefix at its quota still accepts
-   * writes that do not increase its usage.
-   */
-  async #submitExactly(shares: readonly Share[], store: GuardedStore, submit: () => Promise<Result>): Promise<Result> {
-    const exact: Growth[] = [];
-    for (const { prefix, puts } of shares) {
-      const all = [...puts.values()];
-      exact.push(growthOf(prefix, all, await store.newestVersions(all.map(({ key }) => key))));
-    }
-    for (const growth of exact) {
-      const excess = this.#excess(growth);
-      if (excess !== null) throw this.#refused(growth.prefix, excess);
-    }
-    return this.#pass(exact, submit);
-  }
-
-  async #pass(growths: readonly Growth[], submit: () => Promise<Result>): Promise<Result> {
-    const count = (sign: 1 | -1): void => {
-      for (const { prefix, keys, bytes, puts } of growths) {
-        const pendingUsage = this.#pendingUsageOf(prefix);
-        pendingUsage.keys += sign * keys;
-        pendingUsage.bytes += sign * bytes;
-        pendingUsage.puts += sign * puts;
+    if (growths.some((growth) => this.#excess(growth) !== null)) {
+      // A prefix at its quota still accepts writes that do not increase its usage, so look up what the puts replace.
+      growths = [];
+      for (const { prefix, puts } of shares) {
+        const all = [...puts.values()];
+        growths.push(growthOf(prefix, all, await store.newestVersions(all.map(({ key }) => key))));
       }
-    };
-    count(1);
-    try {
-      return await submit();
-    } finally {
-      count(-1);
+      for (const growth of growths) {
+        const excess = this.#excess(growth);
+        if (excess !== null) throw this.#refused(growth.prefix, excess);
+      }
+    }
+    this.#count(growths, 1);
+    return () => this.#count(growths, -1);
+  }
+
+  #count(growths: readonly Growth[], sign: 1 | -1): void {
+    for (const { prefix, keys, bytes, puts } of growths) {
+      const pendingUsage = this.#pendingUsageOf(prefix);
+      pendingUsage.keys += sign * keys;
+      pendingUsage.bytes += sign * bytes;
+      pendingUsage.puts += sign * puts;
     }
   }
 

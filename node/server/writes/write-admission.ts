@@ -1,13 +1,12 @@
 /** Checks a client's write against the limits and quotas, and submits it to the log in the client's turn. */
 
-import type { ClientRequest } from '../../admission/client-request.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { firstFormatOf } from '../../store/commands.ts';
 import type { Engine } from '../../store/engine.ts';
 import { asTxn } from '../../store/execute/prescan.ts';
 import { FORMAT } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, DeleteRange, Failed, Result, Txn } from '../../store/types.ts';
+import type { Command, Failed, Result } from '../../store/types.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';
 import type { Replica } from '../replica.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
@@ -49,31 +48,39 @@ export class WriteAdmission {
         : new BackendQuota(backendQuotaBytes, member, (...event) => dependencies.observer.log(...event));
   }
 
-  propose(command: Command, options: ProposalOptions): Promise<Result> {
+  /** The stages of a write, in order. Most writes need only the last one, and reach it without waiting. */
+  async propose(given: Command, requested: ProposalOptions): Promise<Result> {
+    const { serving, options: settings, random } = this.#deps;
+    const command = withDefaults(given, settings.timing.electionTimeoutMs, random);
+    const prescanning = this.#prescan(command, requested);
+    let options = prescanning === null ? requested : { ...requested, ...(await prescanning) };
+
+    const { store } = serving().state;
+    if (store !== null && command.kind === 'LeaseGrant') {
+      const { clients, memory } = this.#member.admission;
+      this.#leaseLimit.admitGrant(options.request?.client ?? clients.internal, store.leaseCount, memory.limitBytes);
+    }
+    if (store !== null && this.#backendQuota?.isExceededBy(command, store.retainedBytes)) {
+      return this.#backendQuota.refuse(store.retainedBytes, options);
+    }
+    const releaseQuotas = store?.usage.prefixes.length ? await this.#reserveQuotas(store, command, options) : null;
     try {
-      const replica = this.#deps.serving();
-      const { options: settings, random } = this.#deps;
-      const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
-      const { store } = replica.state;
-      const { request, scanCost, idempotency } = options;
-      if (request !== undefined && scanCost === undefined && (whole.kind === 'Txn' || whole.kind === 'DeleteRange')) {
-        if (store?.mayScanLong(whole, idempotency !== undefined))
-          return this.#proposeAfterPrescan(whole, request, store, options);
+      // Raising the data format prevents a rollback, so it comes after the checks.
+      const required = RAISING_KINDS.has(command.kind) ? firstFormatOf(command) : 0;
+      if (required > Math.max(FORMAT, serving().state.clusterFormat)) {
+        const refusal = await this.raiseFormatFor(command, required, options);
+        if (refusal !== null) return refusal;
       }
-      if (store !== null && whole.kind === 'LeaseGrant') {
-        this.#leaseLimit.admitGrant(
-          options.request?.client ?? this.#member.admission.clients.internal,
-          store.leaseCount,
-          this.#member.admission.memory.limitBytes,
-        );
+      const preferred = options.preferredFormat;
+      if (preferred !== undefined && preferred.format > serving().state.clusterFormat) {
+        const refusal = await this.raiseFormatFor(command, preferred.format, options).catch(asUnsupported);
+        // Only the log knows whether an idempotency key already has a result.
+        if (refusal !== null && refusal !== 'Unsupported' && options.idempotency === undefined) return refusal;
+        if (refusal !== null) options = { ...options, scanCost: preferred.scanCostWithout ?? 0 };
       }
-      if (store !== null && this.#backendQuota?.isExceededBy(whole, store.retainedBytes)) {
-        return this.#backendQuota.refuse(store.retainedBytes, options);
-      }
-      const isLimited = store !== null && store.usage.prefixes.length > 0;
-      return isLimited ? this.#proposeWithin(store, replica, whole, options) : this.#submit(replica, whole, options);
-    } catch (error) {
-      return Promise.reject(error);
+      return await this.#submitInTurn(command, options);
+    } finally {
+      releaseQuotas?.();
     }
   }
 
@@ -104,67 +111,43 @@ export class WriteAdmission {
     return null;
   }
 
-  async #submitAfterRaisingFormat(command: Command, format: number, options: ProposalOptions): Promise<Result> {
-    return (
-      (await this.raiseFormatFor(command, format, options)) ?? this.#submit(this.#deps.serving(), command, options)
-    );
-  }
-
-  async #submitPreferringFormat(command: Command, { preferredFormat, ...options }: ProposalOptions): Promise<Result> {
-    const { format, scanCostWithout = 0 } = preferredFormat!;
-    const refusal = await this.raiseFormatFor(command, format, options).catch((error: unknown) => {
-      if (error instanceof RequestError && error.code === 'invalid_request') return 'Unsupported' as const;
-      throw error;
-    });
-    if (refusal === null) return this.#submit(this.#deps.serving(), command, options);
-    // Only the log knows whether an idempotency key already has a result.
-    if (refusal !== 'Unsupported' && options.idempotency === undefined) return refusal;
-    return this.#submit(this.#deps.serving(), command, { ...options, scanCost: scanCostWithout });
-  }
-
-  async #proposeAfterPrescan(
-    command: Txn | DeleteRange,
-    request: ClientRequest,
-    { thresholds }: Store,
-    options: ProposalOptions,
-  ): Promise<Result> {
+  /** @returns null if the write needs no long scan */
+  #prescan(command: Command, options: ProposalOptions): ReturnType<typeof prescanWrite> | null {
+    const { request, scanCost, idempotency } = options;
+    if (request === undefined || scanCost !== undefined) return null;
+    if (command.kind !== 'Txn' && command.kind !== 'DeleteRange') return null;
     const replica = this.#deps.serving();
+    const { store } = replica.state;
+    if (!store?.mayScanLong(command, idempotency !== undefined)) return null;
     const txn = asTxn(command);
     // A result that is too large must have been too large at some point during the request.
-    await replica.reads.barrier(options);
-    const scanned = await prescanWrite(txn, options.idempotency !== undefined, {
-      request,
-      thresholds,
-      dryRun: (read) => this.#deps.readStore(replica, options, (store) => store.reads.dryRun(txn, { request }, read)),
-    });
-    return this.propose(command, { ...options, ...scanned });
-  }
-
-  /**
-   * Proposes a command subject to quotas. This is a separate function, so that other writes do not allocate its
-   * closures.
-   */
-  #proposeWithin(store: Store, replica: Replica, command: Command, options: ProposalOptions): Promise<Result> {
-    const newestVersions = (keys: readonly Buffer[]) =>
-      this.#deps.readStore(replica, options, (present) => present.newestVersions(keys));
-    // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
-    const timeMs = store.timeMs + this.#deps.clock.nowMs() - replica.writes.lastAppliedMs;
-    return this.quotas.submit(command, { usage: store.usage, newestVersions }, timeMs, () =>
-      this.#submit(replica, command, options),
+    return replica.reads.barrier(options).then(() =>
+      prescanWrite(txn, idempotency !== undefined, {
+        request,
+        thresholds: store.thresholds,
+        dryRun: (read) => this.#deps.readStore(replica, options, ({ reads }) => reads.dryRun(txn, { request }, read)),
+      }),
     );
   }
 
-  #submit(replica: Replica, command: Command, options: ProposalOptions): Promise<Result> {
-    // Raising the format comes after all other checks.
-    const { clusterFormat } = replica.state;
-    if (RAISING_KINDS.has(command.kind) && firstFormatOf(command) > Math.max(FORMAT, clusterFormat)) {
-      return this.#submitAfterRaisingFormat(command, firstFormatOf(command), options);
-    }
-    if ((options.preferredFormat?.format ?? 0) > clusterFormat) return this.#submitPreferringFormat(command, options);
-    const writes = putsLongKey(command)
-      ? withIndexLimit(replica.writes, this.#deps.engine, this.#member.admission.memory.limitBytes)
-      : replica.writes;
-    const withCost = withStoreCost(options, command, replica.state.store);
-    return submitInTurn(this.#member.admission.writes, writes, command, withCost, replica.backpressure.delayTurn);
+  #reserveQuotas({ usage, timeMs }: Store, command: Command, options: ProposalOptions): Promise<() => void> {
+    const replica = this.#deps.serving();
+    const newestVersions = (keys: readonly Buffer[]) =>
+      this.#deps.readStore(replica, options, ({ reads }) => reads.newestVersions(keys));
+    // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
+    const leaderTimeMs = timeMs + this.#deps.clock.nowMs() - replica.writes.lastAppliedMs;
+    return this.quotas.reserve(command, { usage, newestVersions }, leaderTimeMs);
   }
+
+  #submitInTurn(command: Command, options: ProposalOptions): Promise<Result> {
+    const { writes, state, backpressure } = this.#deps.serving();
+    const { memory, writes: queue } = this.#member.admission;
+    const submitter = putsLongKey(command) ? withIndexLimit(writes, this.#deps.engine, memory.limitBytes) : writes;
+    return submitInTurn(queue, submitter, command, withStoreCost(options, command, state.store), backpressure.delayTurn);
+  }
+}
+
+function asUnsupported(error: unknown): 'Unsupported' {
+  if (error instanceof RequestError && error.code === 'invalid_request') return 'Unsupported';
+  throw error;
 }
