@@ -66,7 +66,7 @@ const CASES: readonly Case[] = [
     load: 'list of the same 100 keys',
     operations: 50,
     disable: () => override(RangeCache.prototype, 'find', { value: () => null }),
-    run: (store) => store.range(range(key(0), key(100))),
+    run: (store) => store.reads.range(range(key(0), key(100))),
   },
   {
     cache: 'count-cache',
@@ -76,7 +76,7 @@ const CASES: readonly Case[] = [
     run: async (store, n) => {
       const revision = store.revision - 1 - (n % 100);
       for (let from = 0; from < 2000; from += 100) {
-        await store.range(range(`${key(from - 1)}\0`, key(2000), { limit: 100, revision }));
+        await store.reads.range(range(`${key(from - 1)}\0`, key(2000), { limit: 100, revision }));
       }
     },
   },
@@ -85,7 +85,7 @@ const CASES: readonly Case[] = [
     load: 'first count of about 10,000 keys',
     operations: 2,
     disable: () => override(BlockCounts.prototype, 'within', { value: (keys: Keys) => ({ count: 0, parts: [keys] }) }),
-    run: (store, n) => store.range(range(key(n % 9000), key(19_000), { countOnly: true })),
+    run: (store, n) => store.reads.range(range(key(n % 9000), key(19_000), { countOnly: true })),
   },
   {
     cache: 'lease-keys',
@@ -99,7 +99,7 @@ const CASES: readonly Case[] = [
       }
       return override(LeaseKeys.prototype, 'of', { value });
     },
-    run: (store) => store.leaseKeys(LEASE),
+    run: (store) => store.reads.leaseKeys(LEASE),
   },
   {
     cache: 'recent-events',
@@ -117,7 +117,7 @@ const CASES: readonly Case[] = [
     load: 'list at a past revision of a range with 5,000 deleted keys',
     operations: 2,
     disable: () => override(RecentDeletes.prototype, 'ofKeysAliveAt', { value: () => null }),
-    run: (store) => store.range(range('queue/', 'queue0', { revision: store.revision - 1 })),
+    run: (store) => store.reads.range(range('queue/', 'queue0', { revision: store.revision - 1 })),
   },
 ];
 

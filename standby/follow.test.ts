@@ -97,7 +97,7 @@ test('a switchover copies the history since the last compaction, the leases and 
   const switched = await run();
   assert.equal(switched?.revision, there.store.revision);
   for (let revision = compacted; revision <= there.store.revision; revision += 1) {
-    assert.equal((await here.store.hash(revision)).hash, (await there.store.hash(revision)).hash);
+    assert.equal((await here.store.reads.hash(revision)).hash, (await there.store.reads.hash(revision)).hash);
   }
   assert.equal(here.store.compactedRevision, compacted);
   assert.deepEqual(new Set([...here.store.leases()].map(({ ttlSeconds }) => ttlSeconds)), new Set([60, 600]));
@@ -136,7 +136,7 @@ test('following resumes after an interruption, even if the source has compacted 
   await theirs.put('late', '1');
   await run();
   assert.match(messages.join('\n'), /the source has compacted revision \d+: copying what has changed since/);
-  assert.equal((await here.store.hash(0)).hash, (await there.store.hash(0)).hash);
+  assert.equal((await here.store.reads.hash(0)).hash, (await there.store.reads.hash(0)).hash);
 });
 
 test('a delete that is larger than a request arrives, both by the watch and by a later copy', async (t) => {

@@ -30,7 +30,7 @@ test('replay finishes a large delete, so that a snapshot can be taken', async ()
   const { engine } = subject;
   await replay(engine, archiveOf(subject, del('k', 'l')), {});
   const replayed = await Store.open(engine, options);
-  assert.equal((await replayed.range(range('k', 'l'))).count, 0);
+  assert.equal((await replayed.reads.range(range('k', 'l'))).count, 0);
   assert.equal(replayed.isSettled, true);
 });
 

@@ -18,7 +18,7 @@ test('replaying the log onto a backup must produce the keys of the next', async 
   const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   const archive = new ArchivedLog(catalog);
   const verify = async (record = second): Promise<string> => {
-    const { hash } = await subject.store.hash(record.revision);
+    const { hash } = await subject.store.reads.hash(record.revision);
     return (await verifyReplay(catalog, await catalog.records(), record, hash, join(scratchDirectory, 'replayed'))).id;
   };
   const first = await take();

@@ -34,7 +34,7 @@ export function readBack(
 
 export async function stateOf(engine: Engine): Promise<{ revision: number; index: number; keysHash: string }> {
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
-  const { revision, hash: keysHash } = await store.hash(0);
+  const { revision, hash: keysHash } = await store.reads.hash(0);
   store.close();
   return { revision, index: store.appliedIndex, keysHash };
 }

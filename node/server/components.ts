@@ -4,6 +4,7 @@
  * components (raft-loop.ts).
  */
 
+import { CommittedLog } from './reads/committed-log.ts';
 import type { Scheduler } from '../admission/scheduler.ts';
 import type { ClusterId, DataDirectory } from '../data-directory/types.ts';
 import { Raft } from '../raft/raft.ts';
@@ -75,7 +76,7 @@ type DiskParts = {
 };
 
 /** The components for consensus and communication between members. */
-type AgreementParts = {
+type ConsensusParts = {
   readonly raft: RaftCore;
   readonly truncator: LogTruncator;
   readonly timings: ReplicationTimings;
@@ -93,17 +94,18 @@ type RequestParts = {
   readonly writes: WritePath;
   readonly reads: ReadPath;
   readonly hashes: StateHashes;
+  readonly committedLog: CommittedLog;
   readonly leadership: Leadership;
 };
 
-export type Components = DiskParts & AgreementParts & RequestParts;
+export type Components = DiskParts & ConsensusParts & RequestParts;
 
 /** @param store the member's store, or null until a joining member has installed its first snapshot */
 export function assemble(given: ComponentDependencies, store: Store | null, loop: ComponentEvents): Components {
   const atStart = stateAtStart(given.directory.restored, store);
   const disk = diskParts(given, store, atStart, loop);
-  const agreement = agreementParts(given, disk, atStart, loop);
-  return { ...disk, ...agreement, ...requestParts(given, { ...disk, ...agreement }, loop) };
+  const consensus = consensusParts(given, disk, atStart, loop);
+  return { ...disk, ...consensus, ...requestParts(given, { ...disk, ...consensus }, loop) };
 }
 
 function diskParts(
@@ -142,12 +144,12 @@ function diskParts(
   return { log, state, space, scrubber };
 }
 
-function agreementParts(
+function consensusParts(
   given: ComponentDependencies,
   { log, state, space, scrubber }: DiskParts,
   atStart: StateAtStart,
   loop: ComponentEvents,
-): AgreementParts {
+): ConsensusParts {
   const { clusterId, id, directory, network, clock, random, options, observer, callHandlers, refused } = given;
   const { electionTimeoutMs } = options.timing;
   const { maxLogBytes, logTailBytes, maxAwaitedLogBytes } = options.limits;
@@ -257,7 +259,7 @@ function agreementParts(
 
 function requestParts(
   given: ComponentDependencies,
-  { raft, state, space, peers, calls, leader, scrubber }: DiskParts & AgreementParts,
+  { raft, state, space, peers, calls, leader, scrubber }: DiskParts & ConsensusParts,
   loop: ComponentEvents,
 ): RequestParts {
   const { id, network, clock, scheduler, random, options, observer } = given;
@@ -297,5 +299,6 @@ function requestParts(
     options,
     schedule,
   });
-  return { writes, reads, hashes, leadership };
+  const committedLog = new CommittedLog({ raft, stored: given.directory.log, clock });
+  return { writes, reads, hashes, committedLog, leadership };
 }

@@ -33,7 +33,7 @@ import { assertValidInitialMembers, assertValidPeerAddress } from './peers/membe
 import { RefusedByPeers } from './peers/refused-by-peers.ts';
 import { type Phase, parked, parkedError } from './phase.ts';
 import { assertMayRecover } from './recovery-checks.ts';
-import { Replica } from './replica.ts';
+import { type Replica, startReplica } from './replica.ts';
 import { type FetchSnapshot, SnapshotBootstrap } from './snapshots/snapshot-bootstrap.ts';
 import { withoutSecrets } from './snapshots/snapshot-source-name.ts';
 import type { MemberEvent } from './types.ts';
@@ -217,7 +217,7 @@ export class Lifecycle {
     const parking = await directory.parking.read();
     if (parking?.clusterId === membership.clusterId) return this.#become(durablyParked(directory, parking));
     const { options, createNetwork, clock, random, observer } = this.#deps;
-    const replica = await Replica.start({
+    const replica = await startReplica({
       ...membership,
       directory,
       network: createNetwork(),

@@ -280,14 +280,14 @@ export class LocalMember implements Member {
     // A standby cluster rejects reads while its copy of the source is incomplete. Reads at an explicit revision are
     // exempt, because `quorate follow` needs them, as does a user who salvages keys.
     return this.#readStore(replica, options, (store) =>
-      range.revision > 0 ? store.range(range, options) : readCompleteCopy(store, () => store.range(range, options)),
+      range.revision > 0 ? store.reads.range(range, options) : readCompleteCopy(store, () => store.reads.range(range, options)),
     );
   }
 
   async read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed> {
     const replica = this.#serving();
     await this.#awaitState(replica, options);
-    return this.#readStore(replica, options, (store) => readCompleteCopy(store, () => store.read(txn, options)));
+    return this.#readStore(replica, options, (store) => readCompleteCopy(store, () => store.reads.txn(txn, options)));
   }
 
   async history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory> {

@@ -1,10 +1,10 @@
 /**
- * A running member of a cluster, from start to stop. It exposes the components that serve client calls. The Raft loop
- * drives them (raft-loop.ts).
+ * A running member of a cluster, from start to stop: its components (components.ts), and the Raft loop that drives them
+ * (raft-loop.ts).
  */
 
 import type { ClusterId, PeerHint } from '../data-directory/types.ts';
-import { type Entry, type MemberId, NO_MEMBER, type RaftStatus } from '../raft/types.ts';
+import { type Entry, type MemberId, NO_MEMBER } from '../raft/types.ts';
 import { Store } from '../store/store.ts';
 import type { RefusedHandshake } from '../transport/types.ts';
 import type { ClosedReason } from './closed-errors.ts';
@@ -13,7 +13,6 @@ import { storeOptions } from './core-options.ts';
 import { assertFormatEnabled } from './format-guard.ts';
 import { mostUpToDateVoter } from './leader/transfer-target.ts';
 import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts';
-import { CommittedLog } from './reads/committed-log.ts';
 
 export type ReplicaDependencies = Omit<ComponentDependencies, 'refused'> & {
   /** The peers to connect to until the first snapshot provides the membership. Empty for a member that has state. */
@@ -24,49 +23,26 @@ export type ReplicaDependencies = Omit<ComponentDependencies, 'refused'> & {
   };
 };
 
-export class Replica {
+export type Replica = Components & RunningReplica;
+
+export async function startReplica(dependencies: ReplicaDependencies): Promise<Replica> {
+  const { directory, options } = dependencies;
+  const store = directory.engine === null ? null : await Store.open(directory.engine, storeOptions(options));
+  if (store !== null) assertFormatEnabled(store.format);
+  return new RunningReplica(dependencies, store).start();
+}
+
+class RunningReplica {
   readonly id: MemberId;
   readonly clusterId: ClusterId;
-  readonly state: Components['state'];
-  readonly space: Components['space'];
-  readonly scrubber: Components['scrubber'];
-  readonly diskStall: Components['log']['stall'];
-  readonly peers: Components['peers'];
-  readonly leader: Components['leader'];
-  readonly leadership: Components['leadership'];
-  readonly writes: Components['writes'];
-  readonly backpressure: Components['backpressure'];
-  readonly reads: Components['reads'];
-  readonly hashes: Components['hashes'];
-  readonly committedLog: CommittedLog;
   readonly #deps: ReplicaDependencies;
   readonly #loop: RaftLoop;
   #hasCaughtUp = false;
   #wasRemoved = false;
   #halted: Promise<void> | null = null;
 
-  static async start(dependencies: ReplicaDependencies): Promise<Replica> {
-    const { directory, options, peerHints } = dependencies;
-    const store = directory.engine === null ? null : await Store.open(directory.engine, storeOptions(options));
-    if (store !== null) assertFormatEnabled(store.format);
-    const replica = new Replica(dependencies, store);
-    const { raft, connections, peers, state, forks, scrubber } = replica.#loop.components;
-    await scrubber.start();
-    await connections.open(state.membership);
-    peers.use(state.membership, peerHints);
-    const superseded = await forks.listen();
-    if (superseded !== null) {
-      await replica.halt();
-      throw superseded;
-    }
-    if (state.membership?.voters.length === 1) raft.campaign('Single');
-    replica.#loop.start();
-    void replica.#catchUp();
-    return replica;
-  }
-
-  private constructor(dependencies: ReplicaDependencies, store: Store | null) {
-    const { events, id, clusterId, directory, clock } = dependencies;
+  constructor(dependencies: ReplicaDependencies, store: Store | null) {
+    const { events, id, clusterId } = dependencies;
     this.id = id;
     this.clusterId = clusterId;
     this.#deps = dependencies;
@@ -77,19 +53,22 @@ export class Replica {
         events.fatal(error);
       },
     });
-    const { components } = this.#loop;
-    this.state = components.state;
-    this.space = components.space;
-    this.scrubber = components.scrubber;
-    this.diskStall = components.log.stall;
-    this.peers = components.peers;
-    this.leader = components.leader;
-    this.leadership = components.leadership;
-    this.writes = components.writes;
-    this.backpressure = components.backpressure;
-    this.reads = components.reads;
-    this.hashes = components.hashes;
-    this.committedLog = new CommittedLog({ raft: components.raft, stored: directory.log, clock });
+  }
+
+  async start(): Promise<Replica> {
+    const { raft, connections, peers, state, forks, scrubber } = this.#loop.components;
+    await scrubber.start();
+    await connections.open(state.membership);
+    peers.use(state.membership, this.#deps.peerHints);
+    const superseded = await forks.listen();
+    if (superseded !== null) {
+      await this.halt();
+      throw superseded;
+    }
+    if (state.membership?.voters.length === 1) raft.campaign('Single');
+    this.#loop.start();
+    void this.#catchUp();
+    return Object.assign(this, this.#loop.components);
   }
 
   /**
@@ -106,16 +85,13 @@ export class Replica {
    * after a long time without a leader.
    */
   get hasCaughtUp(): boolean {
-    return this.#hasCaughtUp || this.leader.isLost;
-  }
-
-  raftStatus(): RaftStatus {
-    return this.#loop.components.raft.status();
+    return this.#hasCaughtUp || this.#loop.components.leader.isLost;
   }
 
   /** The log entries after the applied index, whether or not they are known to be committed. */
   unappliedEntries(): readonly Entry[] {
-    return this.#loop.components.raft.entriesFrom(this.state.appliedIndex + 1, Number.MAX_SAFE_INTEGER);
+    const { raft, state } = this.#loop.components;
+    return raft.entriesFrom(state.appliedIndex + 1, Number.MAX_SAFE_INTEGER);
   }
 
   /**
@@ -125,9 +101,9 @@ export class Replica {
   async stop(timeoutMs: number): Promise<void> {
     const { clock, options } = this.#deps;
     const deadlineMs = clock.nowMs() + timeoutMs;
-    const isBusy = (): boolean =>
-      this.writes.pendingCount > 0 || (this.leader.isSelf && this.raftStatus().transferee !== NO_MEMBER);
-    if (this.leader.isSelf) await this.leadership.transfer(mostUpToDateVoter(this.raftStatus()));
+    const { raft, writes, leader, leadership } = this.#loop.components;
+    const isBusy = (): boolean => writes.pendingCount > 0 || (leader.isSelf && raft.status().transferee !== NO_MEMBER);
+    if (leader.isSelf) await leadership.transfer(mostUpToDateVoter(raft.status()));
     while (isBusy() && clock.nowMs() < deadlineMs) {
       await new Promise<void>((resolve) => void clock.after(options.timing.tickMs, resolve));
     }
@@ -145,7 +121,7 @@ export class Replica {
 
   async #catchUp(): Promise<void> {
     try {
-      await this.reads.barrier({ timeoutMs: Number.POSITIVE_INFINITY });
+      await this.#loop.components.reads.barrier({ timeoutMs: Number.POSITIVE_INFINITY });
     } catch {
       return; // this member is stopping or was removed
     }
@@ -154,11 +130,11 @@ export class Replica {
   }
 
   async #halt(): Promise<void> {
-    const { state, log, snapshots, calls, connections } = this.#loop.components;
+    const { state, log, snapshots, calls, connections, scrubber, committedLog } = this.#loop.components;
     this.#loop.stop();
-    const scrubberStopped = this.scrubber.stop();
+    const scrubberStopped = scrubber.stop();
     snapshots.stop();
-    this.committedLog.stop();
+    committedLog.stop();
     this.#rejectClients('Stopping');
     calls.close('Stopping');
     await connections.close();
@@ -175,7 +151,7 @@ export class Replica {
   }
 
   #rejectClients(reason: ClosedReason): void {
-    this.writes.close(reason);
-    this.reads.close(reason);
+    this.#loop.components.writes.close(reason);
+    this.#loop.components.reads.close(reason);
   }
 }

@@ -71,7 +71,7 @@ export function showWithUrls(
 
 function runningStatus(replica: Replica, options: MemberOptions) {
   const { membership, store } = replica.state;
-  const raft = replica.raftStatus();
+  const raft = replica.raft.status();
   const connected = new Set(replica.peers.states().flatMap(({ id, isConnected }) => (isConnected ? [id] : [])));
   const isAlive = (id: number): boolean => id === replica.id || connected.has(id);
   return {
@@ -148,7 +148,8 @@ export function buildReadiness(phase: Phase): ApiReadiness {
 }
 
 /** While its storage is stalled, a member can serve neither writes nor linearizable reads. */
-function storageCheck({ diskStall: { stalledMs }, state }: Replica): ApiReadiness['checks'][number] {
+function storageCheck({ log, state }: Replica): ApiReadiness['checks'][number] {
+  const { stalledMs } = log.stall;
   if (stalledMs !== null) {
     const message = `the disk has stalled: a write to the Raft log has not completed for ${stalledMs} ms`;
     return { name: 'storage', ok: false, message };

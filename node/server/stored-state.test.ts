@@ -41,7 +41,7 @@ test('a survivor applies its whole log even if the results exceed the batch limi
   });
   const store = await Store.open(engine, STORE_OPTIONS);
   assert.equal(store.appliedIndex, commands.length + 1);
-  assert.equal((await store.range(range('last'))).count, 1);
+  assert.equal((await store.reads.range(range('last'))).count, 1);
 });
 
 test('a state has a snapshot header except during a large delete', async () => {

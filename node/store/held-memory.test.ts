@@ -30,9 +30,9 @@ test("the store's caches stay within their limits as keys are created and delete
     const large = prefix + 'x'.repeat(MIB);
     await subject.apply({ kind: 'LeaseGrant', id, ttlSeconds: 60 });
     await subject.applyAll([put(`${prefix}a`, 'v', { lease: id }), put(large, 'v', { lease: id })]);
-    assert.equal((await subject.store.range(range(prefix, `${n}0`))).count, 2);
+    assert.equal((await subject.store.reads.range(range(prefix, `${n}0`))).count, 2);
     await subject.apply(del(large));
-    await subject.store.leaseKeys(id);
+    await subject.store.reads.leaseKeys(id);
   }
   await subject.store.writeBack();
   const { engine } = subject;

@@ -33,12 +33,12 @@ async function usedStore(): Promise<StoreUnderTest> {
 async function assertCarriedOn(subject: StoreUnderTest, before: number): Promise<void> {
   const { store } = subject;
   assert.equal(store.revision, before + REVISION_GAP);
-  const items = (await store.range(range('a', 'z'))).items;
+  const items = (await store.reads.range(range('a', 'z'))).items;
   assert.deepEqual(
     items.map(({ key, value, lease }) => `${key} ${value.length} ${lease}`),
     ['a 1 7', 'b 2000 0'],
   );
-  assert.deepEqual(await store.leaseKeys(7n), [Buffer.from('a')]);
+  assert.deepEqual(await store.reads.leaseKeys(7n), [Buffer.from('a')]);
   assert.equal(store.lease(7n)?.remainingSeconds, 60, 'the lease may have been renewed since');
   const resumed = store.watch({
     key: Buffer.from('a'),
@@ -47,9 +47,9 @@ async function assertCarriedOn(subject: StoreUnderTest, before: number): Promise
     returnPrevious: false,
   });
   await assert.rejects(pull(resumed, {}), { code: 'compacted', compactedRevision: before + REVISION_GAP });
-  const { hash } = await store.hash(0);
+  const { hash } = await store.reads.hash(0);
   await subject.compactFully();
-  assert.equal((await store.hash(0)).hash, hash);
+  assert.equal((await store.reads.hash(0)).hash, hash);
   assert.equal(subject.engine.rows.filter(({ key }) => key[0] === 0x68).length, 2);
   const result = await subject.apply(put('a', '3', { returnPrevious: true }));
   assert.ok(result.kind === 'Put');

@@ -89,7 +89,7 @@ test('readers see nothing of a large delete that is still writing ahead of its b
   const { revision } = store;
   const seen: number[] = [];
   engine.beforeWrite = async () => {
-    if (store.revision === revision) seen.push((await store.leaseKeys(7n)).length, (await allLeaseKeys()).length);
+    if (store.revision === revision) seen.push((await store.reads.leaseKeys(7n)).length, (await allLeaseKeys()).length);
   };
   const allLeaseKeys = async () => (await store.reads.leaseKeyPages(null, (keys) => keys)).flat();
   await subject.apply({ kind: 'LeaseRevoke', id: 7n });

@@ -56,7 +56,7 @@ function withoutMessages(result: Result | null): unknown {
 
 async function rangeOrRefusal(store: Store, range: Range): Promise<RangeResult | { kind: 'Failed'; code: string }> {
   try {
-    return await store.range(range);
+    return await store.reads.range(range);
   } catch (error) {
     assert.ok(error instanceof StoreError);
     return { kind: 'Failed', code: error.code };
@@ -93,7 +93,7 @@ test('the store matches a naive model across compaction and restarts', async () 
         assert.equal(store.stats().storedResultCount, model.storedResults.size);
         for (const id of model.leases.keys()) {
           const attached = [...model.states.get(model.revision)!.values()].filter(({ lease }) => lease === id);
-          assert.deepEqual(await store.leaseKeys(id), attached.map(({ key }) => key).sort(Buffer.compare));
+          assert.deepEqual(await store.reads.leaseKeys(id), attached.map(({ key }) => key).sort(Buffer.compare));
         }
         for (const range of ranges) {
           assert.deepEqual(await rangeOrRefusal(store, range), withoutMessages(model.range(range)));
@@ -164,7 +164,7 @@ test('compaction changes nothing readable and leaves no obsolete row', async () 
       await subject.store.writeBack();
       const original = historyOf(engine);
       const hashes = new Map<number, string>();
-      for (let r = 1; r <= newest; r += 1) hashes.set(r, (await subject.store.hash(r)).hash);
+      for (let r = 1; r <= newest; r += 1) hashes.set(r, (await subject.store.reads.hash(r)).hash);
       for (const target of seeds.map((seed) => 1 + (seed % newest)).sort((a, b) => a - b)) {
         await subject.apply({ kind: 'Compact', revision: target });
         if (maxRows % 2 === 0) await subject.store.compactStep(maxRows);
@@ -173,9 +173,9 @@ test('compaction changes nothing readable and leaves no obsolete row', async () 
       await subject.compactFully(maxRows);
       const { compactedRevision } = subject.store;
       for (let r = compactedRevision; r <= newest; r += 1) {
-        assert.equal((await subject.store.hash(r)).hash, hashes.get(r));
+        assert.equal((await subject.store.reads.hash(r)).hash, hashes.get(r));
       }
-      const alive = await subject.store.range({ ...everything, revision: compactedRevision });
+      const alive = await subject.store.reads.range({ ...everything, revision: compactedRevision });
       const aliveSince = new Map(alive.items.map(({ key, modRevision }) => [key.toString('hex'), modRevision]));
       const needed = original.filter(
         ({ item }) =>

@@ -127,13 +127,13 @@ test('point reads are batched, and reads of hot keys skip the engine', async () 
     return getMany.apply(subject.engine, wanted);
   };
   const reads = ['a', 'b', 'c', 'a'].flatMap((key) => [range(key), range(key, null, { keysOnly: true })]);
-  const results = await Promise.all(reads.map((read) => subject.store.range(read)));
+  const results = await Promise.all(reads.map((read) => subject.store.reads.range(read)));
   assert.deepEqual(
     results.map(({ items, count }) => `${count} ${items.map(({ value }) => value.length)}`),
     ['1 1', '1 0', '1 5000', '1 0', '0 ', '0 ', '1 1', '1 0'],
   );
   assert.equal(trips, 2);
-  const many = await Promise.all(Array.from({ length: 1000 }, () => subject.store.range(range('a'))));
+  const many = await Promise.all(Array.from({ length: 1000 }, () => subject.store.reads.range(range('a'))));
   assert.ok(many.every(({ count }) => count === 1));
   assert.equal(trips, 2);
 });
@@ -145,13 +145,13 @@ test('pages at one revision count the remaining keys once, despite concurrent wr
   let start = 'k';
   let revision = 0;
   for (;;) {
-    const page = await subject.store.range(range(start, 'l', { limit: 6, revision }));
+    const page = await subject.store.reads.range(range(start, 'l', { limit: 6, revision }));
     read.push(`${page.items.length} of ${page.count}`);
     if (!page.more) break;
     if (revision === 0) revision = page.revision;
     start = `${page.items.at(-1)!.key}\0`;
     await subject.applyAll([del('k25'), put('k2x', 'new'), put('k27', 'changed')]);
-    assert.equal((await subject.store.range(range('k', 'k29', { limit: 1 }))).count, 18);
+    assert.equal((await subject.store.reads.range(range('k', 'k29', { limit: 1 }))).count, 18);
   }
   assert.deepEqual(read, ['6 of 20', '6 of 14', '6 of 8', '2 of 2']);
 });
@@ -166,7 +166,7 @@ test('the revision reported with a key is not newer than its value', async () =>
     await subject.apply(put('a', '2'));
     return rows;
   };
-  const { items, revision } = await subject.store.range(range('a'));
+  const { items, revision } = await subject.store.reads.range(range('a'));
   assert.deepEqual([`${items[0]?.value}`, revision], ['1', 2]);
 });
 
@@ -176,9 +176,9 @@ test('a failed round trip rejects only its own reads', async () => {
   await subject.reopen();
   const { getMany } = subject.engine;
   subject.engine.getMany = () => Promise.reject(new Error('broken'));
-  await assert.rejects(subject.store.range(range('a')), /broken/);
+  await assert.rejects(subject.store.reads.range(range('a')), /broken/);
   subject.engine.getMany = getMany;
-  assert.equal((await subject.store.range(range('a'))).count, 1);
+  assert.equal((await subject.store.reads.range(range('a'))).count, 1);
 });
 
 test('a small value stored only in history is read once, by a point read or a range read', async () => {
@@ -207,7 +207,7 @@ test('a point read gets its large value although compaction erases it between tw
     await subject.compactFully();
     return rows;
   };
-  const { items, revision } = await subject.store.range(range('a'));
+  const { items, revision } = await subject.store.reads.range(range('a'));
   assert.deepEqual([`${items[0]?.value}`, revision], ['x'.repeat(2000), 2]);
 });
 
@@ -225,12 +225,12 @@ test('after compaction, its revision is readable, the previous one is compacted,
   await subject.reopen();
   assert.deepEqual(await subject.values(range('a', null, { revision: 3 })), []);
   assert.deepEqual(await subject.values(range('a', null, { revision: 4 })), ['a=2']);
-  await assert.rejects(subject.store.range(range('a', null, { revision: 2 })), {
+  await assert.rejects(subject.store.reads.range(range('a', null, { revision: 2 })), {
     code: 'compacted',
     compactedRevision: 3,
   });
-  await assert.rejects(subject.store.range(range('a', null, { revision: 5 })), { code: 'future_revision' });
-  await assert.rejects(subject.store.hash(2), { code: 'compacted' });
+  await assert.rejects(subject.store.reads.range(range('a', null, { revision: 5 })), { code: 'future_revision' });
+  await assert.rejects(subject.store.reads.hash(2), { code: 'compacted' });
 });
 
 test('compaction runs concurrently with apply without overlapping writes', async () => {
@@ -253,7 +253,7 @@ test('revoking and expiring leases deletes their keys in one revision, in order'
     put('b', '', { lease: 1n }),
     put('d', '', { lease: 3n }),
   ]);
-  assert.deepEqual(await subject.store.leaseKeys(1n), [Buffer.from('b'), Buffer.from('c')]);
+  assert.deepEqual(await subject.store.reads.leaseKeys(1n), [Buffer.from('b'), Buffer.from('c')]);
   const watch = subject.store.watch({
     key: Buffer.from('a'),
     rangeEnd: Buffer.from('z'),
@@ -321,7 +321,7 @@ test("after a restart, a page at a past revision reports that revision's count",
     ['a', 'b'],
     ['\0', '\0'],
   ] as const) {
-    const page = (revision: number) => subject.store.range(range(key, end, { limit: 1, revision }));
+    const page = (revision: number) => subject.store.reads.range(range(key, end, { limit: 1, revision }));
     assert.equal((await page(0)).count, 4);
     assert.equal((await page(3)).count, 2);
     await subject.apply(put(`a${key}`, 'x'));

@@ -40,7 +40,6 @@ import { MAX_HELD_BYTES, WriteBatch } from './execute/write-batch.ts';
 import { writesOf } from './execute/write-set.ts';
 import {
   Compaction,
-  type CompactionChecksum,
   type CompactionProgress,
   readCompactionProgress,
 } from './history/compaction.ts';
@@ -52,14 +51,13 @@ import { RangeTombstones } from './large-deletes/range-tombstones.ts';
 import { readRangeTombstones } from './large-deletes/tombstone-rows.ts';
 import { LINEAGE_ROW, lineageInRow, putLineage } from './layout/lineage-row.ts';
 import { type Meta, readMeta } from './layout/meta.ts';
-import type { Version } from './layout/row-values.ts';
 import { fewAttachedKeys } from './leases/lease-keys.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
 import type { Recipient } from './reads/encoded-pages.ts';
 import { ResultBudget } from './reads/result-budget.ts';
-import { type StateHash, StoreReads } from './reads/store-reads.ts';
+import { StoreReads } from './reads/store-reads.ts';
 import type { Replication } from './replication/state.ts';
 import { readAndRelease } from './store-view.ts';
 import { THRESHOLDS, type Thresholds } from './thresholds.ts';
@@ -74,11 +72,7 @@ import type {
   Membership,
   Prescan,
   Proposal,
-  Range,
-  RangeResult,
   Result,
-  Txn,
-  TxnResult,
   Watch,
   WatchOptions,
 } from './types.ts';
@@ -125,11 +119,11 @@ export class Store {
   /** The usage of the prefixes that have quotas. */
   readonly usage: PrefixUsage;
   readonly reads: StoreReads;
+  readonly compaction: Compaction;
   readonly thresholds: Thresholds;
   readonly #engine: IsolatedEngine;
   readonly #leases: Map<LeaseId, Lease>;
   readonly #writeBuffer: WriteBuffer;
-  readonly #compaction: Compaction;
   readonly #size: RetainedSize | null;
   readonly #cache: EngineCache;
   readonly #storedBlocks: StoredBlocks;
@@ -166,7 +160,7 @@ export class Store {
     const { readView } = this.#writeBuffer;
     this.#tombstones = new RangeTombstones(this.#engine, this.#writeBuffer, blocks, tombstones);
     this.#size = options.tracksSize === true ? new RetainedSize(revision) : null;
-    this.#compaction = new Compaction(this.#engine, readView, loaded.compaction, this.#size);
+    this.compaction = new Compaction(this.#engine, readView, loaded.compaction, this.#size);
     this.#cache = new EngineCache(new AbsentRows(readView, meta.applied), revision, options.recentVersions, (id) =>
       readView((view) => fewAttachedKeys(view, id)),
     );
@@ -345,18 +339,6 @@ export class Store {
     for (const state of this.#derived) state.applied(batch);
   }
 
-  range(range: Range, recipient?: Recipient): Promise<RangeResult> {
-    return this.reads.range(range, recipient);
-  }
-
-  read(txn: Txn, recipient?: Recipient): Promise<TxnResult | Failed> {
-    return this.reads.txn(txn, recipient);
-  }
-
-  hash(revision: number, pause?: () => Promise<void>, recipient?: Recipient): Promise<StateHash> {
-    return this.reads.hash(revision, pause, recipient);
-  }
-
   /** Whether applying the command may need a long scan (execute/prescan.ts). */
   mayScanLong(command: Command, isResultStored: boolean): boolean {
     if (!namesRange(command)) return false;
@@ -497,23 +479,13 @@ export class Store {
     return this.#leases.values();
   }
 
-  /** All keys attached to a lease, in order. Client requests use `reads.leaseKeyPages`. */
-  async leaseKeys(id: LeaseId): Promise<readonly Buffer[]> {
-    return (await this.reads.leaseKeyPages(id, (keys) => keys)).flat();
-  }
-
   /**
    * Deletes some compacted history on this member, as a background step. Processes up to `maxRows` events, and returns
    * true if more remain. Calls must not overlap.
    */
   compactStep(maxRows: number): Promise<boolean> {
     const revision = Math.min(this.compactedRevision, this.#tombstones.pending.completeRevision);
-    return this.#compaction.step(revision, maxRows, this.#hub.largeValueRevision);
-  }
-
-  /** See `Compaction.checksumAt`. */
-  compactionChecksum(revision: number): CompactionChecksum | null {
-    return this.#compaction.checksumAt(revision);
+    return this.compaction.step(revision, maxRows, this.#hub.largeValueRevision);
   }
 
   /** Returns the number of keys deleted since the last call. They slow down scans until the engine reclaims their rows. */
@@ -521,16 +493,6 @@ export class Store {
     const count = this.#deletedKeys;
     this.#deletedKeys = 0;
     return count;
-  }
-
-  /** See `Compaction.erasedRevision`. */
-  get erasedRevision(): number {
-    return this.#compaction.erasedRevision;
-  }
-
-  /** The number of events that `compactStep` has deleted. The engine reclaims their disk space only on request. */
-  get erasedEvents(): number {
-    return this.#compaction.erasedEvents;
   }
 
   /**
@@ -575,10 +537,6 @@ export class Store {
     await this.#engine.write(({ meta }) =>
       this.#writeBuffer.isEmpty ? [stored.operations(meta.applied), { counts: stored.blocks.counts }] : [[]],
     );
-  }
-
-  newestVersions(keys: readonly Buffer[]): Promise<(Version | null)[]> {
-    return this.reads.newestVersions(keys);
   }
 
   stats(): StoreStats {

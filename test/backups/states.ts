@@ -48,7 +48,7 @@ export class States {
     await store.writeBack();
     const { appliedIndex: index, appliedTerm: term, revision, lineage } = store;
     const { timeMs } = (await readMeta(engine)).applied;
-    const keysHash = (await store.hash(0)).hash;
+    const keysHash = (await store.reads.hash(0)).hash;
     const state = { index, term, revision, timeMs, lineage, log, rows: engine.rows, keysHash };
     store.close();
     this.all.push(state);

@@ -53,11 +53,11 @@ function unappliedBytes({ member }: Machine): number {
 /** Ends the stall and checks that all members converge with all acknowledged writes. */
 async function assertNothingLost(scene: Scenario, { acknowledged }: Outcomes): Promise<void> {
   await scene.until('everyone has applied everything', () => {
-    const { lastIndex } = scene.leader()?.member?.replica?.raftStatus() ?? { lastIndex: -1 };
-    return scene.cluster.machines.every(({ member }) => member?.replica?.raftStatus().applied === lastIndex);
+    const { lastIndex } = scene.leader()?.member?.replica?.raft.status() ?? { lastIndex: -1 };
+    return scene.cluster.machines.every(({ member }) => member?.replica?.raft.status().applied === lastIndex);
   });
   for (const { member } of scene.cluster.machines) {
-    const { items } = await member!.replica!.state.store!.range(
+    const { items } = await member!.replica!.state.store!.reads.range(
       rangeOf({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') }),
     );
     const names = new Set(items.map(({ key }) => key.toString()));

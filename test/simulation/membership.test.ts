@@ -29,7 +29,7 @@ for (const runsAsEtcd of [false, true]) {
       const { network } = scene.cluster;
       const stays = scene.leader()!;
       const [leaves] = othersThan(stays, scene) as [Machine];
-      const before = stays.member!.replica!.raftStatus().lastIndex;
+      const before = stays.member!.replica!.raft.status().lastIndex;
       // The removed member learns that its removal is committed before the remaining member has that on disk.
       network.onSent = (from, _to, frame) => {
         if (from !== stays.address || frame.kind !== 'Raft') return;

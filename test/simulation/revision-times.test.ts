@@ -38,7 +38,7 @@ test('every member maps a time to its revision, and an idle cluster records no t
       await scene.until('another leads', () => scene.isSettled() && scene.leader() !== leader);
     }
     await scene.sleep(A_WHILE_MS);
-    const lastIndex = (): number => scene.leader()!.member!.replica!.raftStatus().lastIndex;
+    const lastIndex = (): number => scene.leader()!.member!.replica!.raft.status().lastIndex;
     const before = lastIndex();
     await scene.sleep(10 * A_WHILE_MS);
     assert.equal(lastIndex(), before);

@@ -74,7 +74,7 @@ export class Scenario {
 
   /** Whether all members have caught up with the leader, and the leader knows it. */
   isSettled(): boolean {
-    const status = this.leader()?.member?.replica?.raftStatus();
+    const status = this.leader()?.member?.replica?.raft.status();
     if (status === undefined || !status.hasCommittedInTerm) return false;
     const { peers, lastIndex } = status;
     return peers.every(({ match, isRecentlyActive }) => isRecentlyActive && match === lastIndex);

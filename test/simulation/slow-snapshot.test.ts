@@ -11,7 +11,7 @@ test('one snapshot suffices when writes during its installation exceed the norma
   scenario({ founders: 3, machines: 3, maxLogBytes: MAX_LOG_BYTES }, async (scene) => {
     const leader = scene.leader()!;
     const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
-    const firstIndex = (): number => leader.member!.replica!.raftStatus().firstIndex;
+    const firstIndex = (): number => leader.member!.replica!.raft.status().firstIndex;
     const write = writerOf(scene);
     behind.kill();
     await write(2 * MAX_LOG_BYTES);

@@ -17,7 +17,7 @@ test('reads succeed while a snapshot replaces the state that they read', () =>
     const others = scene.cluster.machines.filter((machine) => machine !== behind);
     for (const other of others) scene.cut(behind, other);
     const appliedBefore = behind.member!.replica!.state.store!.appliedIndex;
-    for (let at = 0; leader.member!.replica!.raftStatus().firstIndex <= appliedBefore + 1; at++) {
+    for (let at = 0; leader.member!.replica!.raft.status().firstIndex <= appliedBefore + 1; at++) {
       const written = await scene.ask(scene.leader() ?? leader, (member) =>
         member.propose(putOf(`k${at % 5}`, `${at}${'.'.repeat(200)}`, 0n), {
           timeoutMs: TIMEOUT_MS,

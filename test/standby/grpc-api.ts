@@ -47,7 +47,7 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
       }, true),
     async range({ from, to, revision, limit }) {
       const range = { ...rangeOf({ key: from, rangeEnd: to ?? ALL_KEYS.rangeEnd }, revision), limit };
-      const { items, more } = await call(() => store.range(range)).catch((error: unknown) =>
+      const { items, more } = await call(() => store.reads.range(range)).catch((error: unknown) =>
         Promise.reject(translated(error, revision)),
       );
       return { items, hasMore: more };

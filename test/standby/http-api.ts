@@ -41,10 +41,10 @@ export function httpApi(process: Process, site: Site): Standby {
       read(async () =>
         [...site.store.leases()].map(({ id, ttlSeconds }) => ({ id: String(id), ttl_seconds: ttlSeconds })),
       ),
-    keysHash: (revision) => read(async () => (await site.store.hash(revision)).hash),
+    keysHash: (revision) => read(async () => (await site.store.reads.hash(revision)).hash),
     async get(key, { revision = 0 } = {}) {
       const { items } = await read(() =>
-        site.store.range(rangeOf({ key: Buffer.from(key), rangeEnd: null }, revision)),
+        site.store.reads.range(rangeOf({ key: Buffer.from(key), rangeEnd: null }, revision)),
       );
       return items.map(clientItem)[0] ?? null;
     },
@@ -52,7 +52,7 @@ export function httpApi(process: Process, site: Site): Standby {
       const limit = world.random.pick([7, 1000]);
       for (let { key } = ALL_KEYS; ; ) {
         const keys = { ...ALL_KEYS, key };
-        const { items, more, count } = await read(() => site.store.range({ ...rangeOf(keys, revision), limit }));
+        const { items, more, count } = await read(() => site.store.reads.range({ ...rangeOf(keys, revision), limit }));
         yield { items: items.map(clientItem), more, count, revision };
         if (!more) return;
         key = Buffer.concat([items.at(-1)!.key, ALL_KEYS.key]);

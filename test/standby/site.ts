@@ -169,7 +169,7 @@ export class Site {
   }
 
   async #keys(): Promise<string> {
-    const { items } = await this.store.range(rangeOf(ALL_KEYS));
+    const { items } = await this.store.reads.range(rangeOf(ALL_KEYS));
     return items
       .map(
         (item) => `${item.key}=${item.value} ${item.createRevision}/${item.modRevision}/${item.version} ${item.lease}`,

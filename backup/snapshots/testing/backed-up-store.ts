@@ -35,7 +35,7 @@ export async function backedUpStore(t: TestContext): Promise<BackedUpStore> {
       const header = { format: 1, clusterId, index, term, membership, revision };
       return { chunks: new EngineSnapshotSource('s', header, engine.snapshot(), 50_000).chunks(0) };
     },
-    keysHash: async (revision) => (await store.hash(revision)).hash,
+    keysHash: async (revision) => (await store.reads.hash(revision)).hash,
   };
   const destination = new DirectoryDestination(join(root, 'backups'));
   const catalog = new Catalog(destination, store.clusterId);

@@ -34,5 +34,5 @@ await apply(txn(put('a', ''), range('k', 'l', { sort, limit: 1 })));
 await apply(txn(put('a', ''), range('k', 'l', { sort, keysOnly: true })), 'sorted');
 await apply({ kind: 'LeaseRevoke', id: 7n });
 await apply({ ...del('k', 'l'), returnPrevious: true });
-console.log((await store.range(range('a', 'z'))).count);
+console.log((await store.reads.range(range('a', 'z'))).count);
 await engine.close();

@@ -169,7 +169,7 @@ class Replayer {
     if (isRaised(AlarmType.Corrupt) || (isRaised(AlarmType.NoSpace) && needsSpace(write))) return false;
     const leaseKeys = async (id: bigint): Promise<readonly Buffer[]> => {
       await this.flush();
-      return this.#store.lease(id) === null ? [] : this.#store.leaseKeys(id);
+      return this.#store.lease(id) === null ? [] : this.#store.reads.leaseKeys(id);
     };
     if (!(await this.auth.allows(write, caller, leaseKeys, this.#etcdMinor))) {
       this.#assertDenied(caller);

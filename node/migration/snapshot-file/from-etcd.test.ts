@@ -62,13 +62,13 @@ test('a converted snapshot continues from etcd with its keys, history, leases an
   const store = await restored(file);
   assert.equal(store.revision, 57);
   const read = async (revision: number): Promise<string[]> =>
-    (await store.range(range('a', 'd', { revision }))).items.map(
+    (await store.reads.range(range('a', 'd', { revision }))).items.map(
       ({ key, value, createRevision, modRevision, version, lease }) =>
         `${key}=${value} ${[createRevision, modRevision, version, lease]}`,
     );
   assert.deepEqual(await read(0), ['a=2 9,10,2,7', 'b=2 14,14,1,0', 'compacted=4 2,6,5,0']);
   assert.deepEqual(await read(12), ['a=2 9,10,2,7', 'b=1 12,12,1,0', 'compacted=4 2,6,5,0']);
-  const { items } = await store.range(range('large'));
+  const { items } = await store.reads.range(range('large'));
   assert.equal(items[0]!.value.toString(), 'x'.repeat(10_000));
   const watch = store.watch({ key: Buffer.from('b'), rangeEnd: null, startRevision: 11, returnPrevious: true });
   const batches = await pull(watch, { count: 3 });
@@ -78,7 +78,7 @@ test('a converted snapshot continues from etcd with its keys, history, leases an
     ),
     ['12 Put undefined', '13 Delete 1', '14 Put undefined'],
   );
-  assert.deepEqual(await store.leaseKeys(7n), [Buffer.from('a')]);
+  assert.deepEqual(await store.reads.leaseKeys(7n), [Buffer.from('a')]);
   const { isEnabled, users, roles } = store.auth;
   assert.ok(isEnabled);
   assert.ok(certificatesNeedRoot(store.auth), 'the certificates of limited etcd users must not administer');
@@ -94,7 +94,7 @@ test('a converted snapshot continues from etcd with its keys, history, leases an
 test('the revision is bumped by default, so that clients cannot confuse the two clusters', async () => {
   const store = await restored((await convert(content)).file);
   assert.equal(store.revision, 57 + REVISION_GAP);
-  assert.equal((await store.range(range('a'))).items[0]!.modRevision, 10);
+  assert.equal((await store.reads.range(range('a'))).items[0]!.modRevision, 10);
 });
 
 test('converting the same file always produces the same bytes', async () => {

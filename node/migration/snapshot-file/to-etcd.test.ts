@@ -54,7 +54,7 @@ test('a round trip through an etcd snapshot preserves every revision', async (t)
       assert.ok(changes.every(({ user }) => user === null));
       for (const id of [1n, 2n, 3n]) {
         assert.deepEqual(moved.lease(id)?.ttlSeconds, store.lease(id)?.ttlSeconds);
-        if (store.lease(id) !== undefined) assert.deepEqual(await moved.leaseKeys(id), await store.leaseKeys(id));
+        if (store.lease(id) !== undefined) assert.deepEqual(await moved.reads.leaseKeys(id), await store.reads.leaseKeys(id));
       }
     }),
     { numRuns: 20 },
@@ -124,5 +124,5 @@ test('a round trip preserves a file with many pages, including overflow pages', 
   );
   await subject.store.writeBack();
   const moved = await thereAndBack(subject.engine, directory);
-  assert.equal((await moved.hash(0)).hash, (await subject.store.hash(0)).hash);
+  assert.equal((await moved.reads.hash(0)).hash, (await subject.store.reads.hash(0)).hash);
 });

@@ -90,7 +90,7 @@ export class LeaderCalls {
     const replica = this.#deps.serving();
     if (!replica.leader.isSelf) throw replica.leader.notLeader();
     assertCurrent(replica.state.servingStore(), body.proposer);
-    const to = body.to ?? mostUpToDateVoter(replica.raftStatus());
+    const to = body.to ?? mostUpToDateVoter(replica.raft.status());
     if (to === replica.id) return to;
     const hasBegun = to !== NO_MEMBER && (await replica.leadership.transfer(to));
     if (!hasBegun && !replica.leader.isSelf) throw replica.leader.notLeader();
@@ -102,7 +102,7 @@ export class LeaderCalls {
     await this.#deps.conditions.until(
       () =>
         replica.leader.isSelf
-          ? replica.raftStatus().transferee === NO_MEMBER
+          ? replica.raft.status().transferee === NO_MEMBER
           : replica.leader.isKnown && replica.leader.term > term,
       body.timeoutMs,
     );
@@ -129,12 +129,12 @@ export class LeaderCalls {
     const leftMs = (): number => deadlineMs - this.#deps.clock.nowMs();
     // A new leader may not have committed the entries of earlier terms yet.
     await this.#deps.conditions.until(
-      () => !replica.leader.isSelf || replica.raftStatus().hasCommittedInTerm,
+      () => !replica.leader.isSelf || replica.raft.status().hasCommittedInTerm,
       leftMs(),
     );
     if (!replica.leader.isSelf) throw replica.leader.notLeader();
     const membership = replica.state.membership as Membership;
-    const rejection = rejectionOf(change, membership, replica.raftStatus());
+    const rejection = rejectionOf(change, membership, replica.raft.status());
     if (rejection !== null) throw new RequestError(rejection.code, rejection.message);
     const to = leavesOut(change, membership, replica.id) ? successorFor(change, replica) : NO_MEMBER;
     // Transfer leadership first. If the leader simply removed itself, the others would have to wait for an election
@@ -191,7 +191,7 @@ function leavesOut(change: MembershipChange, membership: Membership, id: number)
  * would have to transfer leadership again.
  */
 function successorFor(change: MembershipChange, replica: Replica): number {
-  const status = replica.raftStatus();
+  const status = replica.raft.status();
   if (change.kind !== 'ReplaceVoters') return mostUpToDateVoter(status);
   return mostUpToDateVoter(status, (id) => change.voters.includes(id));
 }

@@ -112,7 +112,7 @@ export class StateHashes {
     if (state.servingStore().compactedRevision < revision)
       throw new RequestError('future_revision', `the compaction at revision ${revision} failed on this member`);
     await state.erased();
-    return state.servingStore().compactionChecksum(revision);
+    return state.servingStore().compaction.checksumAt(revision);
   }
 
   /** The caller has applied the requested revision, but this member may not have yet. */

@@ -154,7 +154,7 @@ export class AppliedState {
 
   /** See `Store.hash`. @throws RequestError */
   hash(revision: number, pause?: () => Promise<void>, request?: Pacer): Promise<StateHash> {
-    return this.#readWhole((store) => asRequestErrors(() => store.hash(revision, pause, { request })));
+    return this.#readWhole((store) => asRequestErrors(() => store.reads.hash(revision, pause, { request })));
   }
 
   /**

@@ -19,22 +19,22 @@ const KEYS_PER_SETTLE_STEP = 250;
 export class Housekeeping {
   readonly #deps: HousekeepingDependencies;
   readonly #reclaimer: SpaceReclaimer;
-  readonly #learning: Work = { step: (store) => store.learnKeysStep(store.thresholds.rowsPerStep), underWay: null };
+  readonly #indexing: Work = { step: (store) => store.learnKeysStep(store.thresholds.rowsPerStep), underWay: null };
   readonly #settling: Work = { step: (store) => store.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
   readonly #erasing: Work = {
     step: async (store) => {
-      const { erasedEvents, erasedRevision } = store;
+      const { erasedEvents, erasedRevision } = store.compaction;
       const { clock, observer } = this.#deps;
       const compaction = this.#compaction ?? { startedMs: clock.nowMs(), erasedEvents: 0 };
       const hasMore = await store.compactStep(store.thresholds.rowsPerStep);
-      const erased = store.erasedEvents - erasedEvents;
+      const erased = store.compaction.erasedEvents - erasedEvents;
       if (erased > 0) this.#reclaimer.erased(erased / Math.max(1, store.keyCount));
       compaction.erasedEvents += erased;
-      const hasFinished = store.erasedRevision > erasedRevision;
+      const hasFinished = store.compaction.erasedRevision > erasedRevision;
       this.#compaction = hasMore && !hasFinished ? compaction : null;
       if (hasFinished) {
         observer.log('info', 'compaction_finished', {
-          revision: store.erasedRevision,
+          revision: store.compaction.erasedRevision,
           erased_events: compaction.erasedEvents,
           duration_ms: Math.round(clock.nowMs() - compaction.startedMs),
         });
@@ -59,7 +59,7 @@ export class Housekeeping {
     // Reclaim disk space after erasing has finished, when there is more to reclaim.
     if (this.#erasing.underWay === null) this.#reclaimer.tick(isSpaceLow);
     void this.#run(this.#erasing);
-    void this.#run(this.#learning);
+    void this.#run(this.#indexing);
     void this.#run(this.#settling);
   }
 
@@ -86,7 +86,7 @@ export class Housekeeping {
   /** Pauses all work until `resume`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     const reclaimerRests = this.#reclaimer.hold();
-    for (const { underWay } of [this.#erasing, this.#learning, this.#settling]) await underWay;
+    for (const { underWay } of [this.#erasing, this.#indexing, this.#settling]) await underWay;
     await reclaimerRests;
   }
 

@@ -23,7 +23,7 @@ test('the first put of a key and a read of an absent key do not read the engine'
   const idempotency = { key: 'request-1', fingerprint: Buffer.alloc(32) };
   await tested.apply(put('other', 'x'), { idempotency });
   await tested.apply(put('new', 'x'), { idempotency: { ...idempotency, key: 'request-2' } });
-  assert.deepEqual((await tested.store.range(range('absent'))).items, []);
+  assert.deepEqual((await tested.store.reads.range(range('absent'))).items, []);
   assert.equal(trips(), 0);
 });
 

@@ -61,12 +61,12 @@ test('counts match the existing keys across restarts, lost writes and older rele
           ]);
           subject.store = await Store.open(engine, STORE_OPTIONS);
         }
-        const { items } = await subject.store.range({ ...range(''), ...ALL, keysOnly: true });
+        const { items } = await subject.store.reads.range({ ...range(''), ...ALL, keysOnly: true });
         for (const keys of asked) {
           const there = items.filter(({ key }) =>
             keys.rangeEnd === null ? key.equals(keys.key) : isInSpan(textSpan(keys), key.toString('latin1')),
           );
-          assert.equal((await subject.store.range({ ...range(''), ...keys, countOnly: true })).count, there.length);
+          assert.equal((await subject.store.reads.range({ ...range(''), ...keys, countOnly: true })).count, there.length);
           assert.equal(await countOf(subject, keys), there.length);
         }
       }
@@ -114,7 +114,7 @@ for (const [how, order] of [
     const subject = await filled(3000, order);
     await subject.reopen({ ...STORE_OPTIONS, blockSizes: SIZES });
     const rows = countRows(subject);
-    const page = await subject.store.range(range('key/000100', 'key/002900', { limit: 10 }));
+    const page = await subject.store.reads.range(range('key/000100', 'key/002900', { limit: 10 }));
     assert.equal(page.count, 2800);
     assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
   });
@@ -129,7 +129,7 @@ test('an idle store without counts builds them once and keeps them across a rest
   while (await subject.store.learnKeysStep(1000));
   await subject.reopen(options);
   const rows = countRows(subject);
-  assert.equal((await subject.store.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
+  assert.equal((await subject.store.reads.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
   assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
 });
 
@@ -144,7 +144,7 @@ test('the counts of an earlier release are used, and then moved behind history',
   for (const added of ['first', 'second']) {
     await subject.reopen({ ...STORE_OPTIONS, blockSizes: SIZES });
     const rows = countRows(subject);
-    assert.equal((await subject.store.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
+    assert.equal((await subject.store.reads.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
     assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
     await subject.apply(put(added, 'x'));
     await subject.store.writeBack();

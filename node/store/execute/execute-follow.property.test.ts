@@ -68,7 +68,7 @@ test('a standby matches its source at every revision and behaves the same afterw
       assert.ok(follower.store.compactedRevision >= compacted);
       for (let at = Math.max(follower.store.compactedRevision, 1); at <= revision; at += 1) {
         assert.deepEqual(await itemsAt(follower, at), await itemsAt(source, at));
-        assert.equal((await follower.store.hash(at)).hash, (await source.store.hash(at)).hash);
+        assert.equal((await follower.store.reads.hash(at)).hash, (await source.store.reads.hash(at)).hash);
       }
       const leasesOf = ({ store }: StoreUnderTest): unknown =>
         [...store.leases()].map(({ id, ttlSeconds }) => `${id} of ${ttlSeconds} s`).sort();
@@ -84,7 +84,7 @@ test('a standby matches its source at every revision and behaves the same afterw
 });
 
 async function itemsAt({ store }: StoreUnderTest, revision: number): Promise<unknown> {
-  return (await store.range({ ...everything, revision })).items;
+  return (await store.reads.range({ ...everything, revision })).items;
 }
 
 /**

@@ -79,7 +79,7 @@ test('a standby accepts only the next revision of its own source, and skips revi
   assert.equal(codeOf(await subject.apply(replay(5, 4))), 'invalid_request');
   assert.equal(codeOf(await subject.apply(follow(null, 3))), 'revision_mismatch');
   assert.equal(subject.store.revision, 4);
-  const [item] = (await subject.store.range(range('a'))).items;
+  const [item] = (await subject.store.reads.range(range('a'))).items;
   assert.deepEqual([item?.createRevision, item?.modRevision, item?.version], [2, 4, 3]);
   assert.deepEqual(await subject.apply(replay(4, 9, deletionOf(Buffer.from('gone'), 9))), {
     kind: 'Follow',
@@ -96,7 +96,7 @@ test('a replayed etcd transaction may delete a key and put it again', async () =
   );
   await subject.reopen();
   const versionAt = async (revision: number): Promise<unknown> => {
-    const [item] = (await subject.store.range(range('a', null, { revision }))).items;
+    const [item] = (await subject.store.reads.range(range('a', null, { revision }))).items;
     return item && [item.createRevision, item.modRevision, item.version];
   };
   assert.deepEqual([await versionAt(2), await versionAt(3), await versionAt(4)], [[2, 2, 1], [3, 3, 1], undefined]);
@@ -132,7 +132,7 @@ test('a lease that ended on the source ends on the standby once it has no keys',
   const leases = [{ id: 7n, ttlSeconds: 60 }];
   await subject.apply({ ...replay(1, 2, putEvent('a', 2, { lease: 7n }), putEvent('b', 2, { lease: 8n })), leases });
   assert.deepEqual(
-    (await subject.store.range(range('a', 'c'))).items.map(({ lease }) => lease),
+    (await subject.store.reads.range(range('a', 'c'))).items.map(({ lease }) => lease),
     [7n, 0n],
   );
   await subject.apply({ ...replay(2, 2), endedLeases: [7n, 9n] });

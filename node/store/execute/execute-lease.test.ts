@@ -86,7 +86,7 @@ test('a lease with many contiguous keys ends as cheaply as a small one, and its 
   // If the lease is granted again, it has none of these keys.
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   await subject.apply(put('k01000', 'y', { lease: 7n }));
-  assert.deepEqual((await store.leaseKeys(7n)).map(String), ['k01000']);
+  assert.deepEqual((await store.reads.leaseKeys(7n)).map(String), ['k01000']);
   assert.equal(store.isSettled, false);
   await store.settle();
   const { value } = await watch[Symbol.asyncIterator]().next();
@@ -137,7 +137,7 @@ test('a crash while a lease ends does not restore keys under a pending range tom
   const reopened = await Store.open(left, OPTIONS);
   await applyAll(reopened, [revoke, entry(revoke.index + 1, REVOKE)]);
   await reopened.settle();
-  assert.deepEqual([await reopened.leaseKeys(7n), reopened.stats().leaseCount], [[], 0]);
+  assert.deepEqual([await reopened.reads.leaseKeys(7n), reopened.stats().leaseCount], [[], 0]);
 });
 
 test('earlier releases refuse the state left by a crash while a lease ends', async () => {

@@ -79,8 +79,8 @@ test('a large delete produces the same rows as an in-memory delete, wherever a c
     const left = await copyOf(subject.engine);
     const reopened = await Store.open(left, OPTIONS);
     if (reopened.appliedIndex < command.index) await reopened.apply([command]);
-    assert.equal((await reopened.range(range('k', 'l'))).count, 0);
-    assert.deepEqual(await reopened.leaseKeys(7n), []);
+    assert.equal((await reopened.reads.range(range('k', 'l'))).count, 0);
+    assert.deepEqual(await reopened.reads.leaseKeys(7n), []);
     await reopened.settle();
     assert.deepEqual(rowsInCommon(left), rowsInCommon(held.engine));
     if (!isCutShort) {
@@ -135,8 +135,8 @@ test('a put anywhere under a range tombstone converts only a few keys', async ()
     assert.ok(rows < 50, `${rows} rows were read for ${key}`);
   }
   assert.equal(subject.store.isSettled, false);
-  assert.equal((await subject.store.range(range('k', 'l', { countOnly: true }))).count, 6);
-  assert.equal((await subject.store.leaseKeys(7n)).length, 6);
+  assert.equal((await subject.store.reads.range(range('k', 'l', { countOnly: true }))).count, 6);
+  assert.equal((await subject.store.reads.leaseKeys(7n)).length, 6);
 });
 
 test('key counts are correct after two large deletes in one transaction, whenever their blocks are split', async () => {
@@ -159,7 +159,7 @@ test('key counts are correct after two large deletes in one transaction, wheneve
     if (scans <= cutAt) return assert.ok(cutAt > 2, 'the deletes read nothing');
     await store.settle();
     await learnKeys();
-    const { count } = await store.range(range('a', '\0', { countOnly: true }));
+    const { count } = await store.reads.range(range('a', '\0', { countOnly: true }));
     assert.equal(count, 15, `split before scan ${cutAt}`);
     const result = await subject.apply(del('a', '\0'));
     assert.deepEqual(result, { kind: 'DeleteRange', revision: store.revision, deleted: 15, previous: [] });
@@ -207,7 +207,7 @@ test('later entries do not see the keys of a large delete, but historical reads 
     results.map((result) => result?.kind),
     ['Put', 'DeleteRange', 'Put', 'Put'],
   );
-  const { items } = await subject.store.range(range('k', 'l'));
+  const { items } = await subject.store.reads.range(range('k', 'l'));
   assert.deepEqual(
     items.map(({ key, createRevision, version }) => [`${key}`, createRevision, version]),
     [
@@ -215,7 +215,7 @@ test('later entries do not see the keys of a large delete, but historical reads 
       ['k00002', revision + 4, 1],
     ],
   );
-  const past = await subject.store.range(range('k', 'l', { revision: revision + 1 }));
+  const past = await subject.store.reads.range(range('k', 'l', { revision: revision + 1 }));
   assert.equal(past.count, 30);
   assert.equal(`${past.items[1]?.value}`, 'y');
 });
@@ -224,7 +224,7 @@ test('a read-only transaction does not see the keys of a large delete', async ()
   const subject = await filled(30);
   await subject.apply(del('k', 'l'));
   const compares = [{ ...span('k00001', null), target: 'Version' as const, comparison: 'Equal' as const, number: 0 }];
-  const result = await subject.store.read({ ...txn(range('k00002'), range('k', 'l'), range('a')), compares });
+  const result = await subject.store.reads.txn({ ...txn(range('k00002'), range('k', 'l'), range('a')), compares });
   assert.ok(result.kind === 'Txn' && result.succeeded);
   assert.deepEqual(
     result.results.map((one) => one.kind === 'Range' && one.count),
@@ -250,7 +250,7 @@ test('a restart restores every range tombstone of a transaction, even if some ra
   await subject.store.writeBack();
   for (let hasMore = true; hasMore; hasMore = await subject.store.settleStep(7)) {
     const reopened = await Store.open(await copyOf(subject.engine), OPTIONS);
-    const { items } = await reopened.range(range('a', 'zz'));
+    const { items } = await reopened.reads.range(range('a', 'zz'));
     assert.deepEqual(
       items.map(({ key }) => `${key}`),
       ['a'],
@@ -271,7 +271,7 @@ test('reading the keys of a lease during a large delete does not bring them back
     };
     return { ...snapshot, pages };
   };
-  assert.deepEqual(await store.leaseKeys(7n), []);
+  assert.deepEqual(await store.reads.leaseKeys(7n), []);
   assert.equal(store.isSettled, true);
 });
 

@@ -127,7 +127,7 @@ test('a transaction that keeps many large values writes them ahead, and a crash 
   assert.ok(result.kind === 'Txn' && result.results[24]?.kind === 'Range');
   const [watched] = await pull(watch, { count: 1 });
   await subject.reopen(OPTIONS);
-  const { items } = await subject.store.range(range('k', 'l'));
+  const { items } = await subject.store.reads.range(range('k', 'l'));
   for (const item of [result.results[24].items[0]!, watched!.events[0]!.item, ...items]) {
     assert.deepEqual([item.version, item.value.length], [2, MIB]);
   }

@@ -148,7 +148,7 @@ test('a write whose result would be too large is rejected and changes nothing', 
   ];
   for (const one of tooMuch) assert.equal(codeOf(await subject.apply(one)), 'too_large');
   assert.equal(subject.store.revision, revision);
-  for (const n of [0, 3]) assert.equal(codeOf(await subject.store.read(readsOf(tooMuch[n]!))), 'too_large');
+  for (const n of [0, 3]) assert.equal(codeOf(await subject.store.reads.txn(readsOf(tooMuch[n]!))), 'too_large');
   const fitting = [txn([all, range('a', 'b', { keysOnly: true }), range('a', 'b', { countOnly: true })])];
   fitting.push(txn([all, range('a', 'b', { limit: 7 })]), txn([put('z', ''), all]));
   for (const one of fitting) assert.equal(codeOf(await subject.apply(one)), 'ok');
@@ -166,10 +166,10 @@ test('a read-only transaction returns the same result with or without the log', 
     fc.asyncProperty(before, before, reads, async (commands, later, read) => {
       const subject = await StoreUnderTest.create();
       await subject.applyAll(commands);
-      const beside = await subject.store.read(read);
+      const beside = await subject.store.reads.txn(read);
       assert.deepEqual(beside, await subject.apply(read));
       await subject.applyAll(later);
-      const again = await subject.store.read(read);
+      const again = await subject.store.reads.txn(read);
       assert.deepEqual(again, await subject.apply(read));
     }),
   );
@@ -177,7 +177,7 @@ test('a read-only transaction returns the same result with or without the log', 
 
 test('a transaction that may write cannot bypass the log', async () => {
   const { store } = await StoreUnderTest.create();
-  assert.throws(() => store.read(txn([txn([], [], [put('a', '1')])])), /only the log/);
+  assert.throws(() => store.reads.txn(txn([txn([], [], [put('a', '1')])])), /only the log/);
 });
 
 function readsOf({ compares, success, failure }: Txn): Txn {

@@ -11,7 +11,7 @@ test('compaction requests only as many large events as fit in a page, but many s
   await subject.compactFully(100);
   const limits = scan.mock.calls.flatMap(({ arguments: [, { limit, maxBytes }] }) => (maxBytes ? [limit] : []));
   assert.deepEqual(limits.slice(0, 7), [100, 4, 4, 4, 4, 4, 100]);
-  assert.equal(subject.store.erasedEvents, 19 + 299);
+  assert.equal(subject.store.compaction.erasedEvents, 19 + 299);
 });
 
 /** A store that has erased its history up to revision 3, and has applied a compaction at revision 6. */
@@ -27,7 +27,7 @@ test('the checksum covers exactly the events between two compactions, whatever t
   const checksumOf = async (oldValue: string, newValue: string, maxRows: number) => {
     const subject = await compactedTwice(oldValue, newValue);
     await subject.compactFully(maxRows);
-    return subject.store.compactionChecksum(6);
+    return subject.store.compaction.checksumAt(6);
   };
   const checksum = await checksumOf('x', 'x', 100);
   assert.equal(checksum?.afterRevision, 3);
@@ -37,10 +37,10 @@ test('the checksum covers exactly the events between two compactions, whatever t
 
 test('an unfinished or interrupted compaction has no checksum', async () => {
   const subject = await compactedTwice('x', 'x');
-  assert.equal(subject.store.compactionChecksum(6), null);
+  assert.equal(subject.store.compaction.checksumAt(6), null);
   await subject.store.compactStep(2);
-  assert.equal(subject.store.compactionChecksum(6), null);
+  assert.equal(subject.store.compaction.checksumAt(6), null);
   await subject.reopen();
   await subject.compactFully();
-  assert.equal(subject.store.compactionChecksum(6), null);
+  assert.equal(subject.store.compaction.checksumAt(6), null);
 });

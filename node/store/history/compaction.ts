@@ -50,7 +50,7 @@ export class Compaction {
     this.#progress = progress;
   }
 
-  /** The number of events that this instance has erased. */
+  /** The number of events that this instance has erased. The engine reclaims their disk space only on request. */
   get erasedEvents(): number {
     return this.#erasedEvents;
   }

@@ -8,7 +8,7 @@ test('events of a revision that the store has not reached are not hashed', async
   await subject.applyAll([put('a', '1'), put('b', '2'), put('a', '3')]);
   await subject.store.writeBack();
   const { engine, store } = subject;
-  const [first, newest] = [await store.hash(2), await store.hash(0)];
+  const [first, newest] = [await store.reads.hash(2), await store.reads.hash(0)];
 
   const other = await StoreUnderTest.create();
   await other.applyAll([put('a', '1'), put('b', '2'), put('a', '3'), del('a', 'c')]);
@@ -19,6 +19,6 @@ test('events of a revision that the store has not reached are not hashed', async
     await engine.write([{ kind: 'Put', key, value: (await other.engine.get(key))! }]);
   }
 
-  assert.deepEqual(await store.hash(0), newest);
-  assert.deepEqual(await store.hash(2), first);
+  assert.deepEqual(await store.reads.hash(0), newest);
+  assert.deepEqual(await store.reads.hash(2), first);
 });

@@ -139,7 +139,7 @@ test('a changed, missing or extra row changes the hash, whether it is small, lar
     await subject.store.writeBack();
     return subject;
   };
-  const hashOf = async (subject: StoreUnderTest): Promise<string> => (await subject.store.hash(5)).hash;
+  const hashOf = async (subject: StoreUnderTest): Promise<string> => (await subject.store.reads.hash(5)).hash;
   const sound = await hashOf(await used());
   assert.equal(await hashOf(await used()), sound);
   const flip = async ({ engine }: StoreUnderTest, key: Buffer): Promise<void> => {

@@ -59,7 +59,7 @@ test('the usage of a prefix matches a naive count after any history', async () =
 async function assertCounted({ store }: StoreUnderTest): Promise<number> {
   const known = store.usage.prefixes.filter(({ usage }) => usage !== null);
   for (const { range, usage, limit } of known) {
-    const { items } = await store.range(rangeOf(range));
+    const { items } = await store.reads.range(rangeOf(range));
     const bytes = items.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     assert.deepEqual(usage, { keys: items.length, bytes }, `'${limit.prefix}'`);
   }

@@ -106,11 +106,11 @@ test('reads concurrent with writes match the revision that they report and are n
       for (const { ranges, batches } of plan) {
         const read = async (range: Range): Promise<void> => {
           const atLeast = store.revision;
-          check(range, await store.range(range), atLeast);
+          check(range, await store.reads.range(range), atLeast);
           const { maxBytes: _, ...inTxn } = range;
           const atLeastThen = store.revision;
           const both: Txn = { kind: 'Txn', compares: [], success: [inTxn, inTxn], failure: [] };
-          const result = await store.read(both);
+          const result = await store.reads.txn(both);
           assert.ok(result.kind === 'Txn');
           for (const one of result.results) check(inTxn, one as RangeResult, atLeastThen);
         };
@@ -188,11 +188,11 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
       const hashes: { readonly revision: number; readonly hash: string }[] = [];
       const read = async ({ range, at }: PastRound['ranges'][number]): Promise<void> => {
         // Reads of the newest state populate the caches, which must not affect historical reads.
-        await store.range(range);
+        await store.reads.range(range);
         const revision = 1 + (at % store.revision);
         const { kind: _, revision: __, ...expected } = model.rangeOfAnyAge({ ...range, revision });
         await refusedOnly(revision, async () => {
-          const { items, count, more } = await store.range({ ...range, revision });
+          const { items, count, more } = await store.reads.range({ ...range, revision });
           assert.deepEqual({ items, count, more }, expected);
         });
       };
@@ -216,7 +216,7 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
         const hash = async (at: number): Promise<void> => {
           const revision = 1 + (at % store.revision);
           await refusedOnly(revision, async () => {
-            hashes.push({ revision, hash: (await store.hash(revision)).hash });
+            hashes.push({ revision, hash: (await store.reads.hash(revision)).hash });
           });
         };
         await scheduler.waitFor(

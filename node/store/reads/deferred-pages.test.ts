@@ -45,7 +45,7 @@ function chunksIn(result: Result): Chunk[] {
 type Read = (store: StoreUnderTest['store'], recipient: Recipient) => Promise<Result>;
 
 function list(extra: Partial<Range> = {}): Read {
-  return (store, recipient) => store.range(range('k', 'l', extra), recipient);
+  return (store, recipient) => store.reads.range(range('k', 'l', extra), recipient);
 }
 
 const reads: Record<string, Read> = {
@@ -58,7 +58,7 @@ const reads: Record<string, Read> = {
   'a filtered list': list({ maxModRevision: 1450, minCreateRevision: 50 }),
   'a page sorted by revision': list({ limit: 1400, sort: { target: 'Mod', descending: true } }),
   'a transaction': (store, recipient) =>
-    store.read(
+    store.reads.txn(
       { kind: 'Txn', compares: [], success: [range('k1001'), range('k', 'l'), range('k1003')], failure: [] },
       recipient,
     ),

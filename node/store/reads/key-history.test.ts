@@ -27,7 +27,7 @@ test('the state hash does not depend on authors', async () => {
     await other.apply(command);
   }
   for (const revision of [2, 3, 4]) {
-    assert.equal((await one.store.hash(revision)).hash, (await other.store.hash(revision)).hash);
+    assert.equal((await one.store.reads.hash(revision)).hash, (await other.store.reads.hash(revision)).hash);
   }
 });
 

@@ -24,7 +24,7 @@ type Read<T> = (recipient: Recipient) => Promise<T>;
 const encode: EncodeItems = (items) => Buffer.concat(items.map(({ value }) => value));
 
 function list(extra: Partial<Range> = {}): Read<RangeResult> {
-  return (recipient) => subject.store.range(range('k', 'l', extra), recipient);
+  return (recipient) => subject.store.reads.range(range('k', 'l', extra), recipient);
 }
 
 function txnOf(...success: Range[]): Txn {
@@ -41,13 +41,13 @@ const largeReads: Record<string, Read<unknown>> = {
   'a keys-only list': list({ keysOnly: true }),
   'a sorted read': list({ limit: 1, sort: { target: 'Create', descending: true } }),
   'a count at a past revision': list({ countOnly: true, revision: KEYS.length }),
-  'a read of a large value': (recipient) => subject.store.range(range('large'), recipient),
-  'a transaction with a list': (recipient) => subject.store.read(txnOf(range('k', 'l')), recipient),
-  'a transaction with a large value': (recipient) => subject.store.read(txnOf(range('large')), recipient),
+  'a read of a large value': (recipient) => subject.store.reads.range(range('large'), recipient),
+  'a transaction with a list': (recipient) => subject.store.reads.txn(txnOf(range('k', 'l')), recipient),
+  'a transaction with a large value': (recipient) => subject.store.reads.txn(txnOf(range('large')), recipient),
   'a history': (recipient) =>
     subject.store.reads.history(Buffer.from('large'), { from: null, limit: 9, maxBytes: 4 * MIB }, recipient),
   "a read of a lease's keys": (recipient) => subject.store.reads.leaseKeyPages(LEASE, Buffer.concat, recipient),
-  'a hash': (recipient) => subject.store.hash(0, undefined, recipient),
+  'a hash': (recipient) => subject.store.reads.hash(0, undefined, recipient),
 };
 
 for (const [name, read] of Object.entries(largeReads)) {
@@ -59,7 +59,7 @@ for (const [name, read] of Object.entries(largeReads)) {
     while (admission.largeReads.waitingCount === 0) await Promise.race([ended, setImmediate()]);
     const small = await run(
       admission,
-      (recipient) => subject.store.range(range('small/', 'small0'), recipient),
+      (recipient) => subject.store.reads.range(range('small/', 'small0'), recipient),
       request.client,
     );
     assert.equal(small.count, 1);
@@ -106,7 +106,7 @@ test('a result that can never fit fails with an error that names the limit', asy
   await assert.rejects(run(admission, list()), refusal);
   const gets = txnOf(...Array.from({ length: 8 }, () => range('large')));
   await assert.rejects(
-    run(admission, (recipient) => subject.store.read(gets, recipient)),
+    run(admission, (recipient) => subject.store.reads.txn(gets, recipient)),
     refusal,
   );
   assert.equal((await run(admission, list({ limit: 500 }))).count, KEYS.length);

@@ -26,7 +26,7 @@ test('large sorted reads in a write match a stable sort, including the keys that
     ] as const) {
       const read = range('k', 'l', { sort: { target, descending }, limit, keysOnly });
       const result = await subject.apply(txn(put('k1', '5'.repeat(2000)), read));
-      const { items, revision } = await subject.store.range(range('k', 'l'));
+      const { items, revision } = await subject.store.reads.range(range('k', 'l'));
       const expected = items
         .toSorted((a, b) => (descending ? -1 : 1) * ORDERS[target]!(a, b))
         .slice(0, limit ?? KEYS)

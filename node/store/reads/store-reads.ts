@@ -159,6 +159,11 @@ export class StoreReads {
     return this.#readPaced(request, (view) => attachedKeyPages(view, rows, encode), totalBytes);
   }
 
+  /** All keys attached to a lease, in order. Client requests use `leaseKeyPages`. */
+  async leaseKeys(id: LeaseId): Promise<readonly Buffer[]> {
+    return (await this.leaseKeyPages(id, (keys) => keys)).flat();
+  }
+
   /** One page of a key's change history. */
   async history(key: Buffer, page: HistoryPage, { request }: Recipient = {}): Promise<KeyHistory> {
     // A large delete creates its events later, so create this key's event now.

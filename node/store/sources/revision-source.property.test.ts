@@ -108,7 +108,7 @@ test('every historical read matches a naive store, however sparse the index is',
         for (const read of reads) {
           const range = { ...read, revision };
           const expected = model.range(range) as RangeResult;
-          assert.deepEqual(await store.range(range), expected);
+          assert.deepEqual(await store.reads.range(range), expected);
           // Repeat the check across page boundaries.
           const source = new RevisionSource(engine, revision, [], rows % 2 === 0 ? undefined : deletes, rows);
           const items = new ResultItems(engine, range.keysOnly, undefined);

@@ -89,7 +89,7 @@ export class StoreUnderTest {
   }
 
   async values(range: Range): Promise<string[]> {
-    const { items } = await this.store.range(range);
+    const { items } = await this.store.reads.range(range);
     return items.map(({ key, value }) => `${key}=${value}`);
   }
 

@@ -100,7 +100,7 @@ export class BareMajority {
   /** Prevents most members that accept the change from learning that it is committed. */
   #withholdCommitFromOthers({ member, address }: Machine): void {
     const { network } = this.#cluster;
-    const { lastIndex } = member!.replica!.raftStatus();
+    const { lastIndex } = member!.replica!.raft.status();
     network.onSent = (from, to, frame) => {
       if (to !== address || frame.kind !== 'Raft') return;
       const hasAgreed = frame.messages.some(
@@ -119,7 +119,7 @@ export class BareMajority {
     for (const { member } of this.#cluster.machines) {
       const replica = member?.replica;
       if (replica?.leader.isSelf !== true || replica.clusterId !== this.#cluster.clusterId) continue;
-      if (!replica.raftStatus().hasCommittedInTerm) continue;
+      if (!replica.raft.status().hasCommittedInTerm) continue;
       if ((replica.state.membership?.configIndex ?? 0) > (newest?.configIndex ?? 0)) newest = replica.state.membership;
     }
     return newest;

@@ -34,7 +34,7 @@ export async function replayAndCheck(
     const revision = await replay(engine, archive, { revision: wanted });
     world.check(revision === wanted, () => `a restore to revision ${wanted} ended at ${revision}`);
     const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 });
-    oracle.returnedRange(rangeOf(ALL_KEYS), await store.range(rangeOf(ALL_KEYS)), 0);
+    oracle.returnedRange(rangeOf(ALL_KEYS), await store.reads.range(rangeOf(ALL_KEYS)), 0);
     store.close();
     world.count('restored revisions');
   }

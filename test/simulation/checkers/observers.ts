@@ -75,7 +75,7 @@ export class Observers implements MachineObserver {
       }
       this.#checkRows(machine, process);
       if (replica == null) continue;
-      this.#of(replica.clusterId).observed(replica.id, process.number, replica.raftStatus());
+      this.#of(replica.clusterId).observed(replica.id, process.number, replica.raft.status());
       this.#checkConfiguration(machine, process, replica.state.membership?.configIndex ?? 0);
     }
   }

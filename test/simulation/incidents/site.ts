@@ -112,7 +112,7 @@ export class Site {
   /** Whether the member's own store has the key, or null if the member does not respond. */
   async has(machine: Machine, key: string): Promise<boolean | null> {
     const found = await this.#ask(machine, async ({ replica }) =>
-      replica?.state.store?.newestVersions([Buffer.from(key)]),
+      replica?.state.store?.reads.newestVersions([Buffer.from(key)]),
     );
     return found == null ? null : found[0] !== null;
   }
