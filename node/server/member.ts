@@ -55,7 +55,7 @@ import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
 import type { Replica } from './replica.ts';
 import { buildReadiness, buildStatus, showWithUrls } from './status.ts';
-import { asRequestErrors, refusalOf, toRequestError, withRequestErrors } from './store-errors.ts';
+import { asRequestErrors, refusalOf, toRequestError } from './store-errors.ts';
 import type {
   Member,
   MemberEvent,
@@ -319,7 +319,7 @@ export class LocalMember implements Member {
 
   async watch(options: WatchOptions): Promise<Watch> {
     if (!this.#serving().hasCaughtUp) await this.caughtUp(CATCHING_UP);
-    return withRequestErrors(await asRequestErrors(async () => this.#serving().state.watch(options)));
+    return asRequestErrors(async () => this.#serving().state.watch({ ...options, errorOf: toRequestError }));
   }
 
   laggingWatches(limit: number): readonly LaggingWatch[] {

@@ -3,8 +3,6 @@ import { DataDamaged } from '../data-directory/errors.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { StoreError } from '../store/errors.ts';
 import type { Failed } from '../store/types.ts';
-import { MappedWatch } from './mapped-watch.ts';
-import type { Watch } from './types.ts';
 
 export async function asRequestErrors<T>(action: () => Promise<T>): Promise<T> {
   try {
@@ -17,11 +15,6 @@ export async function asRequestErrors<T>(action: () => Promise<T>): Promise<T> {
 /** The error for a command that was rejected at apply time and therefore changed nothing. */
 export function refusalOf({ code, message }: Failed): RequestError {
   return new RequestError(code, message);
-}
-
-/** Wraps a store watch so that it fails with request errors. */
-export function withRequestErrors(watch: Watch): Watch {
-  return new MappedWatch(watch, { errorOf: toRequestError });
 }
 
 export function toRequestError(error: unknown): unknown {

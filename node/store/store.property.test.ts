@@ -1,3 +1,4 @@
+import { batchesOf } from './testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
@@ -233,7 +234,7 @@ test('watches deliver every event once and in order, however slowly they are pul
           } else if (step.kind === 'Watch') {
             const watch = subject.store.watch(step.options);
             const first = step.options.startRevision === 0 ? model.revision + 1 : step.options.startRevision;
-            open.push({ watch, iterator: watch[Symbol.asyncIterator](), got: [], first, options: step.options });
+            open.push({ watch, iterator: batchesOf(watch), got: [], first, options: step.options });
           } else if (step.kind === 'Replace') {
             const replaced = subject.store;
             await subject.reopen(options);

@@ -1,3 +1,4 @@
+import { batchesOf } from './testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ByteWriter } from './codec/byte-writer.ts';
@@ -57,7 +58,7 @@ test('applied changes can be read, watched and counted before they reach the eng
   await subject.applyAll([put('a', '1'), put('b', '1'), put('a', '2')]);
   assert.deepEqual(await subject.values(range('a')), ['a=2']);
   const seen: string[] = [];
-  for await (const { events } of watch) {
+  for await (const { events } of batchesOf(watch)) {
     seen.push(...events.map(({ item }) => `${item.value}`));
     if (seen.length >= 3) break;
   }
@@ -264,7 +265,7 @@ test('revoking and expiring leases deletes their keys in one revision, in order'
   const stale = { id: 3n, epoch: subject.store.lease(3n)!.epoch - 1 };
   const result = await subject.apply({ kind: 'LeaseExpire', leases: [...epochs, stale, { id: 9n, epoch: 1 }] });
   assert.deepEqual(result, { kind: 'Leases', revision: 6, affected: [1n, 2n] });
-  for await (const { revision, events } of watch) {
+  for await (const { revision, events } of batchesOf(watch)) {
     assert.deepEqual([revision, events.map(({ item }) => `${item.key}`)], [6, ['a', 'b', 'c']]);
     break;
   }

@@ -506,6 +506,10 @@ export type WatchOptions = Keys & {
   readonly mergesRevisions?: boolean;
   /** Limits the memory and CPU time of the watch. Every watch of a client needs one. */
   readonly account?: WatchAccount;
+  /** Called before each batch is delivered. If it throws, the consumer gets the error instead of the batch. */
+  readonly beforeBatch?: () => void;
+  /** Maps the error that ends the watch to the error that the consumer gets. */
+  readonly errorOf?: (error: unknown) => unknown;
 };
 
 export type LaggingWatch = {
@@ -534,21 +538,16 @@ export type WatchBatch = {
  * served from history, which bounds its memory. The watch fails with a `StoreError` of code `compacted` if that history
  * is gone.
  */
-export interface Watch extends AsyncIterable<WatchBatch> {
+export interface Watch {
   /** The store's revision when the watch was created. */
   readonly revision: number;
   /** Requests a progress mark, which is delivered after all events that precede the call. */
   requestProgress(): void;
   /**
-   * Returns the next batch, synchronously if one is ready, or null after the last. Calls must not overlap or be mixed
-   * with iteration.
-   */
-  next(): WatchBatch | null | Promise<WatchBatch | null>;
-  /**
-   * Like `next`, but does not wait for events. It returns undefined if there are none, and calls `onReady` once when it
-   * is worth polling again. `onReady` must not use the watch synchronously.
+   * Returns the next batch, or null after the last. If there are no events, it returns undefined, and calls `onReady`
+   * once when it is worth polling again. `onReady` must not use the watch synchronously. Calls must not overlap.
    */
   poll(onReady: () => void): WatchBatch | null | Promise<WatchBatch | null> | undefined;
-  /** Ends the iteration; a waiting `next` resolves as done. */
+  /** Ends the watch, and wakes a waiting consumer. */
   close(): void;
 }

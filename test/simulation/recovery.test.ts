@@ -1,3 +1,4 @@
+import { nextOf } from '../../node/store/testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
@@ -55,7 +56,7 @@ test('a watch created while a recovery replaces the state is rejected cleanly', 
     while (!isRecovered) {
       const asked = await scene.ask(survivor, async (member) => {
         const watch = await member.watch({ ...KEYS, startRevision: 2, returnPrevious: false });
-        return watch.next();
+        return nextOf(watch);
       });
       if ('code' in asked) codes.add(asked.code);
       await scene.sleep(0.5);

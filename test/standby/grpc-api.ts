@@ -1,4 +1,5 @@
 /** A site as a source: the etcd v3 API as a process sees it. */
+import { batchesOf } from '../../node/store/testing/watch-batches.ts';
 import type { ApiUsers } from '../../client/types.ts';
 import { StoreError } from '../../node/store/errors.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
@@ -62,7 +63,7 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
         }));
         signal.addEventListener('abort', () => watch.close());
         if (signal.aborted) return watch.close();
-        for await (const { events, isContinued = false } of watch) {
+        for await (const { events, isContinued = false } of batchesOf(watch)) {
           if (process.world.random.chance(0.3)) await process.travel();
           if (!process.isAlive) await process.travel();
           yield {

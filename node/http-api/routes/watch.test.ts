@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import test from 'node:test';
 import type { ApiWatchEvents } from '../../../client/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import { MappedWatch } from '../../server/mapped-watch.ts';
+import { nextOf } from '../../store/testing/watch-batches.ts';
 import { readEvents } from '../testing/read-events.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
@@ -102,15 +102,16 @@ test('a revision that spans several batches is one event, and is resent after a 
   const { watch } = member;
   member.watch = async (options) => {
     const source = await watch.call(member, options);
+    const unpatched = { poll: source.poll.bind(source) };
     let isWithinEvent = false;
     const poll = async () => {
       if (isWithinEvent) await rest.promise;
-      const batch = await source.next();
+      const batch = await nextOf(unpatched);
       isWithinEvent = batch?.isContinued === true;
       if (isWithinEvent) begun.shift()?.resolve();
       return batch;
     };
-    return Object.assign(new MappedWatch(source, {}), { poll });
+    return Object.assign(source, { poll });
   };
   const broken = await readEvents(t, `${url}/v1/watch?prefix=a/&start_revision=12`);
   const { id } = await broken.next();

@@ -12,8 +12,7 @@ import type { AuthState, User } from '../../store/auth/state.ts';
 import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
 import { sourceOf } from '../../store/replication/state.ts';
 import type { Keys, Lease, LeaseId, Proposer } from '../../store/types.ts';
-import { MappedWatch } from '../mapped-watch.ts';
-import type { Member, Operations, ReadOptions, RequestOptions, Watch } from '../types.ts';
+import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import type { Tokens } from './user-tokens.ts';
@@ -143,7 +142,7 @@ class Caller {
   }
 
   /** @param more added to the options, which are the last argument */
-  #run({ name, args }: Invocation, more?: { readonly proposer: Proposer; readonly user?: string }): Promise<unknown> {
+  #run({ name, args }: Invocation, more?: Partial<ProposalOptions & WatchOptions>): Promise<unknown> {
     if (more !== undefined) args[args.length - 1] = { ...(args.at(-1) as RequestOptions), ...more };
     return Reflect.apply(this.#member[name], this.#member, args);
   }
@@ -164,8 +163,8 @@ class Caller {
     if (isWatch && ++this.#watchCount > 1) this.#request.range = null;
     const needs = needsOf(invocation);
     this.#check(this.#member.auth(), needs);
-    const source = (await this.#run(invocation)) as { close?(): unknown };
     const check = (): void => this.#check(this.#member.servingAuth(), needs);
+    const source = (await this.#run(invocation, isWatch ? { beforeBatch: check } : undefined)) as { close?(): unknown };
     try {
       // A refusal ends only one watch, and not the others of its stream.
       if (isWatch) check();
@@ -176,7 +175,7 @@ class Caller {
     }
     // The other streams are snapshots and the log, which only administrators may read.
     if (!isWatch) this.#request.client.isAdministrator = true;
-    return isWatch ? new MappedWatch(source as Watch, { beforeBatch: check }) : source;
+    return source;
   }
 
   /** Not an async function, so that a write without authentication costs no extra promise. */

@@ -1,3 +1,4 @@
+import { nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
@@ -171,7 +172,7 @@ test('promotion resets every lease to its full TTL, and reuses no revision if so
   assert.equal(subject.store.lease(7n)?.remainingSeconds, 60);
   assert.equal(subject.store.compactedRevision, REVISION_GAP + 2);
   const watch = subject.store.watch({ key: Buffer.from('a'), rangeEnd: null, startRevision: 4, returnPrevious: false });
-  await assert.rejects(async () => watch.next(), { code: 'compacted' });
+  await assert.rejects(async () => nextOf(watch), { code: 'compacted' });
   assert.deepEqual(await subject.apply(put('a', 'y')), { kind: 'Put', revision: REVISION_GAP + 3, previous: null });
 });
 

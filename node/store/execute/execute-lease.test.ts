@@ -1,3 +1,4 @@
+import { batchesOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { EngineOperation } from '../engine.ts';
@@ -52,7 +53,7 @@ test('a lease with very many keys ends in one revision, and its deletes are writ
   assert.deepEqual(results[2], { kind: 'Leases', revision: revision + 3, affected: [7n] });
   assert.deepEqual(await subject.values(range('a', 'zz')), ['k00000=y', 'k00001=z', 'k01200-=1', 'k01400-=2', 'z=3']);
   assert.ok(writes.length > 3 && writes.every(({ length }) => length <= 4000));
-  for await (const batch of watch) {
+  for await (const batch of batchesOf(watch)) {
     if (batch.revision < revision + 3) continue;
     const keys = batch.events.map(({ kind, item }) => `${kind} ${item.key}`);
     assert.deepEqual(keys, ['Delete k00998', 'Delete k00999', 'Delete k00999+', 'Delete k01000']);
@@ -89,7 +90,7 @@ test('a lease with many contiguous keys ends as cheaply as a small one, and its 
   assert.deepEqual((await store.reads.leaseKeys(7n)).map(String), ['k01000']);
   assert.equal(store.isSettled, false);
   await store.settle();
-  const { value } = await watch[Symbol.asyncIterator]().next();
+  const { value } = await batchesOf(watch).next();
   assert.deepEqual(
     value.events.map(({ item }: { item: { key: Buffer } }) => `${item.key}`),
     ['k00998', 'k00999', 'k01000'],

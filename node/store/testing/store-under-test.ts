@@ -1,5 +1,6 @@
 /** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
 
+import { batchesOf } from './watch-batches.ts';
 import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { RecentDeletes } from '../caches/recent-deletes.ts';
 import { isMemberCommand } from '../commands.ts';
@@ -169,7 +170,7 @@ export function span(key: string, end: string | null): { key: Buffer; rangeEnd: 
 
 /** Pulls batches until a progress mark reaches revision `through`, or until there are `count` batches. */
 export async function pull(watch: Watch, limit: { through?: number; count?: number }): Promise<WatchBatch[]> {
-  const iterator = watch[Symbol.asyncIterator]();
+  const iterator = batchesOf(watch);
   return pullFrom(iterator, limit);
 }
 

@@ -1,3 +1,4 @@
+import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -77,7 +78,7 @@ test('a consumer that stops pulling blocks no other watch and resumes where it s
   const subject = await StoreUnderTest.create({ maxQueuedBytesPerWatch: 2000 });
   await putMany(subject, 3000);
   await subject.reopen({ maxQueuedBytesPerWatch: 2000 });
-  const resting = watchFrom(subject, 2, 'k', 'l')[Symbol.asyncIterator]();
+  const resting = batchesOf(watchFrom(subject, 2, 'k', 'l'));
   const first = await pullFrom(resting, { count: 1 });
   await pull(watchFrom(subject, 2, 'k1'), { through: 3001 });
   assert.equal(subject.store.stats().unsyncedWatcherCount, 1);
@@ -95,12 +96,12 @@ test('the history between a slow watch and one far ahead is skipped', async () =
   await subject.apply(del('k', 'l'));
   await subject.store.settle();
   const read = await reopened(subject, () => setImmediate(), options);
-  const fast = watchFrom(subject, 20_002, 'k', 'l')[Symbol.asyncIterator]();
+  const fast = batchesOf(watchFrom(subject, 20_002, 'k', 'l'));
   await pullFrom(fast, { count: 14 });
   // The scan for this watch ends once its queue is full.
   for (let rows = 0; rows < read.rows; await setImmediate()) rows = read.rows;
   const before = read.rows;
-  const slow = watchFrom(subject, 20_002, 'k', 'l')[Symbol.asyncIterator]();
+  const slow = batchesOf(watchFrom(subject, 20_002, 'k', 'l'));
   await Promise.all([pullFrom(slow, { count: 1 }), pullFrom(fast, { count: 5 })]);
   assert.ok(read.rows - before <= 12_000, `${read.rows - before} rows were read`);
 });
@@ -110,7 +111,7 @@ test('a watch that joins just as the last one leaves is still served', async () 
   await putMany(subject, 3000);
   await subject.reopen({ maxQueuedBytesPerWatch: 2000 });
   // Its queue fills long before the first slice has been delivered.
-  await watchFrom(subject, 2, 'k', 'l').next();
+  await nextOf(watchFrom(subject, 2, 'k', 'l'));
   const batches = await pull(watchFrom(subject, 2500, 'k7'), { through: 3001 });
   assert.deepEqual(eventsOf(batches), ['2509:k7']);
 });

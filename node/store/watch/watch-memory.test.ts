@@ -1,4 +1,5 @@
 /** Tests watches under the member's limits on memory and CPU time. */
+import { nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -106,7 +107,7 @@ test("fan-out to one client's watches is deferred, while another client's watch 
   assert.equal((await other.poll(() => {}))?.events.length, 100);
   let delivered = 0;
   const counts = many.slice(0, 300).map(async (watch) => {
-    const batch = await watch.next();
+    const batch = await nextOf(watch);
     delivered += 1;
     return batch?.events.length;
   });
@@ -120,7 +121,7 @@ test("a watch does not wait for another client's long scan of history", async ()
   await subject.applyAll(Array.from({ length: 20_000 }, () => put('k', 'v')));
   await subject.reopen();
   const long = pull(streamOf(subject, admission)({ startRevision: 2, skipPuts: true }), { through: 20_001 });
-  await streamOf(subject, admission)({ startRevision: 19_990 }).next();
+  await nextOf(streamOf(subject, admission)({ startRevision: 19_990 }));
   assert.ok(subject.store.laggingWatches(1)[0]!.revisionsBehind > 5000);
   await long;
 });
@@ -161,7 +162,7 @@ test('refusals and evictions at any moment lose and repeat no event', async () =
       seen: [] as string[],
     }));
     const read = async ({ watch, seen }: (typeof readers)[number]): Promise<void> => {
-      for (let batch = await watch.poll(() => {}); batch; batch = batch.isContinued ? await watch.next() : null) {
+      for (let batch = await watch.poll(() => {}); batch; batch = batch.isContinued ? await nextOf(watch) : null) {
         seen.push(
           ...batch.events.map(({ item, previous }) => `${item.key}@${item.modRevision}<${previous?.modRevision}`),
         );

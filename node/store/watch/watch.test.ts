@@ -1,3 +1,4 @@
+import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -36,7 +37,7 @@ test('the events of a revision arrive together, and a progress mark follows the 
 
 test('a watch on a future revision is silent until that revision', async () => {
   const subject = await StoreUnderTest.create();
-  const iterator = subject.store.watch(watching('a', null, 4))[Symbol.asyncIterator]();
+  const iterator = batchesOf(subject.store.watch(watching('a', null, 4)));
   for (const value of ['1', '2', '3']) await subject.apply(put('a', value));
   assert.deepEqual(described(await pullFrom(iterator, { count: 1 })), ['4:Put a=3']);
 });
@@ -141,7 +142,7 @@ test('compaction that runs while history is read takes no event from a watch', a
 test('closing a watch ends it, whether its consumer is waiting or has not started', async () => {
   const subject = await StoreUnderTest.create();
   const waiting = subject.store.watch(watching('a', null, 0));
-  const next = waiting[Symbol.asyncIterator]().next();
+  const next = batchesOf(waiting).next();
   waiting.close();
   assert.deepEqual(await next, { value: undefined, done: true });
   const idle = subject.store.watch(watching('a', null, 1));
@@ -150,7 +151,7 @@ test('closing a watch ends it, whether its consumer is waiting or has not starte
   assert.deepEqual(await pull(idle, {}), []);
   const left = subject.store.watch(watching('a', null, 0));
   await subject.apply(put('a', '1'));
-  for await (const batch of left) {
+  for await (const batch of batchesOf(left)) {
     assert.equal(batch.revision, 2);
     break;
   }
@@ -233,10 +234,10 @@ test('a watch does not read the closed engine that a snapshot replaces', async (
   await behind.applyAll(commands.slice(1, 2));
   behind.store.holdWatches();
   await behind.store.writeBack();
-  const [first, wanted] = [slow!.next(), fast.next()];
+  const [first, wanted] = [nextOf(slow!), nextOf(fast)];
   await behind.engine.close();
-  const second = made!.next();
-  const late = behind.store.watch(watching('a', null, 3)).next();
+  const second = nextOf(made!);
+  const late = nextOf(behind.store.watch(watching('a', null, 3)));
   await setImmediate();
   await ahead.applyAll(commands);
   ahead.store.adoptWatches(behind.store);
@@ -259,7 +260,7 @@ test('a held watch ends when it is closed', async () => {
   );
   await subject.apply(put('a', '2'));
   subject.store.holdWatches();
-  const ends = watches.map(async (watch) => watch.next());
+  const ends = watches.map(async (watch) => nextOf(watch));
   subject.store.close();
   for (const end of await Promise.all(ends)) assert.ok(end === null);
 });
@@ -300,27 +301,27 @@ test("all watches on a key share an event's batch, and only those that asked get
   );
   const skipping = subject.store.watch(watching('a', null, 0, { skipPuts: true }));
   await subject.apply(put('a', '2'));
-  const [first, second, third, fourth] = await Promise.all(all.map(async (watch) => watch.next()));
+  const [first, second, third, fourth] = await Promise.all(all.map(async (watch) => nextOf(watch)));
   assert.deepEqual(described([first!, third!]), ['3:Put a=2', '3:Put a=2 was 1']);
   assert.equal(first!.events, second!.events);
   assert.equal(third!.events, fourth!.events);
   await subject.apply(del('a'));
-  assert.deepEqual(described([(await skipping.next())!]), ['4:Delete a=']);
+  assert.deepEqual(described([(await nextOf(skipping))!]), ['4:Delete a=']);
 });
 
-test('next() returns a ready batch synchronously, waits otherwise, and reports the end', async () => {
+test('a watch returns a ready batch synchronously, waits otherwise, and reports the end', async () => {
   const subject = await StoreUnderTest.create();
   const watch = subject.store.watch(watching('a', null, 0));
-  const waiting = watch.next();
+  const waiting = nextOf(watch);
   assert.ok(waiting instanceof Promise);
   await subject.apply(put('a', '1'));
   await subject.apply(put('a', '2'));
   assert.deepEqual(described([(await waiting)!]), ['2:Put a=1']);
-  const atHand = watch.next();
+  const atHand = nextOf(watch);
   assert.ok(atHand !== null && !(atHand instanceof Promise));
   assert.deepEqual(described([atHand]), ['3:Put a=2']);
-  const last = watch.next();
+  const last = nextOf(watch);
   watch.close();
   assert.equal(await last, null);
-  assert.equal(watch.next(), null);
+  assert.equal(nextOf(watch), null);
 });

@@ -12,7 +12,6 @@ import type { Keys, Watch, WatchBatch, WatchOptions } from '../types.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
 import { needsLookup, type VersionSource, withPreviousVersions } from './previous-versions.ts';
 import { QueuedBatch, type SharedBatch } from './queued-batch.ts';
-import { batchesOf, nextOf } from './watch-batches.ts';
 import { WatchQueue } from './watch-queue.ts';
 
 /** The measured memory of an idle watch in all layers, without its keys, and of the buffer for a range's end. */
@@ -124,11 +123,14 @@ export class Watcher implements Watch, AccountedWatch {
     const next = this.#queue.shift(this.#options.mergesRevisions === true && !this.#isWithinRevision);
     if (next !== undefined) {
       const isWhole = !this.wantsPrevious || !next.events.some((event) => needsLookup(event, this.#store));
-      return isWhole ? this.#deliver(next.batch, next.memoryBytes) : this.#deliverWithPrevious(next);
+      if (!isWhole) return this.#deliverWithPrevious(next);
+      const batch = this.#deliver(next.batch, next.memoryBytes);
+      this.#options.beforeBatch?.();
+      return batch;
     }
     if (this.#failure !== null) {
       this.close();
-      return Promise.reject(this.#failure);
+      return Promise.reject(this.#options.errorOf?.(this.#failure) ?? this.#failure);
     }
     const wasWaiting = this.#wake !== null;
     this.#wake = onReady;
@@ -137,14 +139,6 @@ export class Watcher implements Watch, AccountedWatch {
       else this.#account.requestCatchUp(this, this.#isWithinRevision);
     }
     return undefined;
-  }
-
-  next(): ReturnType<Watch['next']> {
-    return nextOf(this);
-  }
-
-  [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, undefined> {
-    return batchesOf(this);
   }
 
   catchUp(): number {
@@ -303,6 +297,7 @@ export class Watcher implements Watch, AccountedWatch {
         const found = await (this.#account?.lookUp(read) ?? read());
         if (this.#isClosed) break;
         if (found !== null) {
+          this.#options.beforeBatch?.();
           if (found.rest !== null) this.#queue.unshift(found.rest);
           return this.#deliver(found.batch, next.memoryBytes - (found.rest?.memoryBytes ?? 0));
         }
@@ -310,7 +305,7 @@ export class Watcher implements Watch, AccountedWatch {
       }
     } catch (error) {
       this.close();
-      throw error;
+      throw this.#options.errorOf?.(error) ?? error;
     } finally {
       if (this.#isClosed) this.#release(next.memoryBytes);
     }

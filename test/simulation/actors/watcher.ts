@@ -1,4 +1,5 @@
 /** A watch client that is sometimes slow, and resumes on another member when its member is gone. */
+import { batchesOf } from '../../../node/store/testing/watch-batches.ts';
 import type { Watch, WatchBatch } from '../../../node/server/types.ts';
 import type { Watched } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
@@ -63,7 +64,7 @@ export class Watcher {
     if (opened.kind !== 'Answered') return;
     const watch = opened.value;
     if (startRevision === 0) this.seenRevision = watch.revision;
-    const iterator = watch[Symbol.asyncIterator]();
+    const iterator = batchesOf(watch);
     const { process } = machine;
     let begun: WatchBatch | null = null;
     while (!this.isStopped) {

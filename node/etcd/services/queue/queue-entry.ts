@@ -2,6 +2,7 @@
  * An entry in the wait queue of Lock and Election. As in etcd's recipes, it is a key under a common prefix, named after
  * the client's lease. The oldest key is the head.
  */
+import type { Watch } from '../../../server/types.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Keys, KeyValue, LeaseId, Range, RangeResult, Txn, TxnResult } from '../../../store/types.ts';
@@ -139,7 +140,7 @@ async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, 
   signal.addEventListener('abort', stop, { once: true });
   try {
     signal.throwIfAborted();
-    for await (const { events } of watch) if (events.length > 0) return;
+    if (await hasEvent(watch)) return;
     signal.throwIfAborted();
     throw etcdError('stopped');
   } catch (error) {
@@ -148,5 +149,15 @@ async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, 
   } finally {
     signal.removeEventListener('abort', stop);
     watch.close();
+  }
+}
+
+/** Waits for an event. Returns false if the watch is closed first. */
+async function hasEvent(watch: Watch): Promise<boolean> {
+  for (;;) {
+    const ready = Promise.withResolvers<void>();
+    const batch = await watch.poll(ready.resolve);
+    if (batch === undefined) await ready.promise;
+    else if (batch === null || batch.events.length > 0) return batch !== null;
   }
 }
