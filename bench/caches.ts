@@ -150,7 +150,7 @@ async function fill(store: Store): Promise<void> {
   const keys = Array.from({ length: KEYS }, (_, n) => put(key(n), VALUE));
   await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, put('leased', VALUE, { lease: LEASE })]);
   await apply(store, [...queue, ...keys]);
-  while (await store.learnKeysStep(1000));
+  while (await store.indexKeysStep(1000));
   await store.writeBack();
 }
 

@@ -258,7 +258,7 @@ function reportEverything(observer: ReturnType<typeof metricsObserver>): void {
   observer.quorumReached(0.001);
   observer.replicated(0.001);
   observer.batchApplied(0.0001, Array(64).fill({ index: 1, term: 1, isConfiguration: false, proposal: null }), []);
-  observer.wroteOut(0.002);
+  observer.wroteBack(0.002);
   observer.proposalsCommitted(1);
   observer.proposalRefused('NoSpace');
   observer.snapshotSent(1, 'Installed');

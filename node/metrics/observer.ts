@@ -27,7 +27,7 @@ export function metricsObserver(metrics: Metrics): MetricsObserver {
       metrics.applySeconds.observe(seconds);
       metrics.appliedEntries.inc(entries.length);
     },
-    wroteOut: (seconds) => metrics.writeOutSeconds.observe(seconds),
+    wroteBack: (seconds) => metrics.writeOutSeconds.observe(seconds),
     proposalsCommitted: (count) => metrics.proposalsCommitted.inc(count),
     proposalRefused: (reason) => metrics.proposalsRefused.inc({ reason }),
     snapshotSent: (seconds, outcome) => {

@@ -33,13 +33,13 @@ export function assertFormatEnabled(format: number): void {
  * @param format the cluster format
  * @throws RequestError `invalid_request`, which says that all members must be upgraded first
  */
-export function assertKnownToAll(command: Command, format: number): void {
+export function assertFormatSupports(command: Command, format: number): void {
   const since = firstFormatOf(command);
-  if (format < since) throw notKnownToAll(format, since);
+  if (format < since) throw formatTooOld(format, since);
 }
 
 /** @param format the highest format that all members are known to support */
-export function notKnownToAll(format: number, since: number): RequestError {
+export function formatTooOld(format: number, since: number): RequestError {
   return new RequestError(
     'invalid_request',
     `this request requires data format ${since}, but the cluster uses format ${format}: upgrade all members to ` +

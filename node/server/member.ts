@@ -43,7 +43,7 @@ import type {
   TxnResult,
 } from '../store/types.ts';
 import { Conditions } from './conditions.ts';
-import { assertKnownToAll, notKnownToAll } from './format-guard.ts';
+import { assertFormatSupports, formatTooOld } from './format-guard.ts';
 import { LeaderCalls, leaseNotFound } from './leader/leader-calls.ts';
 import { LeaseRenewals } from './leader/lease-renewals.ts';
 import { Lifecycle, type LifecycleDependencies } from './lifecycle.ts';
@@ -265,7 +265,7 @@ export class LocalMember implements Member {
         options,
       );
     } catch (error) {
-      throw error instanceof UnknownCall ? notKnownToAll(state.clusterFormat, format) : error;
+      throw error instanceof UnknownCall ? formatTooOld(state.clusterFormat, format) : error;
     }
     await reads.barrier(options);
   }
@@ -408,7 +408,7 @@ export class LocalMember implements Member {
       const refusal = await this.#writes.raiseFormatFor(current, firstFormatOf(command), options);
       if (refusal !== null) throw refusalOf(refusal);
     }
-    assertKnownToAll(command, this.#serving().state.clusterFormat);
+    assertFormatSupports(command, this.#serving().state.clusterFormat);
     const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs, proposer: options.proposer };
     return this.#callLeader('changeMembership', body, options);
   }

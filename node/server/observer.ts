@@ -18,7 +18,7 @@ export type Observer = {
   replicated(seconds: number): void;
   batchApplied(seconds: number, entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void;
   /** The duration of one write of the applied changes to RocksDB. */
-  wroteOut(seconds: number): void;
+  wroteBack(seconds: number): void;
   /** Writes from this member's clients were applied. Writes of other members and replayed entries do not count. */
   proposalsCommitted(count: number): void;
   proposalRefused(reason: ProposalRefusal): void;
@@ -34,7 +34,7 @@ export const silentObserver: Observer = {
   quorumReached: () => {},
   replicated: () => {},
   batchApplied: () => {},
-  wroteOut: () => {},
+  wroteBack: () => {},
   proposalsCommitted: () => {},
   proposalRefused: () => {},
   snapshotSent: () => {},

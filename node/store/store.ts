@@ -55,7 +55,7 @@ import { fewAttachedKeys } from './leases/lease-keys.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
-import type { Recipient } from './reads/encoded-pages.ts';
+import type { ReadContext } from './reads/encoded-pages.ts';
 import { ResultBudget } from './reads/result-budget.ts';
 import { StoreReads } from './reads/store-reads.ts';
 import type { Replication } from './replication/state.ts';
@@ -363,7 +363,7 @@ export class Store {
   async predictRefusal(
     command: Command,
     format: number,
-    options: Recipient & { readonly prescan?: Prescan },
+    options: ReadContext & { readonly prescan?: Prescan },
   ): Promise<Failed | null> {
     const refusal = refuseInState(this.#meta, command) ?? validate(command, txnOperationsIn(format));
     if (refusal !== null) return refusal;
@@ -519,7 +519,7 @@ export class Store {
    * Runs one background step that builds the filter of absent keys, the block counts or the quota usage. Reads up to
    * `maxRows` rows, and returns true if more work remains. Calls must not overlap.
    */
-  async learnKeysStep(maxRows: number): Promise<boolean> {
+  async indexKeysStep(maxRows: number): Promise<boolean> {
     const { readView } = this.#writeBuffer;
     if (await this.usage.countStep(readView, maxRows)) return true;
     // A filter that included the rows of tombstoned keys would soon need to be rebuilt.

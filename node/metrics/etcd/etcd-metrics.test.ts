@@ -107,9 +107,9 @@ test("disk latencies have etcd's buckets, and reach the next observer", async (t
   const { metrics, scrape } = await start(t);
   const passedOn: number[] = [];
   const record = (seconds: number): void => void passedOn.push(seconds);
-  const observer = metrics.observer({ ...silentObserver, logAppended: record, wroteOut: record });
+  const observer = metrics.observer({ ...silentObserver, logAppended: record, wroteBack: record });
   observer.logAppended(0.6, 1, 100);
-  observer.wroteOut(0.003);
+  observer.wroteBack(0.003);
   assert.deepEqual(passedOn, [0.6, 0.003]);
   assertValues(await scrape(), {
     'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.512"}': 0,

@@ -57,8 +57,8 @@ function etcdObserver(metrics: EtcdSeries, slowApplyMs: number, next: MetricsObs
       const command = isLeader && results.at(-1)?.kind === 'Membership' ? entries.at(-1)?.proposal?.command : undefined;
       if (command?.kind === 'ChangeMembership' && command.change.kind === 'Promote') metrics.learnerPromotions.inc();
     },
-    wroteOut: (seconds) => {
-      next.wroteOut(seconds);
+    wroteBack: (seconds) => {
+      next.wroteBack(seconds);
       metrics.backendCommitSeconds.observe(seconds);
     },
   };

@@ -11,7 +11,7 @@ import { acceptsWrites, whyReadOnly } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { LeaseId, Membership, MembershipChange, Proposer } from '../../store/types.ts';
 import type { Conditions } from '../conditions.ts';
-import { notKnownToAll } from '../format-guard.ts';
+import { formatTooOld } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { LeaderCallHandlers } from '../peers/calls.ts';
 import type { CallBody, CallResult } from '../peers/member-calls.ts';
@@ -115,7 +115,7 @@ export class LeaderCalls {
     if (store.format >= format) return null;
     const replica = this.#deps.serving();
     const common = replica.peers.commonFormat(replica.state.membership as Membership);
-    if (common === null || common < format) throw notKnownToAll(common ?? store.format, format);
+    if (common === null || common < format) throw formatTooOld(common ?? store.format, format);
     const options = { timeoutMs, mayForward: false, proposer };
     const result = await replica.writes.submit({ kind: 'RaiseFormat', format }, options);
     if (result.kind === 'Failed') throw refusalOf(result);

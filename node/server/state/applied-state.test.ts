@@ -72,7 +72,7 @@ function logged(index: number, sizeBytes: number): Entry {
 
 test('a slow engine write is timed once, however often a write is requested meanwhile', async () => {
   const took: number[] = [];
-  const { engine, store, clock, state } = await bootstrapped({ wroteOut: (seconds) => void took.push(seconds) });
+  const { engine, store, clock, state } = await bootstrapped({ wroteBack: (seconds) => void took.push(seconds) });
   const stalled = Promise.withResolvers<void>();
   engine.beforeWrite = () => stalled.promise;
   await store.apply([entry(2, put('a', '1'))]);

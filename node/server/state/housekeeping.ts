@@ -19,7 +19,7 @@ const KEYS_PER_SETTLE_STEP = 250;
 export class Housekeeping {
   readonly #deps: HousekeepingDependencies;
   readonly #reclaimer: SpaceReclaimer;
-  readonly #indexing: Work = { step: (store) => store.learnKeysStep(store.thresholds.rowsPerStep), underWay: null };
+  readonly #indexing: Work = { step: (store) => store.indexKeysStep(store.thresholds.rowsPerStep), underWay: null };
   readonly #settling: Work = { step: (store) => store.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
   readonly #erasing: Work = {
     step: async (store) => {

@@ -39,7 +39,7 @@ export class WriteBack {
     this.#underWay = { idleTicks: 0 };
     store.writeBack().then(() => {
       this.#underWay = null;
-      observer.wroteOut((clock.nowMs() - startedMs) / 1000);
+      observer.wroteBack((clock.nowMs() - startedMs) / 1000);
     }, fatal);
   }
 

@@ -11,7 +11,7 @@ import { AUTHORS_FORMAT, PRESCAN_FORMAT } from '../../store/formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
 import { type ClosedReason, closed, closedBeforeOutcome } from '../closed-errors.ts';
-import { assertKnownToAll } from '../format-guard.ts';
+import { assertFormatSupports } from '../format-guard.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { LeaderTime } from '../leader/leader-time.ts';
 import type { Observer, ProposalRefusal } from '../observer.ts';
@@ -264,7 +264,7 @@ export class WritePath {
     reject: Pending['reject'],
   ): Pending {
     const format = this.#deps.clusterFormat();
-    assertKnownToAll(command, format);
+    assertFormatSupports(command, format);
     const { origin } = this.#own;
     const sequence = this.#own.nextSequence();
     const idempotency = options.idempotency ?? null;

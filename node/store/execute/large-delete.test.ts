@@ -118,7 +118,7 @@ test('a put under a range tombstone waits for the delete event of its own key, b
 test('a put anywhere under a range tombstone converts only a few keys', async () => {
   const subject = await filled(2500, 7n);
   await subject.reopen(OPTIONS);
-  while (await subject.store.learnKeysStep(1000));
+  while (await subject.store.indexKeysStep(1000));
   await subject.apply(del('k', 'l'));
   await subject.store.settleStep(10);
   const { engine } = subject;
@@ -147,7 +147,7 @@ test('key counts are correct after two large deletes in one transaction, wheneve
     const keys = ['k', 'm', 'z'].flatMap((letter) => Array.from({ length: 15 }, (_, n) => `${letter}${10 + n}`));
     await subject.applyAll(keys.toReversed().map((key) => put(key, 'x')));
     const learnKeys = async (): Promise<void> => {
-      while (await store.learnKeysStep(100));
+      while (await store.indexKeysStep(100));
     };
     let scans = 0;
     const scan = engine.scan.bind(engine);
@@ -286,10 +286,10 @@ test('background key scans wait until a large delete has finished', async () => 
     scans += 1;
     return scan(...wanted);
   };
-  assert.equal(await store.learnKeysStep(5), false);
+  assert.equal(await store.indexKeysStep(5), false);
   assert.equal(scans, 0);
   await store.settle();
-  assert.equal(await store.learnKeysStep(1), true);
+  assert.equal(await store.indexKeysStep(1), true);
 });
 
 test('watches on other keys do not wait for a range tombstone, whatever their start revision', async () => {

@@ -82,7 +82,7 @@ test('pending range tombstones are indistinguishable from deletes whose events w
         };
         await apply(FIRST);
         for (const [act, { key, end, revisionsBack }] of steps) {
-          if (act === 'Learn') while (await store.learnKeysStep(5));
+          if (act === 'Learn') while (await store.indexKeysStep(5));
           else if (act === 'Crash') {
             engine = await copyOf(engine);
             store = await Store.open(engine, options);

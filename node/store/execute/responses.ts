@@ -6,7 +6,7 @@
 import { LimitError } from '../../admission/limit-error.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { readHead, readKeyValue } from '../codec/result-codec.ts';
-import type { Recipient } from '../reads/encoded-pages.ts';
+import type { ReadContext } from '../reads/encoded-pages.ts';
 import { pacedRead, tryHoldResult } from '../reads/paced-read.ts';
 import { responseBytes } from '../reads/result-bytes.ts';
 import { ResultItems } from '../reads/result-items.ts';
@@ -19,7 +19,7 @@ import { type BatchChanges, isPlan, loadedBytes, type OperationResult, type Plan
 const ITEMS_PER_SLICE = 500;
 
 /** A response that remains to be read. Exactly one method must be called, because it may hold a view. */
-export type UnreadResponse = { read(recipient: Recipient): Promise<Result>; discard(): void };
+export type UnreadResponse = { read(context: ReadContext): Promise<Result>; discard(): void };
 
 /** The clients that wait for entries on this member. */
 export interface WaitingClients {
@@ -68,7 +68,7 @@ export function storedResponse(
   };
 }
 
-type Reading = { readonly view: StoreView; readonly encode: Recipient['encode'] };
+type Reading = { readonly view: StoreView; readonly encode: ReadContext['encode'] };
 
 async function complete(plan: Plan, changes: BatchChanges, reading: Reading): Promise<OperationResult> {
   const { revision } = plan;

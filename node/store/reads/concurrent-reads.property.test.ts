@@ -122,7 +122,7 @@ test('reads concurrent with writes match the revision that they report and are n
           }
         };
         const learn = async (): Promise<void> => {
-          while (await store.learnKeysStep(3));
+          while (await store.indexKeysStep(3));
         };
         await scheduler.waitFor(Promise.all([settling(scheduler, store, write()), learn(), ...ranges.map(read)]));
         for (const range of ranges) await scheduler.waitFor(read(range));

@@ -9,7 +9,7 @@ import { testAdmission, testClient } from '../../admission/testing/test-admissio
 import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import type { Range, Result } from '../types.ts';
-import { chunksOf, type EncodeItems, type Recipient } from './encoded-pages.ts';
+import { chunksOf, type EncodeItems, type ReadContext } from './encoded-pages.ts';
 
 const MIB = 1 << 20;
 const KEYS = Array.from({ length: 1500 }, (_, n) => `k${1000 + n}`);
@@ -32,8 +32,8 @@ async function setUp(t: TestContext) {
   const clock = new ManualClock();
   const admission = testAdmission({ budgetBytes: MIB, maxOversizedBytes: 4 * MIB });
   const request = admission.begin(testClient(admission), 'read');
-  const recipient = { request, encode, maxHeldBytes: 100_000 };
-  return { subject, clock, admission, request, recipient, openSnapshots: () => openSnapshots };
+  const context = { request, encode, maxHeldBytes: 100_000 };
+  return { subject, clock, admission, request, context, openSnapshots: () => openSnapshots };
 }
 
 function chunksIn(result: Result): Chunk[] {
@@ -42,10 +42,10 @@ function chunksIn(result: Result): Chunk[] {
   return chunksOf(result.encoded ?? []);
 }
 
-type Read = (store: StoreUnderTest['store'], recipient: Recipient) => Promise<Result>;
+type Read = (store: StoreUnderTest['store'], context: ReadContext) => Promise<Result>;
 
 function list(extra: Partial<Range> = {}): Read {
-  return (store, recipient) => store.reads.range(range('k', 'l', extra), recipient);
+  return (store, context) => store.reads.range(range('k', 'l', extra), context);
 }
 
 const reads: Record<string, Read> = {
@@ -57,19 +57,19 @@ const reads: Record<string, Read> = {
   'a descending list at a past revision': list({ revision: 1400, sort: { target: 'Key', descending: true } }),
   'a filtered list': list({ maxModRevision: 1450, minCreateRevision: 50 }),
   'a page sorted by revision': list({ limit: 1400, sort: { target: 'Mod', descending: true } }),
-  'a transaction': (store, recipient) =>
+  'a transaction': (store, context) =>
     store.reads.txn(
       { kind: 'Txn', compares: [], success: [range('k1001'), range('k', 'l'), range('k1003')], failure: [] },
-      recipient,
+      context,
     ),
 };
 
 for (const [name, read] of Object.entries(reads)) {
   test(`${name} that does not fit into memory is whole, and unaffected by later changes`, async (t) => {
-    const { subject, clock, admission, request, recipient, openSnapshots } = await setUp(t);
+    const { subject, clock, admission, request, context, openSnapshots } = await setUp(t);
     const expected = await read(subject.store, { encode });
     await subject.reopen();
-    const result = await read(subject.store, recipient);
+    const result = await read(subject.store, context);
     assert.ok(!isInMemory(chunksIn(result)));
     assert.ok(request.heldBytes < 100_000);
     await subject.applyAll([put('k1100a', 'new'), del('k1200', 'l'), put('k1001', 'changed')]);
@@ -86,8 +86,8 @@ for (const [name, read] of Object.entries(reads)) {
 }
 
 test('a response fails if its client stops reading or only trickles, but not if it is merely slow', async (t) => {
-  const { subject, clock, request, recipient } = await setUp(t);
-  const chunks = chunksIn(await list()(subject.store, recipient));
+  const { subject, clock, request, context } = await setUp(t);
+  const chunks = chunksIn(await list()(subject.store, context));
   const readAt = (msPerChunk: number) =>
     streamChunks(chunks, request, clock, async () => {
       await setImmediate();
@@ -101,8 +101,8 @@ test('a response fails if its client stops reading or only trickles, but not if 
 });
 
 test('a request that ends during the read of a page keeps its snapshot until the read stops', async (t) => {
-  const { subject, request, recipient, openSnapshots } = await setUp(t);
-  const [first, second] = chunksIn(await list()(subject.store, recipient));
+  const { subject, request, context, openSnapshots } = await setUp(t);
+  const [first, second] = chunksIn(await list()(subject.store, context));
   assert.ok(first && second && !Buffer.isBuffer(first) && !Buffer.isBuffer(second));
   const reading = first.read().catch(() => {});
   request.end('Canceled');
@@ -113,9 +113,9 @@ test('a request that ends during the read of a page keeps its snapshot until the
 });
 
 test('a response above the limit of a gRPC message is rejected', async (t) => {
-  const { subject, recipient } = await setUp(t);
+  const { subject, context } = await setUp(t);
   const page = Buffer.allocUnsafe(128 * MIB);
-  await assert.rejects(list()(subject.store, { ...recipient, encode: () => page }), {
+  await assert.rejects(list()(subject.store, { ...context, encode: () => page }), {
     message: /exceed 2 GiB/,
     limit: 'request_size',
   });

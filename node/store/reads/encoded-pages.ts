@@ -18,7 +18,7 @@ export type Sized = { readonly length: number };
 export type EncodeKeys<Page extends Sized> = (keys: readonly Buffer[]) => Page;
 
 /** The client's side of a read. The member's own reads have none of the fields. */
-export type Recipient = {
+export type ReadContext = {
   readonly request?: Pacer | undefined;
   readonly encode?: EncodeItems | undefined;
   /** The pages of a larger range result are deferred (deferred-pages.ts). Default: unlimited. */

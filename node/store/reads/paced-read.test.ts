@@ -6,7 +6,7 @@ import { testAdmission, testClient } from '../../admission/testing/test-admissio
 import { put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import type { Range, RangeResult, Txn } from '../types.ts';
-import { chunksOf, type EncodeItems, type Recipient, totalBytes } from './encoded-pages.ts';
+import { chunksOf, type EncodeItems, type ReadContext, totalBytes } from './encoded-pages.ts';
 
 const MIB = 1 << 20;
 const KEYS = Array.from({ length: 3000 }, (_, n) => `k${1000 + n}`);
@@ -19,12 +19,12 @@ await subject.applyAll(KEYS.map((key) => put(key, key.padEnd(VALUE_BYTES), { lea
 await subject.applyAll([put('large', 'x'.repeat(MIB)), put('large', 'y'.repeat(MIB)), put('small/a', 'v')]);
 test.beforeEach(() => subject.reopen());
 
-type Read<T> = (recipient: Recipient) => Promise<T>;
+type Read<T> = (context: ReadContext) => Promise<T>;
 
 const encode: EncodeItems = (items) => Buffer.concat(items.map(({ value }) => value));
 
 function list(extra: Partial<Range> = {}): Read<RangeResult> {
-  return (recipient) => subject.store.reads.range(range('k', 'l', extra), recipient);
+  return (context) => subject.store.reads.range(range('k', 'l', extra), context);
 }
 
 function txnOf(...success: Range[]): Txn {
@@ -41,13 +41,13 @@ const largeReads: Record<string, Read<unknown>> = {
   'a keys-only list': list({ keysOnly: true }),
   'a sorted read': list({ limit: 1, sort: { target: 'Create', descending: true } }),
   'a count at a past revision': list({ countOnly: true, revision: KEYS.length }),
-  'a read of a large value': (recipient) => subject.store.reads.range(range('large'), recipient),
-  'a transaction with a list': (recipient) => subject.store.reads.txn(txnOf(range('k', 'l')), recipient),
-  'a transaction with a large value': (recipient) => subject.store.reads.txn(txnOf(range('large')), recipient),
-  'a history': (recipient) =>
-    subject.store.reads.history(Buffer.from('large'), { from: null, limit: 9, maxBytes: 4 * MIB }, recipient),
-  "a read of a lease's keys": (recipient) => subject.store.reads.leaseKeyPages(LEASE, Buffer.concat, recipient),
-  'a hash': (recipient) => subject.store.reads.hash(0, undefined, recipient),
+  'a read of a large value': (context) => subject.store.reads.range(range('large'), context),
+  'a transaction with a list': (context) => subject.store.reads.txn(txnOf(range('k', 'l')), context),
+  'a transaction with a large value': (context) => subject.store.reads.txn(txnOf(range('large')), context),
+  'a history': (context) =>
+    subject.store.reads.history(Buffer.from('large'), { from: null, limit: 9, maxBytes: 4 * MIB }, context),
+  "a read of a lease's keys": (context) => subject.store.reads.leaseKeyPages(LEASE, Buffer.concat, context),
+  'a hash': (context) => subject.store.reads.hash(0, undefined, context),
 };
 
 for (const [name, read] of Object.entries(largeReads)) {
@@ -59,7 +59,7 @@ for (const [name, read] of Object.entries(largeReads)) {
     while (admission.largeReads.waitingCount === 0) await Promise.race([ended, setImmediate()]);
     const small = await run(
       admission,
-      (recipient) => subject.store.reads.range(range('small/', 'small0'), recipient),
+      (context) => subject.store.reads.range(range('small/', 'small0'), context),
       request.client,
     );
     assert.equal(small.count, 1);
@@ -106,7 +106,7 @@ test('a result that can never fit fails with an error that names the limit', asy
   await assert.rejects(run(admission, list()), refusal);
   const gets = txnOf(...Array.from({ length: 8 }, () => range('large')));
   await assert.rejects(
-    run(admission, (recipient) => subject.store.reads.txn(gets, recipient)),
+    run(admission, (context) => subject.store.reads.txn(gets, context)),
     refusal,
   );
   assert.equal((await run(admission, list({ limit: 500 }))).count, KEYS.length);

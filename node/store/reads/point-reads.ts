@@ -6,20 +6,20 @@ import type { Version } from '../layout/row-values.ts';
 import { loadValues } from '../sources/row-source.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Range, RangeResult } from '../types.ts';
-import type { Recipient } from './encoded-pages.ts';
+import type { ReadContext } from './encoded-pages.ts';
 import { tryHoldResult } from './paced-read.ts';
 import { pointResult } from './range-read.ts';
 
 type Waiting = {
   readonly range: Range;
-  readonly recipient: Recipient;
+  readonly context: ReadContext;
   readonly resolve: (result: RangeResult | Promise<RangeResult>) => void;
   readonly reject: (error: unknown) => void;
 };
 
 export type PointReadHooks = {
   /** Reads one key separately, when the batched read cannot serve it. */
-  readAlone(range: Range, recipient: Recipient): Promise<RangeResult>;
+  readAlone(range: Range, context: ReadContext): Promise<RangeResult>;
   /** Receives each version that was read, as of applied index `index`. */
   found(key: Buffer, version: Version | null, index: number): void;
 };
@@ -42,9 +42,9 @@ export class PointReads {
     this.#hooks = hooks;
   }
 
-  read(range: Range, recipient: Recipient): Promise<RangeResult> {
+  read(range: Range, context: ReadContext): Promise<RangeResult> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ range, recipient, resolve, reject });
+      this.#waiting.push({ range, context, resolve, reject });
       if (this.#isScheduled || this.#trips >= MAX_TRIPS) return;
       this.#isScheduled = true;
       // Start in a microtask, because all reads released by one ReadIndex round arrive in the same event loop
@@ -79,18 +79,18 @@ export class PointReads {
     const elsewhere: { readonly waiting: Waiting; readonly version: Version }[] = [];
     for (let n = 0; n < batch.length; n += 1) {
       const waiting = batch[n]!;
-      const { range, recipient } = waiting;
+      const { range, context } = waiting;
       const version = versions[n] ?? null;
       this.#hooks.found(range.key, version, applied.index);
       if (version?.value !== null || range.keysOnly || range.countOnly) {
         waiting.resolve(pointResult(range, version, applied.revision));
       } else if (
         version.valueBytes <= MAX_BATCHED_VALUE_BYTES &&
-        tryHoldResult(recipient.request, version.valueBytes)
+        tryHoldResult(context.request, version.valueBytes)
       ) {
         elsewhere.push({ waiting, version });
       } else {
-        waiting.resolve(this.#hooks.readAlone(range, recipient));
+        waiting.resolve(this.#hooks.readAlone(range, context));
       }
     }
     if (elsewhere.length === 0) return;

@@ -20,7 +20,7 @@ import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Result, Txn, Txn
 import type { WriteBuffer } from '../write-buffer.ts';
 import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
 import { DeferredPages } from './deferred-pages.ts';
-import { type EncodeKeys, type Recipient, type Sized, totalBytes } from './encoded-pages.ts';
+import { type EncodeKeys, type ReadContext, type Sized, totalBytes } from './encoded-pages.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';
 import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './paced-read.ts';
 import { PointReads } from './point-reads.ts';
@@ -62,7 +62,7 @@ export class StoreReads {
   constructor(deps: Dependencies) {
     this.#deps = deps;
     this.#pointReads = new PointReads(deps.writeBuffer.readView, {
-      readAlone: (range, recipient) => this.#pacedRange(range, recipient),
+      readAlone: (range, context) => this.#pacedRange(range, context),
       found: (key, version, index) => {
         if (index === this.#deps.meta().applied.index) this.#deps.cache.versions.set(key.toString('latin1'), version);
       },
@@ -74,24 +74,24 @@ export class StoreReads {
    *
    * @throws StoreError with `compacted` or `future_revision`
    */
-  async range(range: Range, recipient: Recipient = {}): Promise<RangeResult> {
+  async range(range: Range, context: ReadContext = {}): Promise<RangeResult> {
     const recent = cachedRange(this.#recent, range, MAX_UNPACED_BYTES);
-    if (recent !== null && tryHoldResult(recipient.request, responseBytes(recent))) return recent;
+    if (recent !== null && tryHoldResult(context.request, responseBytes(recent))) return recent;
     const isNewestOfOne = range.rangeEnd === null && range.revision === 0;
-    return isNewestOfOne ? this.#pointReads.read(range, recipient) : this.#pacedRange(range, recipient);
+    return isNewestOfOne ? this.#pointReads.read(range, context) : this.#pacedRange(range, context);
   }
 
   /**
    * Executes a read-only transaction on a consistent state, concurrently with `apply`. Returns `Failed` in the same
    * cases as execution through the log.
    */
-  txn(txn: Txn, recipient: Recipient = {}): Promise<TxnResult | Failed> {
+  txn(txn: Txn, context: ReadContext = {}): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
     const { maxResultBytes } = this.#deps.thresholds;
     const recent = cachedTxn(this.#recent, txn, Math.min(MAX_UNPACED_BYTES, maxResultBytes));
-    if (recent !== null && tryHoldResult(recipient.request, responseBytes(recent))) return Promise.resolve(recent);
+    if (recent !== null && tryHoldResult(context.request, responseBytes(recent))) return Promise.resolve(recent);
     return this.#readResult<TxnResult | Failed>(
-      recipient,
+      context,
       () => cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)),
       async (view, memory) => readTxn(await this.#loadTxn(txn, view), txn, memory),
     );
@@ -109,7 +109,7 @@ export class StoreReads {
 
   /** Reads a result into memory. If it turns out too large for that, reads it again with deferred pages. */
   async #readResult<R extends Result>(
-    { request, encode, maxHeldBytes }: Recipient,
+    { request, encode, maxHeldBytes }: ReadContext,
     cached: () => R | null,
     read: (view: StoreView, memory: ReadMemory) => Promise<R>,
   ): Promise<R> {
@@ -132,7 +132,7 @@ export class StoreReads {
   }
 
   #readPaced<T>(
-    request: Recipient['request'],
+    request: ReadContext['request'],
     read: (view: StoreView) => Promise<T>,
     heldBytesOf: (result: T) => number = () => 0,
   ): Promise<T> {
@@ -140,7 +140,7 @@ export class StoreReads {
   }
 
   /** Runs a paced read with the transaction's keys loaded. */
-  dryRun<T>(txn: Txn, { request }: Recipient, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
+  dryRun<T>(txn: Txn, { request }: ReadContext, read: (readSet: ReadSet) => Promise<T>): Promise<T> {
     return this.#readPaced(request, async (view) => read(await this.#loadTxn(txn, view)));
   }
 
@@ -148,7 +148,7 @@ export class StoreReads {
   async leaseKeyPages<Page extends Sized>(
     id: LeaseId | null,
     encode: EncodeKeys<Page>,
-    { request, maySkip }: Recipient & { readonly maySkip?: (span: Keys) => boolean } = {},
+    { request, maySkip }: ReadContext & { readonly maySkip?: (span: Keys) => boolean } = {},
   ): Promise<Page[]> {
     if (id !== null) {
       const { keys, isComplete } = await this.#deps.cache.leaseKeys.of(id);
@@ -165,7 +165,7 @@ export class StoreReads {
   }
 
   /** One page of a key's change history. */
-  async history(key: Buffer, page: HistoryPage, { request }: Recipient = {}): Promise<KeyHistory> {
+  async history(key: Buffer, page: HistoryPage, { request }: ReadContext = {}): Promise<KeyHistory> {
     // A large delete creates its events later, so create this key's event now.
     const { tombstones, keysPerSplit } = this.#deps;
     if (tombstones.pending.keys.includes(key)) await tombstones.splitAround(key, keysPerSplit);
@@ -190,7 +190,7 @@ export class StoreReads {
   }
 
   /** The revision at a time on the leader's wall clock, to the precision of the recorded times. */
-  revisionAt(wallMs: number, { request }: Recipient = {}): Promise<RevisionAt> {
+  revisionAt(wallMs: number, { request }: ReadContext = {}): Promise<RevisionAt> {
     return this.#readPaced(request, ({ reader, meta }) =>
       findRevisionAt(recordedTimes(reader), wallMs, meta.applied.compactedRevision),
     );
@@ -202,7 +202,7 @@ export class StoreReads {
    * @param pause awaited between steps
    * @throws StoreError with `compacted` or `future_revision`
    */
-  async hash(revision: number, pause?: () => Promise<void>, { request }: Recipient = {}): Promise<StateHash> {
+  async hash(revision: number, pause?: () => Promise<void>, { request }: ReadContext = {}): Promise<StateHash> {
     await this.#deps.tombstones.settle();
     const found = await this.#readPaced(request, async ({ reader, tombstones, meta: { applied } }) => {
       assertReadable(revision, applied);
@@ -222,9 +222,9 @@ export class StoreReads {
     return this.#deps.writeBuffer.readView((view) => view.newest(keys));
   }
 
-  #pacedRange(range: Range, recipient: Recipient): Promise<RangeResult> {
+  #pacedRange(range: Range, context: ReadContext): Promise<RangeResult> {
     return this.#readResult(
-      recipient,
+      context,
       () => cachedRange(this.#recent, range, MAX_CACHED_BYTES),
       async (view, memory) => {
         assertReadable(range.revision, view.meta.applied);

@@ -12,7 +12,7 @@ import { bootstrapRows } from '../initial-state.ts';
 import { IsolatedEngine } from '../isolated-engine.ts';
 import { PendingTombstones } from '../large-deletes/pending-tombstones.ts';
 import { readMeta } from '../layout/meta.ts';
-import type { Recipient } from '../reads/encoded-pages.ts';
+import type { ReadContext } from '../reads/encoded-pages.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
@@ -122,7 +122,7 @@ export async function applyAll(store: Store, entries: readonly CommittedEntry[])
 export async function applyBatch(
   store: Store,
   entries: readonly CommittedEntry[],
-  recipient: Recipient = {},
+  context: ReadContext = {},
 ): Promise<(Result | null)[]> {
   const responses = new Map<Proposal | null, UnreadResponse>();
   const results = await store.apply(entries, {
@@ -130,7 +130,7 @@ export async function applyBatch(
     respond: (proposal, response) => responses.set(proposal, response),
   });
   for (const [proposal, response] of responses)
-    results[entries.findIndex((one) => one.proposal === proposal)] = await response.read(recipient);
+    results[entries.findIndex((one) => one.proposal === proposal)] = await response.read(context);
   return results;
 }
 
