@@ -14,7 +14,7 @@ import { CountCache } from './caches/count-cache.ts';
 import { CurrentVersions } from './caches/current-versions.ts';
 import type { CacheLimits } from './caches/version-cache.ts';
 import { type KnownKeys, LeaseKeys } from './leases/lease-keys.ts';
-import type { ReadMemory } from './reads/range-read.ts';
+import type { ReadCaches } from './reads/range-read.ts';
 import type { LeaseId } from './types.ts';
 
 const RANGE_CACHE_BYTES = 4 << 20;
@@ -55,7 +55,7 @@ export class EngineCache {
   }
 
   /** Runs a read that uses the caches and populates them with its results. */
-  async filling<T>(read: (memory: ReadMemory) => Promise<T>): Promise<T> {
+  async filling<T>(read: (caches: ReadCaches) => Promise<T>): Promise<T> {
     const { counts } = this;
     const { ranges } = this.versions;
     const filling = ranges.beginFilling();

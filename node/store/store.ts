@@ -133,7 +133,7 @@ export class Store {
   readonly #derived: readonly DerivedState[];
   #meta: Meta;
   readonly #rowSources: RowSources = {
-    version: (keyText, key) => this.reads.versionInMemory(keyText, key),
+    version: (keyText, key) => this.reads.cachedVersion(keyText, key),
     storedResult: (rowKeyText) =>
       this.#cache.absent.includes(rowKeyText) ? null : this.#writeBuffer.findStoredResult(rowKeyText),
     isPreviousWatched: (keyText) => this.#hub.synced.wantsPrevious(keyText),

@@ -22,11 +22,11 @@ const MAX_ROWS = 1 << 23;
 type RowCounts = Pick<Applied, 'revision' | 'keyCount' | 'storedResults'>;
 
 /** A range of rows that remains to be scanned, and the function that maps a row to its filter key. */
-type Part = { readonly range: KeyRange; readonly textOf: (rowKey: Buffer) => string };
+type Part = { readonly range: KeyRange; readonly keyTextOf: (rowKey: Buffer) => string };
 
 const ALL: readonly Part[] = [
-  { range: currentTable(), textOf: (rowKey) => keyOfCurrent(rowKey).toString('latin1') },
-  { range: storedResultTable(), textOf: (rowKey) => rowKey.toString('latin1') },
+  { range: currentTable(), keyTextOf: (rowKey) => keyOfCurrent(rowKey).toString('latin1') },
+  { range: storedResultTable(), keyTextOf: (rowKey) => rowKey.toString('latin1') },
 ];
 
 /** A filter under construction. It contains all rows outside `left`, and all rows added since it was started. */
@@ -71,7 +71,7 @@ export class AbsentRows {
       this.#filling = { filter: new BloomFilter(capacity), left: ALL };
     }
     const { filter, left } = this.#filling;
-    const [{ range, textOf }, ...others] = left as [Part, ...Part[]];
+    const [{ range, keyTextOf }, ...others] = left as [Part, ...Part[]];
     const rows = await this.#readView(async ({ reader, revision }) => {
       const { largestItem } = this;
       const found = await reader.scan(range, { limit: maxRows, keysOnly: largestItem.isKnown });
@@ -82,8 +82,8 @@ export class AbsentRows {
       if (found.length < maxRows) largestItem.completeAt(revision);
       return found;
     });
-    for (const { key } of rows) filter.add(textOf(key));
-    if (rows.length === maxRows) others.unshift({ range: { from: keyAfter(rows.at(-1)!.key), to: range.to }, textOf });
+    for (const { key } of rows) filter.add(keyTextOf(key));
+    if (rows.length === maxRows) others.unshift({ range: { from: keyAfter(rows.at(-1)!.key), to: range.to }, keyTextOf });
     if (others.length > 0) {
       this.#filling = { filter, left: others };
       return true;

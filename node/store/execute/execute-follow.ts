@@ -11,7 +11,7 @@ import { diverged, refuseSession, wrongState } from '../replication/transitions.
 import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.ts';
 import { attachedKeys } from './execute-lease.ts';
 import { buffersOf, deleteMany, KEYS_PER_CHUNK } from './large-delete.ts';
-import { textOf } from './read-set.ts';
+import { keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 /** How many staged deletes are held in memory at a time. Each group of adjacent keys becomes one range tombstone. */
@@ -93,11 +93,11 @@ function noteProgress(batch: WriteBatch, { compactedRevision }: Replay): void {
 function findForeign(batch: WriteBatch, replay: Replay, replaced: readonly Buffer[]): Buffer | null {
   if (isLargeDelete(replay)) return null;
   // An etcd transaction may change a key twice.
-  const changed = new Set(replaced.map(textOf));
+  const changed = new Set(replaced.map(keyTextOf));
   for (const event of replay.events) {
     const { key } = event.item;
-    if (!changed.has(textOf(key)) && !follows(batch, event)) return key;
-    changed.add(textOf(key));
+    if (!changed.has(keyTextOf(key)) && !follows(batch, event)) return key;
+    changed.add(keyTextOf(key));
   }
   return null;
 }
@@ -117,7 +117,7 @@ function repeat(batch: WriteBatch, { kind, item }: KeyEvent): void {
 }
 
 async function deleteLarge(batch: WriteBatch, { events }: Replay): Promise<void> {
-  await deleteIfPresent(batch, [...new Set(events.map(({ item }) => textOf(item.key)))].sort());
+  await deleteIfPresent(batch, [...new Set(events.map(({ item }) => keyTextOf(item.key)))].sort());
 }
 
 /** The keys of the command's events that also have a staged delete. The staged delete is applied before the event. */
@@ -129,14 +129,14 @@ async function stagedAmong(batch: WriteBatch, { revision, events }: Replay): Pro
 }
 
 async function deleteStaged(batch: WriteBatch, { revision, events }: Replay): Promise<void> {
-  const handled = new Set(events.map(({ item }) => textOf(item.key)));
+  const handled = new Set(events.map(({ item }) => keyTextOf(item.key)));
   const range = stagedRange(revision);
   const { reader } = await batch.view();
   let group: string[] = [];
   for (let { from } = range; ; ) {
     const rows = await reader.scan({ from, to: range.to }, { limit: KEYS_PER_CHUNK, keysOnly: true });
     for (const { key } of rows) {
-      const keyText = textOf(keyOfStaged(key));
+      const keyText = keyTextOf(keyOfStaged(key));
       if (!handled.has(keyText)) group.push(keyText);
     }
     if (rows.length === 0 || group.length >= STAGED_KEYS_PER_GROUP) {

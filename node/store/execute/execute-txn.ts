@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../errors.ts';
-import { pointResult, type ReadMemory, readRange, resultItemsOf } from '../reads/range-read.ts';
+import { pointResult, type ReadCaches, readRange, resultItemsOf } from '../reads/range-read.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { satisfies } from './compare.ts';
@@ -28,23 +28,23 @@ export async function executeTxn(batch: WriteBatch, txn: Txn): Promise<TxnResult
  * Executes a read-only transaction. There is nothing to undo, so the result size is checked while reading instead of
  * beforehand, and each range is read only once.
  */
-export async function readTxn(readSet: ReadSet, txn: Txn, memory: ReadMemory): Promise<TxnResult | Failed> {
-  return readPath(readSet, await decide(readSet, txn), new ResultBudget(readSet), memory);
+export async function readTxn(readSet: ReadSet, txn: Txn, caches: ReadCaches): Promise<TxnResult | Failed> {
+  return readPath(readSet, await decide(readSet, txn), new ResultBudget(readSet), caches);
 }
 
 async function readPath(
   readSet: ReadSet,
   path: Path,
   budget: ResultBudget,
-  memory: ReadMemory,
+  caches: ReadCaches,
 ): Promise<TxnResult | Failed> {
   const results: TxnResult['results'][number][] = [];
   for (const step of path.steps) {
     invariant(step.kind === 'Range' || step.kind === 'Path', () => `${step.kind} does not only read`);
     const result =
       step.kind === 'Path'
-        ? await readPath(readSet, step.path, budget, memory)
-        : await readStep(readSet, step, budget, memory);
+        ? await readPath(readSet, step.path, budget, caches)
+        : await readStep(readSet, step, budget, caches);
     if (result.kind === 'Failed') return result;
     results.push(result);
   }
@@ -55,23 +55,23 @@ async function readStep(
   readSet: ReadSet,
   range: Range,
   budget: ResultBudget,
-  memory: ReadMemory,
+  caches: ReadCaches,
 ): Promise<RangeResult | Failed> {
   const refusal = refuseRange(readSet, range);
   if (refusal !== null) return refusal;
   if (range.rangeEnd === null && range.revision === 0)
-    return (await budget.refuse(range)) ?? readKey(readSet, range, memory);
+    return (await budget.refuse(range)) ?? readKey(readSet, range, caches);
   const isNewest = range.revision === 0 || range.revision === readSet.revision;
   const source = await readSet.source(isNewest ? 0 : range.revision, range);
-  const result = await readRange(source, { ...range, maxBytes: budget.left + 1 }, readSet.revision, memory);
+  const result = await readRange(source, { ...range, maxBytes: budget.left + 1 }, readSet.revision, caches);
   return budget.refuseResult(result) ?? result;
 }
 
-async function readKey(readSet: ReadSet, range: Range, memory: ReadMemory): Promise<RangeResult> {
+async function readKey(readSet: ReadSet, range: Range, caches: ReadCaches): Promise<RangeResult> {
   const version = readSet.version(range.key);
   const result = pointResult(range, version, readSet.revision);
   if (version === null || result.items.length === 0) return result;
-  const items = resultItemsOf((await readSet.view()).reader, range, memory);
+  const items = resultItemsOf((await readSet.view()).reader, range, caches);
   await items.add([version]);
   return { ...result, ...items.fields };
 }

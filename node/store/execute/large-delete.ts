@@ -9,7 +9,7 @@ import { keyAfter } from '../key-range.ts';
 import { currentRange } from '../layout/row-keys.ts';
 import type { Keys } from '../types.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
-import { textOf } from './read-set.ts';
+import { keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 /** A command that deletes keys of a larger total size makes a large delete, as if there were too many. */
@@ -40,7 +40,7 @@ export async function clear(batch: WriteBatch, keys: Keys): Promise<number> {
   const ends = new RemovalCounts(counts);
   for (const part of counts.within(keys).parts) {
     for await (const page of source.pages(part, { descending: false, pageRows: KEYS_PER_CHUNK })) {
-      ends.add(page.map(({ key }) => textOf(key)));
+      ends.add(page.map(({ key }) => keyTextOf(key)));
     }
   }
   batch.unlisted.tombstoned.push({ keys, first: batch.point.nextEvent, ends, authorship: batch.authorship });
@@ -95,7 +95,7 @@ async function deleteAhead(batch: WriteBatch, keys: readonly Buffer[]): Promise<
   const deletes = batch.unlisted.prewrittenDeletes;
   const stored = await deletes.find((await batch.view()).reader, keys);
   for (const [n, key] of keys.entries()) {
-    const keyText = textOf(key);
+    const keyText = keyTextOf(key);
     if (batch.isLoaded(keyText)) {
       batch.delete(key);
     } else {

@@ -11,7 +11,7 @@ import type { Command, CommittedEntry, Compare, Txn, TxnOperation } from '../typ
 import { satisfies } from './compare.ts';
 import { isLargeDelete } from './execute-follow.ts';
 import { needsValue } from './execute-key.ts';
-import { type ReadSet, textOf } from './read-set.ts';
+import { type ReadSet, keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 type KeyRows = {
@@ -156,7 +156,7 @@ async function fetchRows(
 ): Promise<(Buffer | null)[]> {
   const some = keys.slice(0, KEYS_PER_TRIP);
   const rows = await view.reader.getMany([...some.map(currentKey), ...otherRows]);
-  for (const [n, key] of some.entries()) readSet.remember(key, textOf(key), view.versionIn(key, rows[n]!));
+  for (const [n, key] of some.entries()) readSet.remember(key, keyTextOf(key), view.versionIn(key, rows[n]!));
   if (keys.length > KEYS_PER_TRIP) await fetchRows(readSet, view, keys.slice(KEYS_PER_TRIP));
   return rows.slice(some.length);
 }

@@ -79,10 +79,10 @@ export class ReadSet {
 
   /** Loads the stored versions of `keys`, so that `version` can return them. */
   async load(keys: readonly Buffer[]): Promise<void> {
-    const absent = keys.filter((key) => !this.keys.has(textOf(key)));
+    const absent = keys.filter((key) => !this.keys.has(keyTextOf(key)));
     if (absent.length === 0) return;
     const versions = await (await this.view()).newest(absent);
-    for (const [n, key] of absent.entries()) this.remember(key, textOf(key), versions[n]!);
+    for (const [n, key] of absent.entries()) this.remember(key, keyTextOf(key), versions[n]!);
   }
 
   /** Records a version that is known to be the newest. */
@@ -92,7 +92,7 @@ export class ReadSet {
 
   /** Loads the large values, which are stored only with the key's event in history. The keys must already be loaded. */
   async loadValues(keys: readonly Buffer[], reader?: EngineReader): Promise<void> {
-    const entries = new Set(keys.map((key) => this.loaded(textOf(key))));
+    const entries = new Set(keys.map((key) => this.loaded(keyTextOf(key))));
     const absent = [...entries].filter(({ version }) => version?.value === null);
     if (absent.length === 0) return;
     const values = await loadValues(
@@ -113,7 +113,7 @@ export class ReadSet {
 
   /** The newest version of a loaded key. */
   version(key: Buffer): Version | null {
-    return this.loaded(textOf(key)).version;
+    return this.loaded(keyTextOf(key)).version;
   }
 
   /**
@@ -141,6 +141,6 @@ export class ReadSet {
   }
 }
 
-export function textOf(key: Buffer): string {
+export function keyTextOf(key: Buffer): string {
   return key.toString('latin1');
 }

@@ -27,7 +27,7 @@ import { RESULT_LIMITS } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
 import { type BatchChanges, type BatchPoint, changesByKey } from './planned-result.ts';
-import { type BaseState, type LoadedKey, ReadSet, textOf } from './read-set.ts';
+import { type BaseState, type LoadedKey, ReadSet, keyTextOf } from './read-set.ts';
 import { UnlistedChanges } from './unlisted-changes.ts';
 
 type Past = Pick<KeyValue, 'createRevision' | 'version'>;
@@ -153,7 +153,7 @@ export class WriteBatch extends ReadSet {
    * them, because it may lack the key's earlier versions.
    */
   put(key: Buffer, value: Buffer, lease: LeaseId, past: Past | null = null): void {
-    const entry = this.loaded(textOf(key));
+    const entry = this.loaded(keyTextOf(key));
     const previous = entry.version;
     const version = this.#replace(entry, key, value, lease, past);
     this.#addEvent(putEvent(version, value, previous), entry.keyText, previous);
@@ -164,7 +164,7 @@ export class WriteBatch extends ReadSet {
    * because a small transaction can do this for any number of large values.
    */
   async putAhead(key: Buffer, lease: LeaseId): Promise<void> {
-    const entry = this.loaded(textOf(key));
+    const entry = this.loaded(keyTextOf(key));
     const previous = entry.version;
     invariant(previous !== null, 'only an existing key can keep its value');
     const [value] = (await loadValues((await this.view()).reader, [previous])) as [Buffer];
@@ -178,7 +178,7 @@ export class WriteBatch extends ReadSet {
 
   /** Deletes an existing key. Pass its version as `stored` if a range scan found the key, which does not load it. */
   delete(key: Buffer, stored: Version | null = null): void {
-    const keyText = textOf(key);
+    const keyText = keyTextOf(key);
     if (stored !== null && !this.isLoaded(keyText)) this.remember(key, keyText, stored);
     const entry = this.loaded(keyText);
     const previous = entry.version;

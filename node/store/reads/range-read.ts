@@ -21,7 +21,7 @@ const PAGE_ROWS = 1000;
 const ROW_OVERHEAD_BYTES = 800;
 
 /** The caches that reads populate, so that later reads can skip the engine. */
-export type ReadMemory = {
+export type ReadCaches = {
   readonly counts: CountCache;
   readonly ranges: RangeCache;
   /** The changes made during this read. Recording must start before the engine snapshot is taken. */
@@ -33,7 +33,7 @@ export type ReadMemory = {
   };
 };
 
-export function resultItemsOf(reader: EngineReader, range: Range, { encode, deferred }: ReadMemory): ResultItems {
+export function resultItemsOf(reader: EngineReader, range: Range, { encode, deferred }: ReadCaches): ResultItems {
   return new ResultItems(reader, range.keysOnly, encode, deferred?.defer.bind(deferred, reader, range));
 }
 
@@ -44,19 +44,19 @@ export async function readRange(
   source: RowSource,
   range: Range,
   revision: number,
-  memory: ReadMemory,
+  caches: ReadCaches,
 ): Promise<RangeResult> {
   if (range.countOnly) {
     const count = await source.count(range);
-    if (range.rangeEnd !== null && isNewest(range, revision)) memory.counts.setNewest(range, revision, count);
+    if (range.rangeEnd !== null && isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
     return { kind: 'Range', revision, items: [], count, more: false };
   }
-  const items = resultItemsOf(source.reader, range, memory);
+  const items = resultItemsOf(source.reader, range, caches);
   // A sort keeps the small values of its result. Without a byte limit, it selects the same versions without them.
-  const omitsValues = memory.deferred !== undefined && range.maxBytes === undefined;
+  const omitsValues = caches.deferred !== undefined && range.maxBytes === undefined;
   const emit: Emit = (versions) => items.add(versions);
   const { count, more } = await (isStreamable(range)
-    ? selectInKeyOrder(source, range, revision, memory, emit)
+    ? selectInKeyOrder(source, range, revision, caches, emit)
     : selectAndCount(source, omitsValues ? { ...range, keysOnly: true } : range, emit));
   return { kind: 'Range', revision, ...items.fields, count, more };
 }
@@ -103,7 +103,7 @@ async function selectInKeyOrder(
   source: RowSource,
   range: Range,
   revision: number,
-  memory: ReadMemory,
+  caches: ReadCaches,
   emit: Emit,
 ): Promise<Totals> {
   const descending = range.sort?.descending ?? false;
@@ -111,8 +111,8 @@ async function selectInKeyOrder(
   const budget = new PageBudget(range);
   // Versions are withheld for as long as all of them may still fit into the range cache.
   let cache =
-    memory.deferred === undefined && !descending && isNewest(range, revision) && range.rangeEnd !== null
-      ? memory
+    caches.deferred === undefined && !descending && isNewest(range, revision) && range.rangeEnd !== null
+      ? caches
       : null;
   let withheld: Version[] = [];
   let withheldBytes = 0;
@@ -150,10 +150,10 @@ async function selectInKeyOrder(
   const readRevision = range.revision === 0 ? revision : range.revision;
   // The store's total key count is known without a scan.
   const count =
-    memory.counts.get(range, readRevision) ??
+    caches.counts.get(range, readRevision) ??
     (coversAllKeys(range) ? await source.count(range) : selectedCount + (await source.count(rest)));
-  memory.counts.set(rest, readRevision, count - selectedCount);
-  if (isNewest(range, revision)) memory.counts.setNewest(range, revision, count);
+  caches.counts.set(rest, readRevision, count - selectedCount);
+  if (isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
   return { count, more: true };
 }
 
@@ -178,7 +178,7 @@ function isNewest(range: Range, revision: number): boolean {
  * @returns `versions` with these values, which the result also needs
  */
 async function remember(
-  memory: ReadMemory,
+  caches: ReadCaches,
   { reader }: RowSource,
   range: Range,
   versions: readonly Version[],
@@ -187,7 +187,7 @@ async function remember(
   const known = next === undefined ? versions : [...versions, next];
   const kept = range.keysOnly ? known : await withSmallValues(reader, known);
   const { from, to } = textSpan(range);
-  memory.ranges.fill(memory.filling, from, next === undefined ? to : keyAfter(next.key).toString('latin1'), kept);
+  caches.ranges.fill(caches.filling, from, next === undefined ? to : keyAfter(next.key).toString('latin1'), kept);
   return kept.slice(0, versions.length);
 }
 

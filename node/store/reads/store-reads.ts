@@ -24,7 +24,7 @@ import { type EncodeKeys, type ReadContext, type Sized, totalBytes } from './enc
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';
 import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './paced-read.ts';
 import { PointReads } from './point-reads.ts';
-import { assertReadable, type ReadMemory, rangeSourceOf, readRange } from './range-read.ts';
+import { assertReadable, type ReadCaches, rangeSourceOf, readRange } from './range-read.ts';
 import { isReadOnly } from './read-only.ts';
 import { responseBytes } from './result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './revision-at.ts';
@@ -93,7 +93,7 @@ export class StoreReads {
     return this.#readResult<TxnResult | Failed>(
       context,
       () => cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)),
-      async (view, memory) => readTxn(await this.#loadTxn(txn, view), txn, memory),
+      async (view, caches) => readTxn(await this.#loadTxn(txn, view), txn, caches),
     );
   }
 
@@ -111,18 +111,18 @@ export class StoreReads {
   async #readResult<R extends Result>(
     { request, encode, maxHeldBytes }: ReadContext,
     cached: () => R | null,
-    read: (view: StoreView, memory: ReadMemory) => Promise<R>,
+    read: (view: StoreView, caches: ReadCaches) => Promise<R>,
   ): Promise<R> {
     const { cache, writeBuffer, thresholds } = this.#deps;
     const readWhole = async (wrap: WrapReader): Promise<R> =>
-      cached() ?? cache.filling((memory) => this.#readView(wrap, (view) => read(view, { ...memory, encode })));
+      cached() ?? cache.filling((caches) => this.#readView(wrap, (view) => read(view, { ...caches, encode })));
     try {
       return await pacedRead(request, readWhole, responseBytes, thresholds.sliceRows, maxHeldBytes);
     } catch (error) {
       if (!(error instanceof TooLargeToHold) || request === undefined || encode === undefined) throw error;
-      return cache.filling(async (memory) => {
+      return cache.filling(async (caches) => {
         const deferred = new DeferredPages(await writeBuffer.holdView(), request, encode);
-        return deferred.measure((view) => read(view, { ...memory, encode, deferred }));
+        return deferred.measure((view) => read(view, { ...caches, encode, deferred }));
       });
     }
   }
@@ -217,7 +217,7 @@ export class StoreReads {
 
   /** The newest version of each key, possibly without its value, or null for a key that does not exist. */
   async newestVersions(keys: readonly Buffer[]): Promise<(Version | null)[]> {
-    const known = keys.map((key) => this.versionInMemory(key.toString('latin1'), key));
+    const known = keys.map((key) => this.cachedVersion(key.toString('latin1'), key));
     if (!known.includes(undefined)) return known as (Version | null)[];
     return this.#deps.writeBuffer.readView((view) => view.newest(keys));
   }
@@ -226,9 +226,9 @@ export class StoreReads {
     return this.#readResult(
       context,
       () => cachedRange(this.#recent, range, MAX_CACHED_BYTES),
-      async (view, memory) => {
+      async (view, caches) => {
         assertReadable(range.revision, view.meta.applied);
-        return readRange(rangeSourceOf(view, range), range, view.revision, memory);
+        return readRange(rangeSourceOf(view, range), range, view.revision, caches);
       },
     );
   }
@@ -240,7 +240,7 @@ export class StoreReads {
   }
 
   /** The newest version of a key according to memory, or undefined if the engine must be read. */
-  versionInMemory(keyText: string, key: Buffer): Version | null | undefined {
+  cachedVersion(keyText: string, key: Buffer): Version | null | undefined {
     if (this.#deps.tombstones.pending.keys.includes(key)) return null;
     // The cache may lack a value that only the write buffer has.
     const unwritten = this.#deps.writeBuffer.find(keyText);
