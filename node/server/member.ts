@@ -22,7 +22,7 @@ import { hasEtcdIds } from '../store/etcd-ids.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
 import { BACKUP_FORMAT } from '../store/formats.ts';
 import type { Lineage } from '../store/lineage.ts';
-import type { EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
+import type { EncodeKeys, Sized } from '../store/types.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
 import type { StateHash } from '../store/reads/store-reads.ts';

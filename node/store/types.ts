@@ -551,3 +551,8 @@ export interface Watch {
   /** Ends the watch, and wakes a waiting consumer. */
   close(): void;
 }
+
+/** Encoded data, with its size in bytes. */
+export type Sized = { readonly length: number };
+/** May be called twice for the same keys. An exception ends the read. */
+export type EncodeKeys<Page extends Sized> = (keys: readonly Buffer[]) => Page;

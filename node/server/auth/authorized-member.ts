@@ -9,7 +9,7 @@ import { RequestError } from '../../runtime/request-error.ts';
 import { ANY_USER, isRoot, type Need, type Needs, permits, toAccess } from '../../store/auth/authorization.ts';
 import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
-import type { EncodeKeys, Sized } from '../../store/reads/encoded-pages.ts';
+import type { EncodeKeys, Sized } from '../../store/types.ts';
 import { sourceOf } from '../../store/replication/state.ts';
 import type { Keys, Lease, LeaseId, Proposer } from '../../store/types.ts';
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';

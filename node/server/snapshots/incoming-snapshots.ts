@@ -3,6 +3,7 @@
  * snapshot is still needed, and the log writer installs it in log order.
  */
 
+import type { StagedSnapshot } from '../state/applied-state.ts';
 import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
 import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -13,13 +14,6 @@ import type { Observer } from '../observer.ts';
 export type SnapshotInstaller = {
   /** Offers the complete snapshot to the core. Returns false if it is no longer needed. */
   offerToCore(from: MemberId, term: number, snapshot: SnapshotMetadata): boolean;
-};
-
-export type StagedSnapshot = {
-  readonly snapshot: IncomingSnapshot;
-  readonly index: number;
-  readonly installed: () => void;
-  readonly failed: (error: Error) => void;
 };
 
 export class IncomingSnapshots {

@@ -11,7 +11,8 @@ import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/t
 import { FormatTooNew } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { AppliedState } from '../state/applied-state.ts';
-import { IncomingSnapshots, type StagedSnapshot } from './incoming-snapshots.ts';
+import { IncomingSnapshots } from './incoming-snapshots.ts';
+import { type StagedSnapshot } from '../state/applied-state.ts';
 import { OutgoingSnapshots } from './outgoing-snapshots.ts';
 
 export type SnapshotExchangeDependencies = {

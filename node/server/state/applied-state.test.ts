@@ -11,7 +11,7 @@ import { Store } from '../../store/store.ts';
 import { applyAll, bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
 import { LogWriter } from '../disk/log-writer.ts';
 import { type Observer, silentObserver } from '../observer.ts';
-import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
+import type { StagedSnapshot } from './applied-state.ts';
 import { AppliedState } from './applied-state.ts';
 
 const NO_HARD_STATE = { term: 0, vote: 0, commit: 0 };

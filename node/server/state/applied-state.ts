@@ -3,6 +3,7 @@
  * both. "The engine" is the store's RocksDB database.
  */
 
+import type { IncomingSnapshot } from '../../data-directory/types.ts';
 import type { Pacer } from '../../admission/pacer.ts';
 import type {
   ClusterId,
@@ -22,7 +23,6 @@ import { Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
 import { closed } from '../closed-errors.ts';
 import type { Observer } from '../observer.ts';
-import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
 import { asRequestErrors } from '../store-errors.ts';
 import { snapshotHeaderOf } from '../stored-state.ts';
 import { Applier } from './applier.ts';
@@ -64,6 +64,13 @@ type Phase =
   | 'AwaitingSnapshot'
   /** None, because the engine is about to be closed. */
   | 'Stopped';
+
+export type StagedSnapshot = {
+  readonly snapshot: IncomingSnapshot;
+  readonly index: number;
+  readonly installed: () => void;
+  readonly failed: (error: Error) => void;
+};
 
 export class AppliedState {
   readonly #deps: AppliedStateDependencies;

@@ -2,7 +2,7 @@
 import { decodeAuth, decodeAuthChange, encodeAuthChange } from '../auth/state-codec.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { hasDetails } from '../execute/membership.ts';
-import { deletionOf } from '../layout/row-values.ts';
+import { deletionOf } from '../key-event.ts';
 import type {
   Command,
   Compare,

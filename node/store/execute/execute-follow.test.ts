@@ -4,7 +4,7 @@ import test from 'node:test';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
 import { certificatesNeedRoot, tokenKeyFrom } from '../auth/token-key.ts';
 import { REVISION_GAP } from '../initial-state.ts';
-import { deletionOf } from '../layout/row-values.ts';
+import { deletionOf } from '../key-event.ts';
 import { sourceOf } from '../replication/state.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, pull, put, range, StoreUnderTest } from '../testing/store-under-test.ts';

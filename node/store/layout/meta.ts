@@ -10,7 +10,7 @@ import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
 import { IDENTITY_FORMAT } from '../formats.ts';
-import { putLimits, readLimits } from '../quotas/prefix-quotas.ts';
+import { putLimits, readLimits } from './quotas-row.ts';
 import { putReplication, readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';

@@ -2,6 +2,7 @@
  * Encodes the values of rows (RocksDB key-value pairs, see row-keys.ts): current versions, history events, index rows
  * and leases.
  */
+import { deletionOf } from '../key-event.ts';
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -223,10 +224,3 @@ export function deleteEvent(previous: Version, revision: number, sub: number): S
   return { ...deletionOf(key, revision), sub, previous: { revision: modRevision, sub: previous.sub } };
 }
 
-/** The watch event for a delete. */
-export function deletionOf(key: Buffer, revision: number): KeyEvent {
-  return {
-    kind: 'Delete',
-    item: { key, value: EMPTY, createRevision: 0, modRevision: revision, version: 0, lease: 0n },
-  };
-}

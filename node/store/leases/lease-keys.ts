@@ -4,7 +4,7 @@
  */
 import type { KeyRange } from '../engine.ts';
 import { attachmentRange, keyOfAttachment } from '../layout/row-keys.ts';
-import type { EncodeKeys, Sized } from '../reads/encoded-pages.ts';
+import type { EncodeKeys, Sized } from '../types.ts';
 import type { StoreView } from '../store-view.ts';
 import type { LeaseId } from '../types.ts';
 

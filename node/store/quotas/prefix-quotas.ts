@@ -1,41 +1,11 @@
-/**
- * Per-prefix quotas. They are few and rarely change, so they are stored in one RocksDB value that each change rewrites.
- * Prefixes cannot be nested, so a key has at most one quota and a rejection is unambiguous.
- */
+/** Per-prefix quotas. Prefixes cannot be nested, so a key has at most one quota and a rejection is unambiguous. */
 import { isUtf8 } from 'node:buffer';
-import { ByteReader } from '../codec/byte-reader.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
-import { readLimit, writeLimit } from '../codec/quota-codec.ts';
-import type { EngineOperation, EngineReader } from '../engine.ts';
 import { failed } from '../errors.ts';
-import { metaKey } from '../layout/row-keys.ts';
 import type { Failed, PrefixLimit } from '../types.ts';
 
 /** Limited because each quota adds several metric series on every member. */
 const MAX_LIMITS = 1000;
 export const MAX_PREFIX_BYTES = 1024;
-
-const ROW = metaKey('limits');
-const NONE: readonly PrefixLimit[] = [];
-
-/** Returns the quotas sorted by prefix. */
-export async function readLimits(reader: EngineReader): Promise<readonly PrefixLimit[]> {
-  const row = await reader.get(ROW);
-  if (row === null) return NONE;
-  const fields = new ByteReader(row);
-  const limits: PrefixLimit[] = [];
-  for (let left = fields.varint(); left > 0; left -= 1) limits.push(readLimit(fields));
-  fields.end();
-  return limits;
-}
-
-export function putLimits(limits: readonly PrefixLimit[]): EngineOperation {
-  if (limits.length === 0) return { kind: 'Delete', key: ROW };
-  const writer = new ByteWriter(64 * limits.length);
-  writer.varint(limits.length);
-  for (const limit of limits) writeLimit(writer, limit);
-  return { kind: 'Put', key: ROW, value: writer.finish() };
-}
 
 /** Adds a quota, replacing any existing quota of the same prefix. */
 export function withLimit(limits: readonly PrefixLimit[], limit: PrefixLimit): readonly PrefixLimit[] | Failed {

@@ -4,18 +4,13 @@
  */
 import type { Chunk } from '../../admission/chunk.ts';
 import type { Pacer } from '../../admission/pacer.ts';
-import type { EncodedPage, HeldPage, ItemList, KeyValue, RangeResult } from '../types.ts';
+import type { EncodedPage, HeldPage, ItemList, KeyValue, RangeResult, Sized } from '../types.ts';
 import { itemBytes } from './result-bytes.ts';
 
 const PAGE_ITEMS = 500;
 const PAGE_BYTES = 256 << 10;
 
 export type EncodeItems = (items: readonly KeyValue[], list: ItemList) => Buffer;
-
-/** Encoded data, with its size in bytes. */
-export type Sized = { readonly length: number };
-/** May be called twice for the same keys. An exception ends the read. */
-export type EncodeKeys<Page extends Sized> = (keys: readonly Buffer[]) => Page;
 
 /** The client's side of a read. The member's own reads have none of the fields. */
 export type ReadContext = {

@@ -20,7 +20,8 @@ import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Result, Txn, Txn
 import type { WriteBuffer } from '../write-buffer.ts';
 import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
 import { DeferredPages } from './deferred-pages.ts';
-import { type EncodeKeys, type ReadContext, type Sized, totalBytes } from './encoded-pages.ts';
+import { type ReadContext, totalBytes } from './encoded-pages.ts';
+import { type EncodeKeys, type Sized } from '../types.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';
 import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './paced-read.ts';
 import { PointReads } from './point-reads.ts';

@@ -4,7 +4,7 @@ import fc from '../../../test/fast-check.ts';
 import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
 import { isMemberCommand } from '../commands.ts';
-import { deletionOf } from '../layout/row-values.ts';
+import { deletionOf } from '../key-event.ts';
 import type {
   Command,
   Compare,

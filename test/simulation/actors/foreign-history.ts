@@ -4,7 +4,7 @@
  */
 import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import { firstFormatOf } from '../../../node/store/commands.ts';
-import { deletionOf } from '../../../node/store/layout/row-values.ts';
+import { deletionOf } from '../../../node/store/key-event.ts';
 import type { Command, Follow, KeyEvent, Replay, Result } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
