@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { EntryKind } from '../../node/raft/types.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
-import { putReplication } from '../../node/store/replication/rows.ts';
+import { putReplication } from '../../node/store/layout/replication-rows.ts';
 import { NO_FOLLOWER } from '../../node/store/replication/state.ts';
 import { entry, put } from '../../node/store/testing/store-under-test.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';

@@ -7,7 +7,7 @@ import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
-import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
+import { awaitsPromotion, isUnclaimed } from '../store/membership.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import { inquire } from '../transport/inquiry.ts';
 import { Listener } from '../transport/listener.ts';

@@ -1,6 +1,6 @@
 /**
  * Voters and learners (thesis chapter 4). The state machine computes each new configuration
- * (node/store/execute/membership.ts); the core only checks that it is valid.
+ * (node/store/membership.ts); the core only checks that it is valid.
  */
 import { assert } from './invariant.ts';
 import type { Configuration, MemberId } from './types.ts';

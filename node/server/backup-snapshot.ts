@@ -1,7 +1,7 @@
 /** Opens the snapshots that clients request. Snapshots between members do not pass through here. */
 import type { SnapshotSource } from '../data-directory/types.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { readReplication } from '../store/replication/rows.ts';
+import { readReplication } from '../store/layout/replication-rows.ts';
 import { isIncomplete } from '../store/replication/state.ts';
 import type { Member } from './types.ts';
 

@@ -2,7 +2,7 @@
 import type { ParkedReason } from '../../client/types.ts';
 import type { BootstrapRecord } from '../data-directory/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
-import { isVoter } from '../store/execute/membership.ts';
+import { isVoter } from '../store/membership.ts';
 import type { Replication } from '../store/replication/state.ts';
 import type { MemberRecord, Membership } from '../store/types.ts';
 

@@ -19,13 +19,13 @@ import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
 import { hasEtcdIds } from '../store/etcd-ids.ts';
-import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
+import { awaitsPromotion, hasDetails, isVoter } from '../store/membership.ts';
 import { BACKUP_FORMAT } from '../store/formats.ts';
 import type { Lineage } from '../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../store/types.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
-import type { StateHash } from '../store/reads/store-reads.ts';
+import type { StateHash } from '../store/store-reads.ts';
 import { PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store, StoreStats } from '../store/store.ts';
 import type {

@@ -4,7 +4,7 @@
  */
 import type { Entry } from '../raft/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
-import { applyMembershipChange, leaveJoint } from '../store/execute/membership.ts';
+import { applyMembershipChange, leaveJoint } from '../store/membership.ts';
 import type { Membership } from '../store/types.ts';
 
 /**

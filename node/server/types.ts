@@ -10,7 +10,7 @@ import type { EncodeItems } from '../store/reads/encoded-pages.ts';
 import type { EncodeKeys, Sized } from '../store/types.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
-import type { StateHash } from '../store/reads/store-reads.ts';
+import type { StateHash } from '../store/store-reads.ts';
 import type { Replication } from '../store/replication/state.ts';
 import type {
   Command,

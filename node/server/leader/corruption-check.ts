@@ -10,7 +10,7 @@ import { backoffMs } from '../../runtime/backoff.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { COMMANDS } from '../../store/commands.ts';
-import { isUnclaimed } from '../../store/execute/membership.ts';
+import { isUnclaimed } from '../../store/membership.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import type { Observer } from '../observer.ts';

@@ -5,7 +5,7 @@ import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
 import { type EncodeItems, encodePage, pagesOf } from '../../store/reads/encoded-pages.ts';
 import { itemBytes, responseBytes, resultBytes } from '../../store/reads/result-bytes.ts';
-import { MAX_UNPACED_BYTES } from '../../store/reads/store-reads.ts';
+import { MAX_UNPACED_BYTES } from '../../store/store-reads.ts';
 import type { HeldPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
 
 type OperationResult = TxnResult['results'][number];

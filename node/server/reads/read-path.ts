@@ -6,7 +6,7 @@ import type { RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
-import type { KnownLeader } from '../leader/known-leader.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import type { RequestOptions } from '../types.ts';
 import { PendingReads } from './pending-reads.ts';
 

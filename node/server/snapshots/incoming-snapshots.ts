@@ -7,7 +7,7 @@ import type { StagedSnapshot } from '../state/applied-state.ts';
 import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
 import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { configurationOf } from '../../store/execute/membership.ts';
+import { configurationOf } from '../../store/membership.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import type { Observer } from '../observer.ts';
 

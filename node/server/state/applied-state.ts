@@ -18,7 +18,7 @@ import { RequestError } from '../../runtime/request-error.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import { OLDEST_FORMAT } from '../../store/formats.ts';
-import type { StateHash } from '../../store/reads/store-reads.ts';
+import type { StateHash } from '../../store/store-reads.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
 import { closed } from '../closed-errors.ts';

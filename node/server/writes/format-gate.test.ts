@@ -13,7 +13,7 @@ import { everyCommand } from '../../store/testing/every-command.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import type { Command, Proposal } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
-import type { KnownLeader } from '../leader/known-leader.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import { silentObserver } from '../observer.ts';
 import { WritePath } from './write-path.ts';
 

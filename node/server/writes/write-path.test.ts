@@ -7,7 +7,7 @@ import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { FORMAT } from '../../store/formats.ts';
 import type { Command } from '../../store/types.ts';
 import type { Network, PeerFrame } from '../../transport/types.ts';
-import type { KnownLeader } from '../leader/known-leader.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import { silentObserver } from '../observer.ts';
 import { WritePath } from './write-path.ts';
 

@@ -12,8 +12,8 @@ import type { ChangeMembership, Command, CommittedEntry, Result } from '../../st
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
 import { type ClosedReason, closed, closedBeforeOutcome } from '../closed-errors.ts';
 import { assertFormatSupports } from '../format-guard.ts';
-import type { KnownLeader } from '../leader/known-leader.ts';
-import { LeaderTime } from '../leader/leader-time.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
+import { LeaderTime } from './leader-time.ts';
 import type { Observer, ProposalRefusal } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
 import type { ProposalOptions } from '../types.ts';

@@ -1,7 +1,7 @@
 /** Encodes commands as a kind byte followed by the fields in declaration order. Kind numbers are never reused. */
-import { decodeAuth, decodeAuthChange, encodeAuthChange } from '../auth/state-codec.ts';
+import { decodeAuth, decodeAuthChange, encodeAuthChange } from '../layout/auth-rows.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import { hasDetails } from '../execute/membership.ts';
+import { hasDetails } from '../membership.ts';
 import { deletionOf } from '../key-event.ts';
 import type {
   Command,

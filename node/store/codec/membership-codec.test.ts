@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { firstFormatOf } from '../commands.ts';
-import { applyMembershipChange } from '../execute/membership.ts';
+import { applyMembershipChange } from '../membership.ts';
 import type { Membership, MembershipChange } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';

@@ -1,6 +1,6 @@
 /** Encodes the membership for the store's metadata and for stored idempotent results. */
 
-import { hasDetails } from '../execute/membership.ts';
+import { hasDetails } from '../membership.ts';
 import type { MemberDetails, MemberRecord, Membership } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';

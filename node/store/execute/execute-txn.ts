@@ -6,9 +6,9 @@
 
 import { invariant } from '../errors.ts';
 import { pointResult, type ReadCaches, readRange, resultItemsOf } from '../reads/range-read.ts';
-import { ResultBudget } from '../reads/result-budget.ts';
+import { ResultBudget } from './result-budget.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
-import { satisfies } from './compare.ts';
+import { satisfies } from '../reads/compare.ts';
 import { refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedTxn } from './planned-result.ts';
 import { failureAmong, RangeComparisons } from './range-comparisons.ts';

@@ -8,7 +8,7 @@ import { currentKey } from '../layout/row-keys.ts';
 import type { Version } from '../layout/row-values.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Command, CommittedEntry, Compare, Txn, TxnOperation } from '../types.ts';
-import { satisfies } from './compare.ts';
+import { satisfies } from '../reads/compare.ts';
 import { isLargeDelete } from './execute-follow.ts';
 import { needsValue } from './execute-key.ts';
 import { type ReadSet, keyTextOf } from './read-set.ts';

@@ -5,9 +5,9 @@
  */
 import { rangeOf } from '../reads/range-of.ts';
 import { isStreamable } from '../reads/range-read.ts';
-import { ResultBudget } from '../reads/result-budget.ts';
+import { ResultBudget } from './result-budget.ts';
 import type { Command, DeleteRange, Prescan, Range, Txn } from '../types.ts';
-import { holdsForAnyKey } from './compare.ts';
+import { holdsForAnyKey } from '../reads/compare.ts';
 import { decide, type Path, refuse } from './execute-txn.ts';
 import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
 import type { ReadSet } from './read-set.ts';

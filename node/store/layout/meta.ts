@@ -3,7 +3,7 @@
  * and counters. The applied-index row is written atomically with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
-import { putAuth, readAuth } from '../auth/state-codec.ts';
+import { putAuth, readAuth } from './auth-rows.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
@@ -11,7 +11,7 @@ import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
 import { IDENTITY_FORMAT } from '../formats.ts';
 import { putLimits, readLimits } from './quotas-row.ts';
-import { putReplication, readReplication } from '../replication/rows.ts';
+import { putReplication, readReplication } from './replication-rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { putAlarm, readAlarms } from './alarms.ts';

@@ -3,7 +3,7 @@
 import type { CountCache } from '../caches/count-cache.ts';
 import type { CurrentVersions } from '../caches/current-versions.ts';
 import { textSpan } from '../caches/text-span.ts';
-import { satisfies } from '../execute/compare.ts';
+import { satisfies } from './compare.ts';
 import { coversAllKeys } from '../key-range.ts';
 import type { Applied } from '../layout/meta.ts';
 import { toKeyValue } from '../layout/row-values.ts';

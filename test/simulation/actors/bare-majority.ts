@@ -7,7 +7,7 @@
 import { EntryKind } from '../../../node/raft/types.ts';
 import { membershipAfter } from '../../../node/server/pending-membership.ts';
 import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
-import { configurationOf } from '../../../node/store/execute/membership.ts';
+import { configurationOf } from '../../../node/store/membership.ts';
 import type { Membership, MembershipChange } from '../../../node/store/types.ts';
 import { isQuorum } from '../checkers/invariants.ts';
 import type { Cluster } from '../cluster.ts';

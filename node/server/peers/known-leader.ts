@@ -5,9 +5,9 @@
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import type { Calls } from '../peers/calls.ts';
-import type { CallBody, CallName, CallResult } from '../peers/member-calls.ts';
-import type { Peers } from '../peers/peers.ts';
+import type { Calls } from './calls.ts';
+import type { CallBody, CallName, CallResult } from './member-calls.ts';
+import type { Peers } from './peers.ts';
 import type { RequestOptions } from '../types.ts';
 
 /**

@@ -2,9 +2,9 @@
  * Pure functions that change the membership. A change of at most one voter takes effect directly (Raft thesis, section
  * 4.1). A larger change goes through a joint configuration (section 4.3), in which `leaving` is the old voter set.
  */
-import { failed, invariant } from '../errors.ts';
-import { addedEtcdId } from '../etcd-ids.ts';
-import type { Failed, MemberDetails, MemberRecord, Membership, MembershipChange } from '../types.ts';
+import { failed, invariant } from './errors.ts';
+import { addedEtcdId } from './etcd-ids.ts';
+import type { Failed, MemberDetails, MemberRecord, Membership, MembershipChange } from './types.ts';
 
 /** Voters and learners in the form that the Raft core requires: sorted, with no learner in either voter set. */
 export type VoterSets = {

@@ -1,8 +1,8 @@
 /** Encodes the auth state for storage, and auth changes as part of log entries. */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import { metaKey } from '../layout/row-keys.ts';
-import { type AuthChange, type AuthState, NO_AUTH } from './state.ts';
+import { metaKey } from './row-keys.ts';
+import { type AuthChange, type AuthState, NO_AUTH } from '../auth/state.ts';
 
 const ROW = metaKey('auth');
 const kinds: readonly AuthChange['kind'][] = [

@@ -1,34 +1,34 @@
 /** The store's reads. Each one is served from memory if possible, and otherwise paced on a view. */
 
-import { LargestItem } from '../caches/largest-item.ts';
-import type { EngineCache } from '../engine-cache.ts';
-import { invariant } from '../errors.ts';
-import { readTxn } from '../execute/execute-txn.ts';
-import { prefetchCommand } from '../execute/prefetch.ts';
-import { ReadSet } from '../execute/read-set.ts';
-import { hashKeys } from '../history/state-hash.ts';
-import { keyAfter } from '../key-range.ts';
-import type { RangeTombstones } from '../large-deletes/range-tombstones.ts';
-import type { Meta } from '../layout/meta.ts';
-import { type RecordedTime, recordedTimes } from '../layout/revision-times.ts';
-import { attachmentRange, attachmentTable } from '../layout/row-keys.ts';
-import type { Version } from '../layout/row-values.ts';
-import { attachedKeyPages } from '../leases/lease-keys.ts';
-import type { StoreView } from '../store-view.ts';
-import type { Thresholds } from '../thresholds.ts';
-import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Result, Txn, TxnResult } from '../types.ts';
-import type { WriteBuffer } from '../write-buffer.ts';
-import { cachedRange, cachedTxn, type Recent } from './cached-read.ts';
-import { DeferredPages } from './deferred-pages.ts';
-import { type ReadContext, totalBytes } from './encoded-pages.ts';
-import { type EncodeKeys, type Sized } from '../types.ts';
-import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './key-history.ts';
-import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './paced-read.ts';
-import { PointReads } from './point-reads.ts';
-import { assertReadable, type ReadCaches, rangeSourceOf, readRange } from './range-read.ts';
-import { isReadOnly } from './read-only.ts';
-import { responseBytes } from './result-bytes.ts';
-import { findRevisionAt, type RevisionAt } from './revision-at.ts';
+import { LargestItem } from './caches/largest-item.ts';
+import type { EngineCache } from './engine-cache.ts';
+import { invariant } from './errors.ts';
+import { readTxn } from './execute/execute-txn.ts';
+import { prefetchCommand } from './execute/prefetch.ts';
+import { ReadSet } from './execute/read-set.ts';
+import { hashKeys } from './history/state-hash.ts';
+import { keyAfter } from './key-range.ts';
+import type { RangeTombstones } from './large-deletes/range-tombstones.ts';
+import type { Meta } from './layout/meta.ts';
+import { type RecordedTime, recordedTimes } from './layout/revision-times.ts';
+import { attachmentRange, attachmentTable } from './layout/row-keys.ts';
+import type { Version } from './layout/row-values.ts';
+import { attachedKeyPages } from './leases/lease-keys.ts';
+import type { StoreView } from './store-view.ts';
+import type { Thresholds } from './thresholds.ts';
+import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Result, Txn, TxnResult } from './types.ts';
+import type { WriteBuffer } from './write-buffer.ts';
+import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
+import { DeferredPages } from './reads/deferred-pages.ts';
+import { type ReadContext, totalBytes } from './reads/encoded-pages.ts';
+import { type EncodeKeys, type Sized } from './types.ts';
+import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './reads/key-history.ts';
+import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './reads/paced-read.ts';
+import { PointReads } from './reads/point-reads.ts';
+import { assertReadable, type ReadCaches, rangeSourceOf, readRange } from './reads/range-read.ts';
+import { isReadOnly } from './reads/read-only.ts';
+import { responseBytes } from './reads/result-bytes.ts';
+import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 
 export type StateHash = {
   /** The store's revision when the hash was computed. */
