@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { putAuth, readAuth } from '../../store/layout/auth-rows.ts';
+import { putAuth, readAuth } from '../../store/layout/auth-row.ts';
 import { randomTokenKey } from '../../store/auth/token-key.ts';
 import type { Engine } from '../../store/engine.ts';
 import { type Backend, withBuckets } from '../etcd-directory/backend.ts';

@@ -1,5 +1,5 @@
 /** Encodes commands as a kind byte followed by the fields in declaration order. Kind numbers are never reused. */
-import { decodeAuth, decodeAuthChange, encodeAuthChange } from '../layout/auth-rows.ts';
+import { decodeAuth, decodeAuthChange, encodeAuthChange } from './auth-codec.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { hasDetails } from '../membership.ts';
 import { deletionOf } from '../key-event.ts';

@@ -3,7 +3,7 @@
  * and counters. The applied-index row is written atomically with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
-import { putAuth, readAuth } from './auth-rows.ts';
+import { putAuth, readAuth } from './auth-row.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';

@@ -1,10 +1,7 @@
-/** Encodes the auth state for storage, and auth changes as part of log entries. */
-import type { EngineOperation, EngineReader } from '../engine.ts';
+/** Encodes the auth state and auth changes as part of log entries. */
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import { metaKey } from './row-keys.ts';
-import { type AuthChange, type AuthState, NO_AUTH } from '../auth/state.ts';
+import type { AuthChange, AuthState } from '../auth/state.ts';
 
-const ROW = metaKey('auth');
 const kinds: readonly AuthChange['kind'][] = [
   'Enable',
   'Disable',
@@ -18,15 +15,6 @@ const kinds: readonly AuthChange['kind'][] = [
   'GrantPermission',
   'RevokePermission',
 ];
-
-export async function readAuth(reader: EngineReader): Promise<AuthState> {
-  const row = await reader.get(ROW);
-  return row === null ? NO_AUTH : (JSON.parse(row.toString()) as AuthState);
-}
-
-export function putAuth(state: AuthState): EngineOperation {
-  return { kind: 'Put', key: ROW, value: Buffer.from(JSON.stringify(state)) };
-}
 
 /**
  * Decodes the complete auth state that a command carries. Returns null for an empty string.
