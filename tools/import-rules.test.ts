@@ -79,4 +79,9 @@ test('two directories may not import each other, even through different files', 
   assert.deepEqual(directoryCycles(sources), [
     'node/bootstrap/deep/c.ts:1: node/bootstrap/ and node/startup/ import each other (node/startup/a.ts:1)',
   ]);
+  const nested = new Map([
+    ['node/store/reads/a.ts', `import { b } from '../execute/b.ts';`],
+    ['node/store/execute/b.ts', `import { c } from '../reads/c.ts';`],
+  ]);
+  assert.equal(directoryCycles(nested).length, 1);
 });

@@ -299,10 +299,7 @@ export function forbiddenImports(file: string, source: string): string[] {
   return problems;
 }
 
-/**
- * Returns one message for each pair of product directories that import each other. It compares the top-level directories, and the
- * directories directly below each of them.
- */
+/** Returns one message for each pair of sibling directories that import each other, at any depth. */
 export function directoryCycles(sources: ReadonlyMap<string, string>): string[] {
   const examples = new Map<string, string>();
   const problems: string[] = [];
@@ -311,7 +308,8 @@ export function directoryCycles(sources: ReadonlyMap<string, string>): string[] 
     for (const { specifier, line } of importsOf(source)) {
       if (!specifier.startsWith('.')) continue;
       const target = path.posix.join(path.posix.dirname(file), specifier);
-      const depth = file.split('/')[0] === target.split('/')[0] ? 2 : 1;
+      const targetNames = target.split('/');
+      const depth = 1 + file.split('/').findIndex((name, n) => name !== targetNames[n]);
       const [from, to] = [file, target].map((each) => directoryAt(each, depth));
       if (from === null || to === null || from === to || examples.has(`${from} ${to}`)) continue;
       examples.set(`${from} ${to}`, `${file}:${line}`);
