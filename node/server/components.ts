@@ -4,7 +4,6 @@
  * components (raft-loop.ts).
  */
 
-import { CommittedLog } from './reads/committed-log.ts';
 import type { Scheduler } from '../admission/scheduler.ts';
 import type { ClusterId, DataDirectory } from '../data-directory/types.ts';
 import { Raft } from '../raft/raft.ts';
@@ -20,15 +19,16 @@ import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';
 import { Scrubber } from './disk/scrubber.ts';
 import { SpaceGuard } from './disk/space-guard.ts';
 import { ForkGuard } from './forks/fork-guard.ts';
-import { KnownLeader } from './peers/known-leader.ts';
 import { Leadership } from './leader/leadership.ts';
 import type { Observer } from './observer.ts';
 import type { MemberOptions } from './options.ts';
 import { Calls, type LeaderCallHandlers } from './peers/calls.ts';
 import { Connections } from './peers/connections.ts';
+import { KnownLeader } from './peers/known-leader.ts';
 import { Peers } from './peers/peers.ts';
 import { ReplicationTimings } from './peers/replication-timings.ts';
 import { membershipAfter } from './pending-membership.ts';
+import { CommittedLog } from './reads/committed-log.ts';
 import { ReadPath } from './reads/read-path.ts';
 import { StateHashes } from './reads/state-hashes.ts';
 import { SnapshotExchange } from './snapshots/snapshot-exchange.ts';

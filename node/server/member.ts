@@ -19,17 +19,17 @@ import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
 import { hasEtcdIds } from '../store/etcd-ids.ts';
-import { awaitsPromotion, hasDetails, isVoter } from '../store/membership.ts';
 import { BACKUP_FORMAT } from '../store/formats.ts';
 import type { Lineage } from '../store/lineage.ts';
-import type { EncodeKeys, Sized } from '../store/types.ts';
+import { awaitsPromotion, hasDetails, isVoter } from '../store/membership.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
-import type { StateHash } from '../store/store-reads.ts';
 import { PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store, StoreStats } from '../store/store.ts';
+import type { StateHash } from '../store/store-reads.ts';
 import type {
   Command,
+  EncodeKeys,
   Failed,
   LaggingWatch,
   Lease,
@@ -39,6 +39,7 @@ import type {
   Range,
   RangeResult,
   Result,
+  Sized,
   Txn,
   TxnResult,
 } from '../store/types.ts';
@@ -280,7 +281,9 @@ export class LocalMember implements Member {
     // A standby cluster rejects reads while its copy of the source is incomplete. Reads at an explicit revision are
     // exempt, because `quorate follow` needs them, as does a user who salvages keys.
     return this.#readStore(replica, options, (store) =>
-      range.revision > 0 ? store.reads.range(range, options) : readCompleteCopy(store, () => store.reads.range(range, options)),
+      range.revision > 0
+        ? store.reads.range(range, options)
+        : readCompleteCopy(store, () => store.reads.range(range, options)),
     );
   }
 

@@ -7,13 +7,13 @@ import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from
 import type { AuthState } from '../store/auth/state.ts';
 import type { Lineage } from '../store/lineage.ts';
 import type { EncodeItems } from '../store/reads/encoded-pages.ts';
-import type { EncodeKeys, Sized } from '../store/types.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
-import type { StateHash } from '../store/store-reads.ts';
 import type { Replication } from '../store/replication/state.ts';
+import type { StateHash } from '../store/store-reads.ts';
 import type {
   Command,
+  EncodeKeys,
   Failed,
   Keys,
   LaggingWatch,
@@ -26,6 +26,7 @@ import type {
   Range,
   RangeResult,
   Result,
+  Sized,
   Txn,
   TxnResult,
   Watch,

@@ -3,8 +3,8 @@
  * so the compiler requires every property to be defined for a new command.
  */
 import type { AuthChange } from './auth/state.ts';
-import { hasDetails } from './membership.ts';
 import { IDENTITY_FORMAT, LARGE_TXN_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
+import { hasDetails } from './membership.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from './txn-size.ts';
 import type { Command, CommandOf, Keys, MembershipChange, Put, Replay, Txn } from './types.ts';
 

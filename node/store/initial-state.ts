@@ -7,15 +7,15 @@
 
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
-import { hasDetails } from './membership.ts';
 import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
 import { amongMembers, putAlarm } from './layout/alarms.ts';
 import { hasIdentity } from './layout/identity-row.ts';
 import { LINEAGE_ROW } from './layout/lineage-row.ts';
 import { type Applied, type Cluster, clusterRows, putApplied, readMeta } from './layout/meta.ts';
+import { putReplication } from './layout/replication-rows.ts';
 import { metaKey, stagedTable } from './layout/row-keys.ts';
 import { renewAllLeases } from './leases/stored-leases.ts';
-import { putReplication } from './layout/replication-rows.ts';
+import { hasDetails } from './membership.ts';
 import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
 import type { Membership } from './types.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { applyMembershipChange, configurationOf, leaveJoint } from './membership.ts';
 import { membershipChanges, memberships } from './testing/arbitraries.ts';
 import { INITIAL_MEMBERS } from './testing/store-under-test.ts';
 import type { Membership, MembershipChange } from './types.ts';
-import { applyMembershipChange, configurationOf, leaveJoint } from './membership.ts';
 
 const newMember: MembershipChange = { kind: 'AddLearner', name: 'n4', peerAddress: 'n4:1', incarnation: 'i4' };
 

@@ -14,14 +14,9 @@ import { type RecordedTime, recordedTimes } from './layout/revision-times.ts';
 import { attachmentRange, attachmentTable } from './layout/row-keys.ts';
 import type { Version } from './layout/row-values.ts';
 import { attachedKeyPages } from './leases/lease-keys.ts';
-import type { StoreView } from './store-view.ts';
-import type { Thresholds } from './thresholds.ts';
-import type { Failed, Keys, Lease, LeaseId, Range, RangeResult, Result, Txn, TxnResult } from './types.ts';
-import type { WriteBuffer } from './write-buffer.ts';
 import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
 import { DeferredPages } from './reads/deferred-pages.ts';
 import { type ReadContext, totalBytes } from './reads/encoded-pages.ts';
-import { type EncodeKeys, type Sized } from './types.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './reads/key-history.ts';
 import { pacedRead, TooLargeToHold, tryHoldResult, type WrapReader } from './reads/paced-read.ts';
 import { PointReads } from './reads/point-reads.ts';
@@ -29,6 +24,22 @@ import { assertReadable, type ReadCaches, rangeSourceOf, readRange } from './rea
 import { isReadOnly } from './reads/read-only.ts';
 import { responseBytes } from './reads/result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
+import type { StoreView } from './store-view.ts';
+import type { Thresholds } from './thresholds.ts';
+import type {
+  EncodeKeys,
+  Failed,
+  Keys,
+  Lease,
+  LeaseId,
+  Range,
+  RangeResult,
+  Result,
+  Sized,
+  Txn,
+  TxnResult,
+} from './types.ts';
+import type { WriteBuffer } from './write-buffer.ts';
 
 export type StateHash = {
   /** The store's revision when the hash was computed. */

@@ -1,4 +1,3 @@
-import { batchesOf } from './testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
@@ -20,6 +19,7 @@ import {
   STORE_OPTIONS,
   StoreUnderTest,
 } from './testing/store-under-test.ts';
+import { batchesOf } from './testing/watch-batches.ts';
 import type { CommittedEntry, Proposal, Range, RangeResult, Result, Watch, WatchBatch, WatchOptions } from './types.ts';
 
 type Step =

@@ -1,4 +1,3 @@
-import { batchesOf } from './testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ByteWriter } from './codec/byte-writer.ts';
@@ -15,6 +14,7 @@ import {
   StoreUnderTest,
   span,
 } from './testing/store-under-test.ts';
+import { batchesOf } from './testing/watch-batches.ts';
 
 test('the empty store has revision 1, and a first put makes it 2', async () => {
   const { store, ...subject } = await StoreUnderTest.create();

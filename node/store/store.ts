@@ -34,15 +34,12 @@ import {
   type UnreadResponse,
   type WaitingClients,
 } from './execute/responses.ts';
+import { ResultBudget } from './execute/result-budget.ts';
 import { SizeBounds } from './execute/size-bounds.ts';
 import { validate } from './execute/validate.ts';
 import { MAX_HELD_BYTES, WriteBatch } from './execute/write-batch.ts';
 import { writesOf } from './execute/write-set.ts';
-import {
-  Compaction,
-  type CompactionProgress,
-  readCompactionProgress,
-} from './history/compaction.ts';
+import { Compaction, type CompactionProgress, readCompactionProgress } from './history/compaction.ts';
 import { RECORD_BYTES, RetainedSize } from './history/retained-size.ts';
 import { IsolatedEngine } from './isolated-engine.ts';
 import type { PendingTombstones } from './large-deletes/pending-tombstones.ts';
@@ -56,9 +53,8 @@ import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
 import type { ReadContext } from './reads/encoded-pages.ts';
-import { ResultBudget } from './execute/result-budget.ts';
-import { StoreReads } from './store-reads.ts';
 import type { Replication } from './replication/state.ts';
+import { StoreReads } from './store-reads.ts';
 import { readAndRelease } from './store-view.ts';
 import { THRESHOLDS, type Thresholds } from './thresholds.ts';
 import { txnOperationsIn } from './txn-size.ts';

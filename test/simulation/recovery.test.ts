@@ -1,7 +1,7 @@
-import { nextOf } from '../../node/store/testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { nextOf } from '../../node/store/testing/watch-batches.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';

@@ -1,9 +1,10 @@
 /** A site as a source: the etcd v3 API as a process sees it. */
-import { batchesOf } from '../../node/store/testing/watch-batches.ts';
+
 import type { ApiUsers } from '../../client/types.ts';
 import { StoreError } from '../../node/store/errors.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { historyOf } from '../../node/store/testing/replays.ts';
+import { batchesOf } from '../../node/store/testing/watch-batches.ts';
 import { SourceCompacted, SourceUnavailable } from '../../standby/error.ts';
 import type { Source, SourceBatch, SourceConnection, SourceSnapshot } from '../../standby/source.ts';
 import { httpApi } from './http-api.ts';

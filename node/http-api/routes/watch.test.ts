@@ -219,10 +219,11 @@ test('a client that does not read pauses its own watch without growing memory', 
   const { watch } = member;
   member.watch = async (options) => {
     const source = await watch.call(member, options);
-    const { next } = source;
-    source.next = () => {
-      pulled += 1;
-      return next.call(source);
+    const { poll } = source;
+    source.poll = (onReady) => {
+      const batch = poll.call(source, onReady);
+      if (batch) pulled += 1;
+      return batch;
     };
     return source;
   };
@@ -232,7 +233,7 @@ test('a client that does not read pauses its own watch without growing memory', 
   // Write far more than the socket buffers hold. The client above never reads.
   for (let at = 0; at < 24; at++) await put('/v1/kv/a', value);
   const before = pulled;
-  assert.ok(before < 20, `${before} batches were pulled for a client that reads none`);
+  assert.ok(before > 0 && before < 20, `${before} batches were pulled for a client that reads none`);
   await put('/v1/kv/a', value);
   assert.equal(pulled, before);
 });

@@ -39,7 +39,7 @@ export async function watch(exchange: Exchange): Promise<void> {
   let stream: EventStream;
   try {
     // This read fails. Before the headers are sent, its error becomes an HTTP status instead of an event.
-    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision) await source.next();
+    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision) await source.poll(() => {});
     const listener: StreamListener = {
       needsLeader: true,
       ended: () => {

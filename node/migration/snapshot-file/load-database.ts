@@ -1,8 +1,8 @@
 /** Writes the keys, history, leases, users and roles of an etcd database into an empty engine, in a single pass. */
 import type { SnapshotHeader } from '../../data-directory/types.ts';
-import { putAuth } from '../../store/layout/auth-row.ts';
 import type { Engine } from '../../store/engine.ts';
 import { keepRevisionsRow } from '../../store/initial-state.ts';
+import { putAuth } from '../../store/layout/auth-row.ts';
 import { SPARSE_INDEX_FORMAT } from '../../store/layout/indexed-events.ts';
 import { putApplied, putCluster } from '../../store/layout/meta.ts';
 import { leaseKey } from '../../store/layout/row-keys.ts';

@@ -45,7 +45,7 @@ test('a round trip through an etcd snapshot preserves every revision', async (t)
       const moved = await thereAndBack(subject.engine, directory);
       assert.deepEqual([moved.revision, moved.compactedRevision], [store.revision, store.compactedRevision]);
       const read = async (from: Store, revision: number): Promise<readonly KeyValue[]> =>
-        (await from.range(range('\0', '\0', { revision }))).items;
+        (await from.reads.range(range('\0', '\0', { revision }))).items;
       for (let revision = Math.max(1, store.compactedRevision); revision <= store.revision; revision += 1) {
         assert.deepEqual(await read(moved, revision), await read(store, revision));
       }
@@ -54,7 +54,8 @@ test('a round trip through an etcd snapshot preserves every revision', async (t)
       assert.ok(changes.every(({ user }) => user === null));
       for (const id of [1n, 2n, 3n]) {
         assert.deepEqual(moved.lease(id)?.ttlSeconds, store.lease(id)?.ttlSeconds);
-        if (store.lease(id) !== undefined) assert.deepEqual(await moved.reads.leaseKeys(id), await store.reads.leaseKeys(id));
+        if (store.lease(id) !== undefined)
+          assert.deepEqual(await moved.reads.leaseKeys(id), await store.reads.leaseKeys(id));
       }
     }),
     { numRuns: 20 },
@@ -107,7 +108,7 @@ test('a bumped revision is exported as a final event without a key', async (t) =
     return found;
   });
   assert.deepEqual([revisions, back.revision], [[2, 2 + REVISION_GAP], 2 + REVISION_GAP]);
-  assert.equal((await back.range(range('\0', '\0'))).count, 1);
+  assert.equal((await back.reads.range(range('\0', '\0'))).count, 1);
 });
 
 test('a round trip preserves a file with many pages, including overflow pages', async (t) => {

@@ -10,9 +10,9 @@ import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Lease } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
 import { silentObserver } from '../observer.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import { WritePath } from '../writes/write-path.ts';
 import type { CompactionPolicy } from './auto-compaction.ts';
-import type { KnownLeader } from '../peers/known-leader.ts';
 import { Leadership, type LeadershipDependencies } from './leadership.ts';
 
 const lease: Lease = { id: 7n, ttlSeconds: 10, remainingSeconds: 10, epoch: 1 };

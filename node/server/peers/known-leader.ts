@@ -5,10 +5,10 @@
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
+import type { RequestOptions } from '../types.ts';
 import type { Calls } from './calls.ts';
 import type { CallBody, CallName, CallResult } from './member-calls.ts';
 import type { Peers } from './peers.ts';
-import type { RequestOptions } from '../types.ts';
 
 /**
  * The leader counts as lost after this many election timeouts, so that requests are not rejected during a single

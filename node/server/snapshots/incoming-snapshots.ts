@@ -3,13 +3,13 @@
  * snapshot is still needed, and the log writer installs it in log order.
  */
 
-import type { StagedSnapshot } from '../state/applied-state.ts';
 import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
 import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { configurationOf } from '../../store/membership.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import type { Observer } from '../observer.ts';
+import type { StagedSnapshot } from '../state/applied-state.ts';
 
 export type SnapshotInstaller = {
   /** Offers the complete snapshot to the core. Returns false if it is no longer needed. */

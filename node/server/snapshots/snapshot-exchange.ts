@@ -10,9 +10,8 @@ import { NEWEST_FORMAT } from '../../store/formats.ts';
 import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import { FormatTooNew } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
-import type { AppliedState } from '../state/applied-state.ts';
+import type { AppliedState, StagedSnapshot } from '../state/applied-state.ts';
 import { IncomingSnapshots } from './incoming-snapshots.ts';
-import { type StagedSnapshot } from '../state/applied-state.ts';
 import { OutgoingSnapshots } from './outgoing-snapshots.ts';
 
 export type SnapshotExchangeDependencies = {

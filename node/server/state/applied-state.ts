@@ -3,12 +3,12 @@
  * both. "The engine" is the store's RocksDB database.
  */
 
-import type { IncomingSnapshot } from '../../data-directory/types.ts';
 import type { Pacer } from '../../admission/pacer.ts';
 import type {
   ClusterId,
   DataDirectory,
   DurableConfiguration,
+  IncomingSnapshot,
   SnapshotSource,
   SnapshotToSend,
 } from '../../data-directory/types.ts';
@@ -18,8 +18,8 @@ import { RequestError } from '../../runtime/request-error.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import { OLDEST_FORMAT } from '../../store/formats.ts';
-import type { StateHash } from '../../store/store-reads.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
+import type { StateHash } from '../../store/store-reads.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
 import { closed } from '../closed-errors.ts';
 import type { Observer } from '../observer.ts';

@@ -13,8 +13,8 @@ import { everyCommand } from '../../store/testing/every-command.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import type { Command, Proposal } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
-import type { KnownLeader } from '../peers/known-leader.ts';
 import { silentObserver } from '../observer.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import { WritePath } from './write-path.ts';
 
 const puts = Array.from({ length: 129 }, (_, n) => put(`k${n}`, ''));

@@ -19,7 +19,11 @@ async function setUp(limits: Partial<PrefixLimit>) {
   const write = async (command: Command, timeMs = 0): Promise<string> => {
     try {
       const { usage, reads } = subject.store;
-      const release = await guard.reserve(command, { usage, newestVersions: (keys) => reads.newestVersions(keys) }, timeMs);
+      const release = await guard.reserve(
+        command,
+        { usage, newestVersions: (keys) => reads.newestVersions(keys) },
+        timeMs,
+      );
       const result = applied.then(() => subject.apply(command, { timeMs }));
       applied = result;
       return (await result.finally(release)).kind;

@@ -65,7 +65,7 @@ export class QuotaGuard {
       growths = [];
       for (const { prefix, puts } of shares) {
         const all = [...puts.values()];
-        growths.push(growthOf(prefix, all, await store.reads.newestVersions(all.map(({ key }) => key))));
+        growths.push(growthOf(prefix, all, await store.newestVersions(all.map(({ key }) => key))));
       }
       for (const growth of growths) {
         const excess = this.#excess(growth);

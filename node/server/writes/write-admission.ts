@@ -143,7 +143,13 @@ export class WriteAdmission {
     const { writes, state, backpressure } = this.#deps.serving();
     const { memory, writes: queue } = this.#member.admission;
     const submitter = putsLongKey(command) ? withIndexLimit(writes, this.#deps.engine, memory.limitBytes) : writes;
-    return submitInTurn(queue, submitter, command, withStoreCost(options, command, state.store), backpressure.delayTurn);
+    return submitInTurn(
+      queue,
+      submitter,
+      command,
+      withStoreCost(options, command, state.store),
+      backpressure.delayTurn,
+    );
   }
 }
 

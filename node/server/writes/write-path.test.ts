@@ -7,8 +7,8 @@ import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { FORMAT } from '../../store/formats.ts';
 import type { Command } from '../../store/types.ts';
 import type { Network, PeerFrame } from '../../transport/types.ts';
-import type { KnownLeader } from '../peers/known-leader.ts';
 import { silentObserver } from '../observer.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import { WritePath } from './write-path.ts';
 
 const TERM = 3;

@@ -12,13 +12,13 @@ import type { ChangeMembership, Command, CommittedEntry, Result } from '../../st
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
 import { type ClosedReason, closed, closedBeforeOutcome } from '../closed-errors.ts';
 import { assertFormatSupports } from '../format-guard.ts';
-import type { KnownLeader } from '../peers/known-leader.ts';
-import { LeaderTime } from './leader-time.ts';
 import type { Observer, ProposalRefusal } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
+import type { KnownLeader } from '../peers/known-leader.ts';
 import type { ProposalOptions } from '../types.ts';
 import { BatchesInFlight } from './batches-in-flight.ts';
 import { type Forwarded, ForwardedWrites } from './forwarded-writes.ts';
+import { LeaderTime } from './leader-time.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
 import { errorFor, noSpace, queueTimeout, refusedConfiguration } from './write-errors.ts';
 

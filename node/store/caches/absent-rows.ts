@@ -83,7 +83,8 @@ export class AbsentRows {
       return found;
     });
     for (const { key } of rows) filter.add(keyTextOf(key));
-    if (rows.length === maxRows) others.unshift({ range: { from: keyAfter(rows.at(-1)!.key), to: range.to }, keyTextOf });
+    if (rows.length === maxRows)
+      others.unshift({ range: { from: keyAfter(rows.at(-1)!.key), to: range.to }, keyTextOf });
     if (others.length > 0) {
       this.#filling = { filter, left: others };
       return true;

@@ -1,8 +1,8 @@
 /** Encodes commands as a kind byte followed by the fields in declaration order. Kind numbers are never reused. */
-import { decodeAuth, decodeAuthChange, encodeAuthChange } from './auth-codec.ts';
+
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import { hasDetails } from '../membership.ts';
 import { deletionOf } from '../key-event.ts';
+import { hasDetails } from '../membership.ts';
 import type {
   Command,
   Compare,
@@ -21,6 +21,7 @@ import type {
   Txn,
   TxnOperation,
 } from '../types.ts';
+import { decodeAuth, decodeAuthChange, encodeAuthChange } from './auth-codec.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { readDetails, writeDetails } from './membership-codec.ts';

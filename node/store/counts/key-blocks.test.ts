@@ -66,7 +66,10 @@ test('counts match the existing keys across restarts, lost writes and older rele
           const there = items.filter(({ key }) =>
             keys.rangeEnd === null ? key.equals(keys.key) : isInSpan(textSpan(keys), key.toString('latin1')),
           );
-          assert.equal((await subject.store.reads.range({ ...range(''), ...keys, countOnly: true })).count, there.length);
+          assert.equal(
+            (await subject.store.reads.range({ ...range(''), ...keys, countOnly: true })).count,
+            there.length,
+          );
           assert.equal(await countOf(subject, keys), there.length);
         }
       }

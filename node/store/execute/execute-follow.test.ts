@@ -1,4 +1,3 @@
-import { nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
@@ -8,6 +7,7 @@ import { deletionOf } from '../key-event.ts';
 import { sourceOf } from '../replication/state.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, pull, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
+import { nextOf } from '../testing/watch-batches.ts';
 import type { Follow, KeyEvent, Replay, Result } from '../types.ts';
 
 const SOURCE = 'c2';

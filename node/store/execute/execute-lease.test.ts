@@ -1,4 +1,3 @@
-import { batchesOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { EngineOperation } from '../engine.ts';
@@ -16,6 +15,7 @@ import {
   STORE_OPTIONS,
   StoreUnderTest,
 } from '../testing/store-under-test.ts';
+import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import type { Command } from '../types.ts';
 
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
@@ -90,9 +90,9 @@ test('a lease with many contiguous keys ends as cheaply as a small one, and its 
   assert.deepEqual((await store.reads.leaseKeys(7n)).map(String), ['k01000']);
   assert.equal(store.isSettled, false);
   await store.settle();
-  const { value } = await batchesOf(watch).next();
+  const batch = await nextOf(watch);
   assert.deepEqual(
-    value.events.map(({ item }: { item: { key: Buffer } }) => `${item.key}`),
+    batch!.events.map(({ item }) => `${item.key}`),
     ['k00998', 'k00999', 'k01000'],
   );
 });

@@ -5,14 +5,14 @@
  */
 
 import { invariant } from '../errors.ts';
-import { pointResult, type ReadCaches, readRange, resultItemsOf } from '../reads/range-read.ts';
-import { ResultBudget } from './result-budget.ts';
-import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { satisfies } from '../reads/compare.ts';
+import { pointResult, type ReadCaches, readRange, resultItemsOf } from '../reads/range-read.ts';
+import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { isPlan, type OperationResult, type Plan, type PlannedTxn } from './planned-result.ts';
 import { failureAmong, RangeComparisons } from './range-comparisons.ts';
 import type { ReadSet } from './read-set.ts';
+import { ResultBudget } from './result-budget.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 /** A transaction whose branches have been chosen. */

@@ -10,8 +10,8 @@ import { AUTHORS_FORMAT } from '../formats.ts';
 import { amongMembers, marked } from '../layout/alarms.ts';
 import type { Meta } from '../layout/meta.ts';
 import { putRecordedTime } from '../layout/revision-times.ts';
+import { applyMembershipChange, leaveJoint } from '../membership.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
-import { ResultBudget } from './result-budget.ts';
 import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
 import { txnOperationsIn } from '../txn-size.ts';
 import type {
@@ -32,8 +32,8 @@ import { executeLeaseCheckpoint, executeLeaseExpire, executeLeaseGrant, executeL
 import { executeFollow, executeReplicate } from './execute-replicate.ts';
 import { executeTxn } from './execute-txn.ts';
 import type { StoredResult } from './idempotent-results.ts';
-import { applyMembershipChange, leaveJoint } from '../membership.ts';
 import { isPlan, type Plan } from './planned-result.ts';
+import { ResultBudget } from './result-budget.ts';
 import { encodePlan } from './stored-result.ts';
 import { validate } from './validate.ts';
 import type { WriteBatch } from './write-batch.ts';

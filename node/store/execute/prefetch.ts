@@ -6,12 +6,12 @@
 import { namesKeys } from '../commands.ts';
 import { currentKey } from '../layout/row-keys.ts';
 import type { Version } from '../layout/row-values.ts';
+import { satisfies } from '../reads/compare.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Command, CommittedEntry, Compare, Txn, TxnOperation } from '../types.ts';
-import { satisfies } from '../reads/compare.ts';
 import { isLargeDelete } from './execute-follow.ts';
 import { needsValue } from './execute-key.ts';
-import { type ReadSet, keyTextOf } from './read-set.ts';
+import { keyTextOf, type ReadSet } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 type KeyRows = {

@@ -3,14 +3,15 @@
  * other write on every member. The member that receives the write therefore scans a snapshot first, and the entry carries
  * the outcome.
  */
+
+import { holdsForAnyKey } from '../reads/compare.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { isStreamable } from '../reads/range-read.ts';
-import { ResultBudget } from './result-budget.ts';
 import type { Command, DeleteRange, Prescan, Range, Txn } from '../types.ts';
-import { holdsForAnyKey } from '../reads/compare.ts';
 import { decide, type Path, refuse } from './execute-txn.ts';
 import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
 import type { ReadSet } from './read-set.ts';
+import { ResultBudget } from './result-budget.ts';
 
 /** Scanning a row takes about as long as loading this many bytes of values. */
 const ROW_BYTES = 1 << 10;

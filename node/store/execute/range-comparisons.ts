@@ -3,10 +3,10 @@
 import { historySlices } from '../history/history.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import { type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
+import { holdsForAnyKey, satisfies } from '../reads/compare.ts';
 import { pagesOf } from '../reads/encoded-pages.ts';
 import { firstPage, loadValues } from '../sources/row-source.ts';
 import type { Command, Compare, Keys, Prescan } from '../types.ts';
-import { holdsForAnyKey, satisfies } from '../reads/compare.ts';
 import type { ReadSet } from './read-set.ts';
 
 const PAGE_ROWS = 1000;

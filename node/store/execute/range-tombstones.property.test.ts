@@ -97,10 +97,10 @@ test('pending range tombstones are indistinguishable from deletes whose events w
           const revision = Math.max(1, plain.revision - revisionsBack);
           for (const extra of [{}, { countOnly: true }, { limit: 2 }, { revision }, { revision, countOnly: true }]) {
             const asked = range(key, end, extra);
-            assert.deepEqual(await store.reads.range(asked), await plain.range(asked));
+            assert.deepEqual(await store.reads.range(asked), await plain.reads.range(asked));
           }
-          assert.deepEqual(await store.reads.range(range(key)), await plain.range(range(key)));
-          for (const id of [1n, 2n]) assert.deepEqual(await store.reads.leaseKeys(id), await plain.leaseKeys(id));
+          assert.deepEqual(await store.reads.range(range(key)), await plain.reads.range(range(key)));
+          for (const id of [1n, 2n]) assert.deepEqual(await store.reads.leaseKeys(id), await plain.reads.leaseKeys(id));
         }
         const watched = { ...span('a', 'd4'), startRevision: 2, returnPrevious: true };
         const seen = pull(store.watch(watched), { through: plain.revision });

@@ -5,12 +5,12 @@
  */
 
 import { failed } from '../errors.ts';
-import { KeyIndex } from './key-index.ts';
-import type { ReadSet } from './read-set.ts';
-import type { DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { resultBytes } from '../reads/result-bytes.ts';
 import { visitSelected } from '../reads/sorted-selection.ts';
+import type { DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
+import { KeyIndex } from './key-index.ts';
+import type { ReadSet } from './read-set.ts';
 
 /**
  * Checks the result size of a command's operations before any of them is executed. It reads a range only if an upper

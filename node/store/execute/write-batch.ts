@@ -27,7 +27,7 @@ import { RESULT_LIMITS } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
 import { type BatchChanges, type BatchPoint, changesByKey } from './planned-result.ts';
-import { type BaseState, type LoadedKey, ReadSet, keyTextOf } from './read-set.ts';
+import { type BaseState, keyTextOf, type LoadedKey, ReadSet } from './read-set.ts';
 import { UnlistedChanges } from './unlisted-changes.ts';
 
 type Past = Pick<KeyValue, 'createRevision' | 'version'>;

@@ -3,19 +3,19 @@
  * and counters. The applied-index row is written atomically with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
-import { putAuth, readAuth } from './auth-row.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
 import { IDENTITY_FORMAT } from '../formats.ts';
-import { putLimits, readLimits } from './quotas-row.ts';
-import { putReplication, readReplication } from './replication-rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { putAlarm, readAlarms } from './alarms.ts';
+import { putAuth, readAuth } from './auth-row.ts';
 import { IDENTITY_ROW, putIdentity, withIdentity } from './identity-row.ts';
+import { putLimits, readLimits } from './quotas-row.ts';
+import { putReplication, readReplication } from './replication-rows.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 

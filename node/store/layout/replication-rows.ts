@@ -3,8 +3,8 @@
  * so that earlier releases can read it.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
-import { metaKey } from './row-keys.ts';
 import { NO_FOLLOWER, PRIMARY, type Replication } from '../replication/state.ts';
+import { metaKey } from './row-keys.ts';
 
 /** Format 5: the ID of the source cluster. */
 const SOURCE_ROW = metaKey('follow');

@@ -2,12 +2,13 @@
  * Encodes the values of rows (RocksDB key-value pairs, see row-keys.ts): current versions, history events, index rows
  * and leases.
  */
-import { deletionOf } from '../key-event.ts';
+
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { invariant } from '../errors.ts';
-import type { Authorship, KeyEvent, KeyValue, Lease, LeaseId } from '../types.ts';
+import { deletionOf } from '../key-event.ts';
+import type { Authorship, KeyValue, Lease, LeaseId } from '../types.ts';
 
 /**
  * Larger values are stored only in the history row. This keeps scans of current rows small. It also reduces write
@@ -223,4 +224,3 @@ export function deleteEvent(previous: Version, revision: number, sub: number): S
   const { key, modRevision } = previous;
   return { ...deletionOf(key, revision), sub, previous: { revision: modRevision, sub: previous.sub } };
 }
-

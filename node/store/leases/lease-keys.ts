@@ -4,9 +4,8 @@
  */
 import type { KeyRange } from '../engine.ts';
 import { attachmentRange, keyOfAttachment } from '../layout/row-keys.ts';
-import type { EncodeKeys, Sized } from '../types.ts';
 import type { StoreView } from '../store-view.ts';
-import type { LeaseId } from '../types.ts';
+import type { EncodeKeys, LeaseId, Sized } from '../types.ts';
 
 const MAX_REMEMBERED_BYTES = 16 << 20;
 /** Above this size, only a lease's first and last key are cached. */

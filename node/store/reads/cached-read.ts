@@ -3,11 +3,11 @@
 import type { CountCache } from '../caches/count-cache.ts';
 import type { CurrentVersions } from '../caches/current-versions.ts';
 import { textSpan } from '../caches/text-span.ts';
-import { satisfies } from './compare.ts';
 import { coversAllKeys } from '../key-range.ts';
 import type { Applied } from '../layout/meta.ts';
 import { toKeyValue } from '../layout/row-values.ts';
 import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
+import { satisfies } from './compare.ts';
 import { PageBudget } from './page-budget.ts';
 import { isStreamable, pointResult } from './range-read.ts';
 import { ITEM_OVERHEAD_BYTES, responseBytes } from './result-bytes.ts';

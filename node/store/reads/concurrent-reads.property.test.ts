@@ -167,7 +167,7 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
       let { store } = opened;
       /** A reference store that applies one entry at a time and is read only when idle. */
       const plain = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
-      const plainHashes = new Map([[plain.revision, (await plain.hash(0)).hash]]);
+      const plainHashes = new Map([[plain.revision, (await plain.reads.hash(0)).hash]]);
       const model = new Model();
       const write = async ({ batches }: PastRound): Promise<void> => {
         for (const batch of batches) {
@@ -230,7 +230,7 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
         );
         for (const command of round.batches.flat()) {
           await plain.apply([entry(plain.appliedIndex + 1, command)]);
-          plainHashes.set(plain.revision, (await plain.hash(0)).hash);
+          plainHashes.set(plain.revision, (await plain.reads.hash(0)).hash);
         }
         if (!round.isReopened) continue;
         await scheduler.waitFor(store.writeBack());

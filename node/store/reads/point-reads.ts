@@ -84,10 +84,7 @@ export class PointReads {
       this.#hooks.found(range.key, version, applied.index);
       if (version?.value !== null || range.keysOnly || range.countOnly) {
         waiting.resolve(pointResult(range, version, applied.revision));
-      } else if (
-        version.valueBytes <= MAX_BATCHED_VALUE_BYTES &&
-        tryHoldResult(context.request, version.valueBytes)
-      ) {
+      } else if (version.valueBytes <= MAX_BATCHED_VALUE_BYTES && tryHoldResult(context.request, version.valueBytes)) {
         elsewhere.push({ waiting, version });
       } else {
         waiting.resolve(this.#hooks.readAlone(range, context));

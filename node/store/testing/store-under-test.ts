@@ -1,6 +1,5 @@
 /** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
 
-import { batchesOf } from './watch-batches.ts';
 import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { RecentDeletes } from '../caches/recent-deletes.ts';
 import { isMemberCommand } from '../commands.ts';
@@ -17,6 +16,7 @@ import { rangeOf } from '../reads/range-of.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
 import { MemoryEngine } from './memory-engine.ts';
+import { batchesOf } from './watch-batches.ts';
 
 export const INITIAL_MEMBERS: Membership = {
   configIndex: 1,

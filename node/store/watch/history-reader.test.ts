@@ -1,9 +1,9 @@
-import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { StoreOptions } from '../store.ts';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import type { Watch, WatchBatch } from '../types.ts';
 
 /** Reopens the store to empty its recent events, and counts the engine reads from then on. */

@@ -1,5 +1,5 @@
 /** Tests watches under the member's limits on memory and CPU time. */
-import { nextOf } from '../testing/watch-batches.ts';
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -10,6 +10,7 @@ import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { del, pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { nextOf } from '../testing/watch-batches.ts';
 import type { Command, Watch, WatchOptions } from '../types.ts';
 
 /** Retries without delay. */

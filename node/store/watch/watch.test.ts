@@ -1,8 +1,8 @@
-import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { batchesOf, nextOf } from '../testing/watch-batches.ts';
 import type { WatchBatch, WatchOptions } from '../types.ts';
 
 function watching(

@@ -1,6 +1,7 @@
 /** A watch client that is sometimes slow, and resumes on another member when its member is gone. */
-import { batchesOf } from '../../../node/store/testing/watch-batches.ts';
+
 import type { Watch, WatchBatch } from '../../../node/server/types.ts';
+import { batchesOf } from '../../../node/store/testing/watch-batches.ts';
 import type { Watched } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';

@@ -2,8 +2,9 @@
  * An entry in the wait queue of Lock and Election. As in etcd's recipes, it is a key under a common prefix, named after
  * the client's lease. The oldest key is the head.
  */
-import type { Watch } from '../../../server/types.ts';
+
 import { RequestError } from '../../../runtime/request-error.ts';
+import type { Watch } from '../../../server/types.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Keys, KeyValue, LeaseId, Range, RangeResult, Txn, TxnResult } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
