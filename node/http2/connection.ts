@@ -13,16 +13,12 @@ import { UNRESERVED_BODY_BYTES } from '../admission/upload.ts';
 import { AbuseLimits } from './abuse-limits.ts';
 import { ConnectionError, StreamError } from './errors.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
-import { assertOnConnection, assertOnStream, assertSize } from './frame-checks.ts';
-import { type Frame, FrameReader } from './frame-reader.ts';
-import { HeaderBlock } from './header-block.ts';
+import { type Frame, FrameReader, Preface, validateFrame, PRIORITY_BYTES, stripPadding, stripPriority } from './frame-reader.ts';
+import { HeaderBlock, RequestHeads } from './request-head.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import { HpackError } from './hpack/hpack-error.ts';
-import { PRIORITY_BYTES, stripPadding, stripPriority } from './payload.ts';
-import { Preface } from './preface.ts';
 import { DEFAULT_HEADER_TABLE_BYTES, DEFAULT_WINDOW_BYTES, ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
 import { ReceiveWindow } from './receive-window.ts';
-import { RequestHeads } from './request-heads.ts';
 import { Sender } from './sender.ts';
 import { encodeSettings, parseSettings } from './settings.ts';
 import { type Receiver, Stream, type StreamOwner } from './stream.ts';
@@ -76,8 +72,8 @@ export class Connection implements StreamOwner {
   #isAwaitingPing = false;
   /** Whether received frames wait for their turn. The socket must stay paused until they are processed. */
   #isDeferred = false;
-  /** Whether the last pause for memory has freed none. */
-  #hasPausedInVain = false;
+  /** Whether the last pause for memory ended without freeing any. */
+  #isMemoryPauseExhausted = false;
   /** Whether this side has ended the connection. Further input is discarded. */
   #isOver = false;
   #timer: NodeJS.Timeout;
@@ -100,12 +96,12 @@ export class Connection implements StreamOwner {
     this.#sender.schedule();
     socket.setNoDelay(true);
     socket.on('error', ignore);
-    socket.on('close', () => this.#gone());
-    socket.on('end', () => this.#ended());
-    socket.on('drain', () => this.#drained());
-    socket.on('data', (chunk: Buffer) => this.#received(chunk));
+    socket.on('close', () => this.#onSocketClose());
+    socket.on('end', () => this.#onSocketEnd());
+    socket.on('drain', () => this.#onSocketDrain());
+    socket.on('data', (chunk: Buffer) => this.#onSocketData(chunk));
     socket.resume();
-    if (socket.destroyed) this.#gone();
+    if (socket.destroyed) this.#onSocketClose();
   }
 
   /** Closes gracefully: accepts no new streams, and ends the connection after the last open one. */
@@ -158,18 +154,18 @@ export class Connection implements StreamOwner {
     this.#sender.schedule();
   }
 
-  #received(chunk: Buffer): void {
+  #onSocketData(chunk: Buffer): void {
     if (this.#isOver) return;
     try {
-      this.#reader.push(this.#preface.isWhole ? chunk : this.#preface.strip(chunk));
+      this.#reader.push(this.#preface.isComplete ? chunk : this.#preface.strip(chunk));
     } catch (error) {
       return this.#fail(error);
     }
-    if (this.#options.admission.scheduler.admits(this.client)) this.#takeFrames();
+    if (this.#options.admission.scheduler.admits(this.client)) this.#processFrames();
     else this.#defer();
   }
 
-  readonly #takeFrames = (): void => {
+  readonly #processFrames = (): void => {
     this.#isDeferred = false;
     try {
       for (let count = 0; !this.#isOver; count += 1) {
@@ -177,7 +173,7 @@ export class Connection implements StreamOwner {
         const frame = this.#reader.next();
         if (frame === null) break;
         const heldBytes = this.client.usage.memory;
-        this.#take(frame);
+        this.#process(frame);
         if (this.client.usage.memory > heldBytes && this.#needsMemory()) return this.#pauseForMemory(0);
       }
     } catch (error) {
@@ -191,13 +187,13 @@ export class Connection implements StreamOwner {
   #defer(): void {
     this.#isDeferred = true;
     this.socket.pause();
-    this.#options.admission.scheduler.defer('input', this.client, this.#takeFrames);
+    this.#options.admission.scheduler.defer('input', this.client, this.#processFrames);
   }
 
   #needsMemory(): boolean {
     const hasHeadroom = this.#options.admission.memory.hasHeadroom(this.client);
-    if (hasHeadroom) this.#hasPausedInVain = false;
-    return !hasHeadroom && !this.#hasPausedInVain && !this.#isOver;
+    if (hasHeadroom) this.#isMemoryPauseExhausted = false;
+    return !hasHeadroom && !this.#isMemoryPauseExhausted && !this.#isOver;
   }
 
   /**
@@ -206,7 +202,7 @@ export class Connection implements StreamOwner {
    */
   #pauseForMemory(pausedMs: number): void {
     const { maxMs, stepMs, maxUnsentBytes } = MEMORY_PAUSE;
-    if (pausedMs >= maxMs || this.#sender.waitingBytes > maxUnsentBytes) this.#hasPausedInVain = true;
+    if (pausedMs >= maxMs || this.#sender.waitingBytes > maxUnsentBytes) this.#isMemoryPauseExhausted = true;
     if (!this.#needsMemory()) return this.#defer();
     this.#isDeferred = true;
     this.socket.pause();
@@ -217,7 +213,7 @@ export class Connection implements StreamOwner {
     this.#options.admission.limits.record(this.client, { limit: 'http2_connection', message });
   }
 
-  #take(frame: Frame): void {
+  #process(frame: Frame): void {
     const { streamId } = frame;
     try {
       this.#dispatch(frame);
@@ -237,6 +233,7 @@ export class Connection implements StreamOwner {
     if (!this.#hasSettings && (type !== FrameType.Settings || (frame.flags & Flag.Ack) !== 0)) {
       throw new ConnectionError(ErrorCode.ProtocolError, 'the preface is not followed by SETTINGS');
     }
+    validateFrame(frame);
     switch (type) {
       case FrameType.Data:
         return this.#onData(frame);
@@ -248,12 +245,11 @@ export class Connection implements StreamOwner {
         return this.#onRstStream(frame);
       case FrameType.Settings:
         return this.#onSettings(frame);
-      case FrameType.PushPromise:
-        throw new ConnectionError(ErrorCode.ProtocolError, 'clients must not send PUSH_PROMISE');
       case FrameType.Ping:
         return this.#onPing(frame);
       case FrameType.GoAway:
-        return this.#onGoAway(frame);
+        // Requests in progress still get their responses (section 6.8).
+        return this.close();
       case FrameType.WindowUpdate:
         return this.#onWindowUpdate(frame);
       case FrameType.Continuation:
@@ -269,7 +265,6 @@ export class Connection implements StreamOwner {
     const { streamId, flags } = frame;
     // Padding counts toward flow control.
     const windowBytes = frame.end - frame.start;
-    assertOnStream(frame);
     if (!this.#window.receive(windowBytes)) {
       throw new ConnectionError(ErrorCode.FlowControlError, 'DATA exceeds the connection window');
     }
@@ -283,7 +278,7 @@ export class Connection implements StreamOwner {
     const isEnd = (flags & Flag.EndStream) !== 0;
     if (length === 0 && !isEnd) this.#abuse.spendControl();
     const stream = this.#streams.get(streamId);
-    if (stream === undefined) return this.#dataOfNoStream(streamId);
+    if (stream === undefined) return this.#onDataWithoutStream(streamId);
     if (stream.isRemoteEnded) throw new StreamError(ErrorCode.StreamClosed, 'DATA after END_STREAM');
     if (!stream.receiveWindow.receive(windowBytes)) {
       throw new StreamError(ErrorCode.FlowControlError, 'DATA exceeds the stream window');
@@ -297,7 +292,7 @@ export class Connection implements StreamOwner {
     else stream.consumed(windowBytes);
   }
 
-  #dataOfNoStream(streamId: number): void {
+  #onDataWithoutStream(streamId: number): void {
     if (this.#streams.isIgnored(streamId)) return;
     this.#streams.assertNotIdle(streamId);
     throw new StreamError(ErrorCode.StreamClosed, 'DATA on a closed stream');
@@ -306,7 +301,6 @@ export class Connection implements StreamOwner {
   /** Section 6.2. */
   #onHeaders(frame: Frame): void {
     const { streamId, flags, bytes } = frame;
-    if (streamId % 2 === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'client stream IDs must be odd');
     stripPadding(frame);
     const dependency = stripPriority(frame);
     const isEnd = (flags & Flag.EndStream) !== 0;
@@ -384,7 +378,6 @@ export class Connection implements StreamOwner {
 
   /** Validates and ignores a PRIORITY frame (section 6.3). */
   #onPriority(frame: Frame): void {
-    assertOnStream(frame);
     this.#abuse.spendControl();
     const { streamId, bytes, start, end } = frame;
     if (end - start !== PRIORITY_BYTES)
@@ -396,8 +389,6 @@ export class Connection implements StreamOwner {
 
   /** Section 6.4. */
   #onRstStream(frame: Frame): void {
-    assertOnStream(frame);
-    assertSize(frame, 4);
     const stream = this.#streams.get(frame.streamId);
     if (stream === undefined && !this.#streams.isIgnored(frame.streamId)) this.#streams.assertNotIdle(frame.streamId);
     // A reset after a response abandons no work. clientv3 ends every `KeepAliveOnce` this way.
@@ -408,9 +399,7 @@ export class Connection implements StreamOwner {
 
   /** Section 6.5. */
   #onSettings(frame: Frame): void {
-    assertOnConnection(frame);
     if ((frame.flags & Flag.Ack) !== 0) {
-      assertSize(frame, 0);
       clearTimeout(this.#timer);
       return;
     }
@@ -426,8 +415,6 @@ export class Connection implements StreamOwner {
 
   /** Section 6.7. */
   #onPing(frame: Frame): void {
-    assertOnConnection(frame);
-    assertSize(frame, 8);
     if ((frame.flags & Flag.Ack) !== 0) {
       this.#isAwaitingPing = false;
       return;
@@ -437,16 +424,8 @@ export class Connection implements StreamOwner {
     this.#sender.schedule();
   }
 
-  /** Section 6.8. Requests in progress still get their responses. */
-  #onGoAway(frame: Frame): void {
-    assertOnConnection(frame);
-    if (frame.end - frame.start < 8) throw new ConnectionError(ErrorCode.FrameSizeError, 'invalid GOAWAY frame size');
-    this.close();
-  }
-
   /** Section 6.9. */
   #onWindowUpdate(frame: Frame): void {
-    assertSize(frame, 4);
     this.#abuse.spendControl();
     const { streamId } = frame;
     const by = frame.bytes.readUInt32BE(frame.start) & 0x7fffffff;
@@ -523,7 +502,7 @@ export class Connection implements StreamOwner {
    * Resumes reading once the client has read some output. The client can then send requests again, even if the rest of
    * a large response immediately refills the socket.
    */
-  #drained(): void {
+  #onSocketDrain(): void {
     this.#sender.flush();
     if (this.socket.isPaused() && !this.#isDeferred) this.socket.resume();
   }
@@ -562,11 +541,11 @@ export class Connection implements StreamOwner {
   }
 
   /** Handles the client's FIN. An HTTP/2 client that half-closes has disconnected. */
-  #ended(): void {
+  #onSocketEnd(): void {
     if (!this.#isOver) this.destroy();
   }
 
-  #gone(): void {
+  #onSocketClose(): void {
     this.#isOver = true;
     clearTimeout(this.#timer);
     this.#closeAll();

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { ConnectionError } from './errors.ts';
-import { FrameReader } from './frame-reader.ts';
+import { FrameReader, Preface } from './frame-reader.ts';
+import { ErrorCode, PREFACE } from './protocol.ts';
 
 type Plain = { type: number; flags: number; streamId: number; payload: string };
 
@@ -65,4 +66,24 @@ test('a frame above 16 KiB is rejected as soon as its header arrives', () => {
   const whole = { type: 0, flags: 0, streamId: 1, payload: 'x'.repeat(16_384) };
   assert.deepEqual(read([bytesOf(whole)]), [whole]);
   assert.throws(() => read([Buffer.from([0, 0x40, 1, 0, 0, 0, 0, 0, 1])]), ConnectionError);
+});
+
+test('the preface is stripped regardless of chunk boundaries', () => {
+  const bytes = Buffer.concat([PREFACE, Buffer.from('rest')]);
+  for (let first = 0; first <= bytes.length; first += 1) {
+    for (let second = first; second <= bytes.length; second += 1) {
+      const preface = new Preface();
+      const rest = [bytes.subarray(0, first), bytes.subarray(first, second), bytes.subarray(second)].map((chunk) =>
+        preface.strip(chunk).toString(),
+      );
+      assert.deepEqual([rest.join(''), preface.isComplete], ['rest', true]);
+    }
+  }
+});
+
+test('an invalid preface is rejected at the first differing byte', () => {
+  const preface = new Preface();
+  preface.strip(PREFACE.subarray(0, 3));
+  assert.equal(preface.isComplete, false);
+  assert.throws(() => preface.strip(Buffer.from('x')), { code: ErrorCode.ProtocolError });
 });

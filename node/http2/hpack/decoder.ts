@@ -1,7 +1,6 @@
 /**
  * Decodes header blocks (RFC 7541, section 6). They must be decoded in order, because each may refer to earlier ones.
  */
-import { DynamicTable } from './dynamic-table.ts';
 import { HeaderField } from './header-field.ts';
 import { HpackError } from './hpack-error.ts';
 import { decodeHuffman } from './huffman.ts';
@@ -121,5 +120,43 @@ export class HpackDecoder {
     const byte = this.#bytes[this.#at]!;
     this.#at += 1;
     return byte;
+  }
+}
+
+/** The HPACK dynamic table for one direction of a connection (RFC 7541, sections 2.3.2 and 4). */
+class DynamicTable {
+  /** The fields, oldest first. */
+  readonly #fields: HeaderField[] = [];
+  #sizeBytes = 0;
+  #maxBytes: number;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** @param index the field's position, where 0 is the newest */
+  at(index: number): HeaderField | undefined {
+    return this.#fields[this.#fields.length - 1 - index];
+  }
+
+  /** Adds a field. A field larger than the table empties it, which is not an error (section 4.4). */
+  add(field: HeaderField): void {
+    this.#evictDownTo(this.#maxBytes - field.sizeBytes);
+    if (field.sizeBytes > this.#maxBytes) return;
+    this.#fields.push(field);
+    this.#sizeBytes += field.sizeBytes;
+  }
+
+  resize(maxBytes: number): void {
+    this.#maxBytes = maxBytes;
+    this.#evictDownTo(maxBytes);
+  }
+
+  #evictDownTo(bytes: number): void {
+    while (this.#sizeBytes > bytes) {
+      const oldest = this.#fields.shift();
+      if (oldest === undefined) return;
+      this.#sizeBytes -= oldest.sizeBytes;
+    }
   }
 }
