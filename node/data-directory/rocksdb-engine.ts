@@ -7,25 +7,14 @@
 
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
-import type {
-  Engine,
-  EngineBacklog,
-  EngineOperation,
-  EngineReader,
-  EngineSnapshot,
-  KeyRange,
-  PageOptions,
-  ReclaimOptions,
-  Row,
-  ScanOptions,
-} from '../store/engine.ts';
+import type { Engine, EngineBacklog, EngineOperation, EngineReader, EngineSnapshot, KeyRange, PageOptions, ReclaimOptions, Row, ScanOptions } from '../store/engine.ts';
 import { CompactionsStopped } from '../store/errors.ts';
 import { DataDamaged } from './errors.ts';
 import { reclaimSpace } from './reclaim-space.ts';
 import { trimInfoLogs } from './rocksdb-info-log.ts';
 import { RowIterator } from './row-iterator.ts';
-import { scannedPages } from './scanned-pages.ts';
 import { systemDisk } from './system-disk.ts';
+import { keyAfter } from '../store/key-range.ts';
 
 /** Options for a small memory footprint: two write buffers, and the binding's 32 MiB block cache. */
 const OPTIONS: RocksDB.Options = {
@@ -290,3 +279,24 @@ export function reasonOf(error: Error): string {
 const DAMAGE =
   /corrupt|mismatch|magic number|malformed|truncated|too short|bad (block|entry)|CURRENT file|existing log file|MANIFEST-\d+: No such file/i;
 const NO_DAMAGE = /input\/output error|no space left|too many open files|permission denied|hold lock|lock file/i;
+
+const FIRST_PAGE_ROWS = 2;
+const MAX_GROWTH_FACTOR = 8;
+
+/** Reads each page with its own scan. An open RocksDB iterator buffers dozens of rows, however large they are. */
+async function* scannedPages(
+  reader: Pick<EngineReader, 'scan'>,
+  { from, to }: KeyRange,
+  { pageRows, pageBytes = Number.POSITIVE_INFINITY, ...options }: PageOptions,
+): AsyncGenerator<Row[], void, undefined> {
+  for (let limit = Math.min(pageRows, FIRST_PAGE_ROWS); ; ) {
+    const page = await reader.scan({ from, to }, { ...options, limit, maxBytes: pageBytes });
+    if (page.length === 0) return;
+    if (options.reverse) to = page.at(-1)!.key;
+    else from = keyAfter(page.at(-1)!.key);
+    // A scan discards the rows that it has fetched beyond `maxBytes`, so request only as many as are likely to fit.
+    const bytes = page.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+    limit = Math.min(pageRows, Math.ceil(page.length * Math.min(MAX_GROWTH_FACTOR, pageBytes / bytes)));
+    yield page;
+  }
+}

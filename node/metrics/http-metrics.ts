@@ -1,4 +1,4 @@
-/** Request metrics for the HTTP API, and the body of `GET /metrics`. */
+/** Request metrics for the HTTP API and the etcd API, and the body of `GET /metrics`. */
 import { collect, type MetricSources } from './collect.ts';
 import type { CountSeries } from './fast-counter.ts';
 import type { TimingSeries } from './fast-histogram.ts';
@@ -34,5 +34,20 @@ export function httpMetrics(metrics: Metrics, sources: MetricSources): HttpMetri
       const [own, etcd = ''] = await Promise.all([metrics.registry.metrics(), metrics.etcd?.exposition(sample)]);
       return { contentType: metrics.registry.contentType, text: own + etcd };
     },
+  };
+}
+
+type ObserveCall = (path: string, code: string, seconds: number) => void;
+
+/** Counts etcd API calls. Only paths of existing methods are passed in, which bounds the cardinality. */
+export function grpcMetrics(metrics: Metrics): ObserveCall {
+  const known = new Map<string, { readonly timer: TimingSeries; readonly counts: Map<string, CountSeries> }>();
+  return (path, code, seconds) => {
+    const { timer, counts } = series(known, path, () => ({
+      timer: metrics.grpcRequestSeconds.addSeries({ method: path.slice(1) }),
+      counts: new Map(),
+    }));
+    timer.observe(seconds);
+    series(counts, code, () => metrics.grpcRequests.addSeries({ method: path.slice(1), code })).value += 1;
   };
 }

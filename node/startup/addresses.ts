@@ -1,10 +1,11 @@
 /** Expands the address templates in the settings for the local machine. */
 import type { BootstrapMode, Config } from '../config/config.ts';
-import type { Listener, Listeners } from '../config/listeners.ts';
+import type { Listener, Listeners, NetworkConfig } from '../config/listeners.ts';
 import { ConfigError } from '../config/parse-config.ts';
 import { aboutSetting, type SettingName } from '../config/settings.ts';
 import { type HostPort, parseAddress } from '../transport/address.ts';
 import { expandAddress, type Machine } from '../transport/address-template.ts';
+import type { TcpNetworkOptions } from '../transport/options.ts';
 
 export type Addresses = {
   readonly name: string;
@@ -72,3 +73,32 @@ function resolveBootstrapMode(formation: BootstrapMode, resolved: Resolve): Boot
       return { ...formation, urls: formation.urls.map((url) => resolved('join', url)) };
   }
 }
+
+type PeerEndpoints = Pick<
+  TcpNetworkOptions,
+  'listen' | 'alsoListen' | 'isPlaintext' | 'inquiresWithTls' | 'usesUnixSockets' | 'sourceAddress'
+>;
+
+/** Where the peer network listens, and how it calls other members. */
+export function peerEndpoints(
+  { peerScheme, peerSourceAddress }: NetworkConfig,
+  { listeners, formation }: Addresses,
+): PeerEndpoints {
+  const [listen, ...alsoListen] = listeners.peer.map(({ at, security }) => ({
+    ...at,
+    isPlaintext: security === 'Plain',
+  }));
+  const urls = formation.kind === 'Peers' ? formation.members.flatMap(({ peerUrls }) => peerUrls) : [];
+  const inquiresWithTls = new Map(urls.map((url) => [url.replace(/^\w+:\/\//, ''), hasTls(url)]));
+  return {
+    listen: listen!,
+    alsoListen,
+    isPlaintext: !hasTls(peerScheme),
+    // A list with a single scheme may date from before the cluster changed to TLS.
+    ...(new Set(inquiresWithTls.values()).size > 1 && { inquiresWithTls }),
+    usesUnixSockets: peerScheme.startsWith('unix'),
+    sourceAddress: peerSourceAddress ?? undefined,
+  };
+}
+
+const hasTls = (urlOrScheme: string): boolean => /^(?:https|unixs)/.test(urlOrScheme);

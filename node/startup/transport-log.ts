@@ -1,6 +1,6 @@
 /** Adapts a member's log to the transport's interface: one method per level, with the fields before the event name. */
 import type { Observer } from '../server/observer.ts';
-import type { TransportLog } from '../transport/logger.ts';
+import type { TransportLog } from '../transport/types.ts';
 
 export function transportLog(log: Observer['log']): TransportLog {
   return {

@@ -1,6 +1,6 @@
 /** Options and dependencies of the peer network. */
 import type { HostPort } from './address.ts';
-import type { TransportLog } from './logger.ts';
+import type { TransportLog } from './types.ts';
 import type { ReloadingTls } from './tls.ts';
 
 /** A monotonic clock, with timers that do not keep the process alive. */

@@ -4,10 +4,9 @@ import type { Connection, Traffic } from './connection.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameType } from './frame-types.ts';
 import { readOffer } from './handshake-frames.ts';
-import type { TransportLog } from './logger.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { WINDOW_CHUNKS } from './snapshot-protocol.ts';
-import type { NetworkEvents, SnapshotReceiver } from './types.ts';
+import type { NetworkEvents, SnapshotReceiver, TransportLog } from './types.ts';
 
 type Transfer = { readonly connection: Connection; readonly frames: FrameQueue; readonly done: Promise<void> };
 

@@ -21,7 +21,7 @@ import {
   type TlsOptions,
 } from 'node:tls';
 import { dialedHostProblem } from './certificate-names.ts';
-import type { TransportLog } from './logger.ts';
+import type { TransportLog } from './types.ts';
 import { type LoadedFiles, type Material, readMaterial, signatureOf, type TlsPaths } from './pem-files.ts';
 import {
   contextOptions,

@@ -7,11 +7,12 @@ import type { Config } from '../config.ts';
 import type { Environment } from '../parse-config.ts';
 import { nestedDataDirectories } from './data-layout.ts';
 import { duration } from './flag-types.ts';
-import type { Flags, Warning } from './given-flags.ts';
+import type { Flags, Warning, Given } from './given-flags.ts';
 import { baseConfig } from './own-settings.ts';
-import { leftoverWarnings } from './refused-flags.ts';
 import { translateBootstrap } from './translate-bootstrap.ts';
 import { translateNetwork } from './translate-network.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { etcdFlags } from './flag-table.ts';
 
 export type Machine = {
   /** The address on the default route, or null if there is none. */
@@ -197,4 +198,30 @@ function logLevel(flags: Flags): Config['logLevel'] {
   if (level === 'warning') return 'warn';
   if (level === 'dpanic' || level === 'panic' || level === 'fatal') return 'error';
   throw flags.invalid('log-level', 'must be debug, info, warn, error, panic or fatal');
+}
+
+/**
+ * Decides whether a setting for a feature that Quorate lacks prevents the start, or is a leftover that etcd ignores too.
+ * @throws UserError that lists the refused settings that are not leftovers
+ */
+function leftoverWarnings({ given, values }: Flags, hasData: boolean): Warning[] {
+  const refused = [...given.values()].filter(({ name, text }) => {
+    const { handling, type, fallback } = etcdFlags[name];
+    return handling === 'Refused' && text !== '' && !isDeepStrictEqual(values[name], type.parse(fallback));
+  });
+  const problems = refused
+    .filter((one) => !isLeftover(one, hasData))
+    .map(({ name, text, where }) => `${where}: '${text}' is not supported. ${etcdFlags[name].help}`);
+  if (problems.length > 0) throw new UserError(problems.join('\n'));
+  return refused.map(({ name, where }) => ({
+    event: 'etcd_flag_ignored',
+    fields: { flag: where, why: etcdFlags[name].help },
+  }));
+}
+
+function isLeftover({ name, where }: Given, hasData: boolean): boolean {
+  // etcd 3.6 rejects these as flags, but ignores them as variables and in its file.
+  if (name === 'enable-v2' || name === 'experimental-enable-v2v3') return where !== `--${name}`;
+  // Discovery and the proxy mode apply only to a first start.
+  return hasData;
 }

@@ -20,7 +20,6 @@ import { Call, type Metadata } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
 import { Code, codeName, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
-import { httpStatusOf } from './http-status.ts';
 import { parseDocuments } from './json-documents.ts';
 import { encodeJson } from './json-messages.ts';
 import { chunkConverter, messageToJson, responseToJson } from './json-response.ts';
@@ -148,7 +147,7 @@ export class Gateway {
       }
       const refusal = errorOf(error, call, log);
       code = refusal.code;
-      if (!response.headersSent) send(response, httpStatusOf(refusal.code), errorBody(refusal));
+      if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
       // Only a broken connection can signal that a single document is incomplete.
       else if (method.kind === 'Unary') response.destroy();
       else response.end(line(streamErrorBody(refusal)));
@@ -292,7 +291,28 @@ function errorBody({ code, message }: GrpcError): object {
 
 /** The last document of a failed stream. Like `errorBody`, it has the fields of both etcd 3.5 and 3.6. */
 function streamErrorBody({ code, message }: GrpcError): object {
-  const status = httpStatusOf(code);
+  const status = HTTP_STATUSES[code];
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
   return { error: { code, message, details: [], ...former } };
 }
+
+/** Maps gRPC codes to HTTP statuses as grpc-gateway does. */
+const HTTP_STATUSES: Readonly<Record<Code, number>> = {
+  [Code.Ok]: 200,
+  [Code.Canceled]: 499,
+  [Code.Unknown]: 500,
+  [Code.InvalidArgument]: 400,
+  [Code.DeadlineExceeded]: 504,
+  [Code.NotFound]: 404,
+  [Code.AlreadyExists]: 409,
+  [Code.PermissionDenied]: 403,
+  [Code.ResourceExhausted]: 429,
+  [Code.FailedPrecondition]: 400,
+  [Code.Aborted]: 409,
+  [Code.OutOfRange]: 400,
+  [Code.Unimplemented]: 501,
+  [Code.Internal]: 500,
+  [Code.Unavailable]: 503,
+  [Code.DataLoss]: 500,
+  [Code.Unauthenticated]: 401,
+};

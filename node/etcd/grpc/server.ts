@@ -16,7 +16,6 @@ import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { Call } from './call.ts';
-import { HttpRefusal } from './http-refusal.ts';
 import { MessageReader } from './message-reader.ts';
 import type { Method, Methods } from './method.ts';
 import { type PipelinedRequestHandler, PipelinedRequests } from './pipelined-requests.ts';
@@ -25,6 +24,7 @@ import { Code, codeName, GrpcError } from './status.ts';
 import { StreamingRequests } from './streaming-requests.ts';
 import { parseTimeout } from './timeout.ts';
 import { UnaryRequest, type UnaryRequestHandler } from './unary-request.ts';
+import { encodeHeaders } from '../../http2/hpack/encode.ts';
 
 export type GrpcLimits = {
   readonly maxMessageBytes: number;
@@ -265,4 +265,31 @@ function refuseEncoding(stream: Stream, encoding: string): null {
   const message = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
   replyFailure(stream, new GrpcError(Code.Unimplemented, message), [['grpc-accept-encoding', 'identity,gzip']]);
   return null;
+}
+
+const POST_REQUIRED_TEXT = Buffer.from('gRPC requires the POST method.\n');
+const POST_REQUIRED_HEADERS = encodeHeaders([
+  [':status', '405'],
+  ['content-type', 'text/plain'],
+  ['content-length', String(POST_REQUIRED_TEXT.length)],
+  ['allow', 'POST'],
+]);
+
+/** Rejects a non-POST request with HTTP 405, once the request has been received. */
+class HttpRefusal implements Receiver {
+  readonly #stream: Stream;
+
+  constructor(stream: Stream) {
+    this.#stream = stream;
+  }
+
+  data(): void {}
+
+  end(): void {
+    this.#stream.sendHeaders(POST_REQUIRED_HEADERS);
+    void this.#stream.send(POST_REQUIRED_TEXT);
+    this.#stream.finish();
+  }
+
+  closed(): void {}
 }

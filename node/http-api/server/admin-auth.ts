@@ -14,7 +14,7 @@ import type { AuthState } from '../../store/auth/state.ts';
 import { certificatesNeedRoot } from '../../store/auth/token-key.ts';
 import { documentText } from '../../text/utf8.ts';
 import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
-import type { ApiLogger } from './logger.ts';
+import type { ApiLogger } from './errors.ts';
 
 export type AdminAuth = {
   /**

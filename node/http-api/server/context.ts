@@ -11,7 +11,7 @@ import type { AdminAuth } from './admin-auth.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { Drain } from './drain.ts';
 import type { ApiLimits } from './limits.ts';
-import type { ApiLogger } from './logger.ts';
+import type { ApiLogger } from './errors.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { RequestCounts } from './request-counts.ts';

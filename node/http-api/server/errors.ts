@@ -203,3 +203,6 @@ export function errorTableMarkdown(): string {
 
 /** Thrown when the client disconnects before it has sent the whole request, so no response is needed. */
 export class ClientGone extends Error {}
+
+/** Writes named events to the member's log. */
+export type ApiLogger = { error(fields: object, event: string): void };

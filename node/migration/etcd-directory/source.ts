@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import { type Backend, readBackend } from './backend.ts';
 import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
 import { appliedMembership } from './members.ts';
-import { isLockedByEtcd } from './running-etcd.ts';
 import { readV2Membership, snapFileOf } from './v2-membership.ts';
 import { scanWal, type Wal } from './wal.ts';
 import { listSegments, type Segment } from './wal-records.ts';
+import { DatabaseSync } from 'node:sqlite';
 
 /** The name of etcd's database behind the fence (fence.ts). */
 export const FENCED_DATABASE_NAME = 'db.before-quorate';
@@ -162,4 +162,23 @@ export async function scanSinceSnapshot(
 /** Unlike `existsSync`, this throws if a directory is unreadable, which must not be mistaken for an empty one. */
 export function existingFile(path: string): string | null {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true ? path : null;
+}
+
+const SQLITE_BUSY = 5;
+
+/**
+ * Detects a running etcd by the write lock that it holds on its last WAL segment. Node has no API for file locks, so
+ * this code opens the segment with SQLite. SQLite requests a read lock before it reads a file, and reports SQLITE_BUSY
+ * if etcd holds its lock. This works across containers that share a volume.
+ *
+ * Returns false where the lock is invisible, for example on a file system without locks. Never writes.
+ */
+function isLockedByEtcd(segment: string): boolean {
+  try {
+    using database = new DatabaseSync(segment, { readOnly: true });
+    database.exec('PRAGMA schema_version');
+    return false;
+  } catch (error) {
+    return (error as { errcode?: number }).errcode === SQLITE_BUSY;
+  }
 }

@@ -1,2 +1,0 @@
-/** Writes named events to the member's log. */
-export type ApiLogger = { error(fields: object, event: string): void };
