@@ -20,7 +20,7 @@ import { type ApiLimits, fixedApiLimits } from '../http-api/server/limits.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { statusOverHttp } from '../http-api/server/status-over-http.ts';
 import { Http2Server, type Http2Service, http2Limits } from '../http2/server.ts';
-import { httpMetrics, grpcMetrics } from '../metrics/http-metrics.ts';
+import { httpMetrics, grpcMetrics } from '../metrics/request-metrics.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { etcdSnapshotOf } from '../migration/snapshot-file/to-etcd.ts';
 import { diskSizeOf, freshUnlessHung, lastMeasured } from '../process/disk-size.ts';
