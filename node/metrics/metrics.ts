@@ -26,23 +26,31 @@ export function createMetrics(withProcess = true, etcd: EtcdMetrics | null = nul
     registers: [registry],
     collect: () => eventLoopDelay.set(longestDelaySeconds()),
   });
-  return { registry, etcd, ...declareMetrics(registry) };
+  return { registry, etcd, ...declareMetrics(metricFactory(registry, 'quorate_')) };
 }
 
-function declareMetrics(registry: Registry) {
+export type MetricFactory = ReturnType<typeof metricFactory>;
+
+/** Functions that declare a metric in `registry`, with `prefix` before its name. */
+export function metricFactory(registry: Registry, prefix: string) {
   const registers = [registry];
+  return {
+    gauge: <L extends string = string>(name: string, help: string, labelNames: L[] = []): Gauge<L> =>
+      new Gauge({ name: prefix + name, help, labelNames, registers }),
+    counter: <L extends string = string>(name: string, help: string, labelNames: L[] = []): Counter<L> =>
+      new Counter({ name: prefix + name, help, labelNames, registers }),
+    counts: <L extends string = never>(name: string, help: string, labelNames: readonly L[] = []) =>
+      new FastCounter<L>(registry, prefix + name, help, labelNames),
+    seconds: <L extends string = never>(name: string, help: string, labels: readonly L[] = [], buckets?: number[]) =>
+      new FastHistogram<L>(registry, prefix + name, help, labels, buckets),
+  };
+}
 
-  const gauge = <L extends string = string>(name: string, help: string, labelNames: L[] = []): Gauge<L> =>
-    new Gauge({ name: `quorate_${name}`, help, labelNames, registers });
-  const counter = <L extends string = string>(name: string, help: string, labelNames: L[] = []): Counter<L> =>
-    new Counter({ name: `quorate_${name}`, help, labelNames, registers });
-  const counts = <L extends string>(name: string, help: string, labelNames: readonly L[]): FastCounter<L> =>
-    new FastCounter<L>(registry, `quorate_${name}`, help, labelNames);
-  const seconds = (name: string, help: string): FastHistogram =>
-    new FastHistogram(registry, `quorate_${name}`, help, []);
-  const labelledSeconds = <L extends string>(name: string, help: string, labelNames: readonly L[]): FastHistogram<L> =>
-    new FastHistogram<L>(registry, `quorate_${name}`, help, labelNames);
+function declareMetrics(factory: MetricFactory) {
+  return { ...raftMetrics(factory), ...storeMetrics(factory), ...clientMetrics(factory) };
+}
 
+function raftMetrics({ gauge, counter, seconds }: MetricFactory) {
   return {
     info: gauge('info', 'Always 1. The labels give the version and the data format of this build.', [
       'version',
@@ -143,7 +151,11 @@ function declareMetrics(registry: Registry) {
     snapshotReceivedBytes: counter('snapshot_received_bytes_total', 'Bytes of snapshots received from other members.'),
     snapshotSendSeconds: seconds('snapshot_send_seconds', 'Time to send one snapshot.'),
     snapshotReceiveSeconds: seconds('snapshot_receive_seconds', 'Time to receive and install one snapshot.'),
+  };
+}
 
+function storeMetrics({ gauge, counter }: MetricFactory) {
+  return {
     storeSizeBytes: gauge('store_size_bytes', 'Approximate size of the store, on disk and in memory.'),
     pendingCompactionBytes: gauge(
       'rocksdb_pending_compaction_bytes',
@@ -213,7 +225,11 @@ function declareMetrics(registry: Registry) {
       'slow_watchers',
       'Number of watches that are served from history, or have had unsent events for a second.',
     ),
+  };
+}
 
+function clientMetrics({ gauge, counter, counts, seconds }: MetricFactory) {
+  return {
     certificateNotAfterSeconds: gauge(
       'certificate_not_after_seconds',
       'Expiry of the certificate in use, as a Unix timestamp.',
@@ -254,7 +270,7 @@ function declareMetrics(registry: Registry) {
       'route',
       'code',
     ]),
-    httpRequestSeconds: labelledSeconds('http_request_seconds', 'Latency of HTTP requests on the client port.', [
+    httpRequestSeconds: seconds('http_request_seconds', 'Latency of HTTP requests on the client port.', [
       'method',
       'route',
     ]),
@@ -262,7 +278,7 @@ function declareMetrics(registry: Registry) {
       'method',
       'code',
     ]),
-    grpcRequestSeconds: labelledSeconds(
+    grpcRequestSeconds: seconds(
       'grpc_request_seconds',
       'Duration of etcd API calls, including streams, over gRPC or the JSON gateway.',
       ['method'],

@@ -1,7 +1,6 @@
 /** Declares the metrics that a member serves under etcd's names, with etcd's types, labels and buckets. */
-import { Counter, exponentialBuckets, Gauge, type Registry } from 'prom-client';
-import { FastCounter } from '../fast-counter.ts';
-import { FastHistogram } from '../fast-histogram.ts';
+import { exponentialBuckets, type Registry } from 'prom-client';
+import { type MetricFactory, metricFactory } from '../metrics.ts';
 
 const DISK_BUCKETS = exponentialBuckets(0.001, 2, 14);
 const ROUND_TRIP_BUCKETS = exponentialBuckets(0.0001, 2, 16);
@@ -12,20 +11,11 @@ const METHOD_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'] as const;
 export type EtcdSeries = Readonly<ReturnType<typeof declareEtcdMetrics>>;
 
 export function declareEtcdMetrics(registry: Registry) {
-  const registers = [registry];
-  const gauge = <L extends string = string>(name: string, help: string, labelNames: L[] = []): Gauge<L> =>
-    new Gauge({ name, help, labelNames, registers });
-  const counter = <L extends string = string>(name: string, help: string, labelNames: L[] = []): Counter<L> =>
-    new Counter({ name, help, labelNames, registers });
-  const counts = <L extends string = never>(name: string, help: string, labelNames: readonly L[] = []) =>
-    new FastCounter<L>(registry, name, help, labelNames);
-  const seconds = <L extends string = never>(
-    name: string,
-    help: string,
-    buckets: number[],
-    labels: readonly L[] = [],
-  ) => new FastHistogram<L>(registry, name, help, labels, buckets);
+  const factory = metricFactory(registry, '');
+  return { ...serverMetrics(factory), ...networkMetrics(factory) };
+}
 
+function serverMetrics({ gauge, counter, counts, seconds }: MetricFactory) {
   return {
     serverVersion: gauge(
       'etcd_server_version',
@@ -109,14 +99,20 @@ export function declareEtcdMetrics(registry: Registry) {
     walFsyncSeconds: seconds(
       'etcd_disk_wal_fsync_duration_seconds',
       'Latency of appending and fsyncing one batch to the Raft log.',
+      [],
       DISK_BUCKETS,
     ),
     backendCommitSeconds: seconds(
       'etcd_disk_backend_commit_duration_seconds',
       'Latency of writing one batch of applied changes to RocksDB. The write needs no fsync, so it is slow only when RocksDB stalls.',
+      [],
       DISK_BUCKETS,
     ),
+  };
+}
 
+function networkMetrics({ gauge, counter, counts, seconds }: MetricFactory) {
+  return {
     knownPeers: gauge('etcd_network_known_peers', '1 for each member of the cluster.', ['Local', 'Remote']),
     activePeers: gauge('etcd_network_active_peers', '1 if this member is connected to the peer.', ['Local', 'Remote']),
     peerSentBytes: counter('etcd_network_peer_sent_bytes_total', 'Bytes sent to the peer.', ['To']),
@@ -129,8 +125,8 @@ export function declareEtcdMetrics(registry: Registry) {
     peerRoundTripSeconds: seconds(
       'etcd_network_peer_round_trip_time_seconds',
       'Smoothed round-trip time to the peer, sampled on each scrape.',
-      ROUND_TRIP_BUCKETS,
       ['To'],
+      ROUND_TRIP_BUCKETS,
     ),
 
     clientReceivedBytes: counts('etcd_network_client_grpc_received_bytes_total', 'Bytes of etcd API request messages.'),
@@ -143,8 +139,8 @@ export function declareEtcdMetrics(registry: Registry) {
     callSeconds: seconds(
       'grpc_server_handling_seconds',
       'Duration of etcd API calls. As in etcd, it is served only at the extensive level.',
-      CALL_BUCKETS,
       METHOD_LABELS,
+      CALL_BUCKETS,
     ),
   };
 }
