@@ -46,13 +46,13 @@ async function startLooking(t: TestContext, look: (call: Call) => Promise<void>,
   };
 }
 
-test('a call exposes text and binary metadata', async (t) => {
+test('a call exposes its metadata', async (t) => {
   const seen: unknown[] = [];
   const { ask } = await startLooking(t, async (call) => {
-    seen.push(call.metadata('token'), call.metadata('absent'), call.metadata('twice'), call.binaryMetadata('raw-bin'));
+    seen.push(call.metadata('token'), call.metadata('absent'), call.metadata('twice'));
   });
-  await ask({}, { token: 'secret', twice: ['a', 'b'], 'raw-bin': 'AP8' });
-  assert.deepEqual(seen, ['secret', undefined, 'a, b', Buffer.from([0, 255])]);
+  await ask({}, { token: 'secret', twice: ['a', 'b'] });
+  assert.deepEqual(seen, ['secret', undefined, 'a, b']);
 });
 
 test('a call is aborted at its deadline and when the client disconnects', async (t) => {

@@ -61,12 +61,6 @@ export class Call {
     return typeof value === 'object' ? value.join(',') : value;
   }
 
-  /** Returns a `-bin` metadata value, which is sent as base64 with optional padding. */
-  binaryMetadata(name: `${string}-bin`): Buffer | undefined {
-    const value = this.metadata(name);
-    return value === undefined ? undefined : Buffer.from(value, 'base64');
-  }
-
   /** The compression of request messages. The server has already rejected unsupported encodings. */
   get encoding(): Encoding {
     return this.#headers['grpc-encoding'] === 'gzip' ? 'gzip' : 'identity';

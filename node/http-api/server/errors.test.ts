@@ -5,7 +5,15 @@ import test from 'node:test';
 import { RequestError } from '../../runtime/request-error.ts';
 import { routes } from '../routes.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
-import { errorTable, errorTableMarkdown } from './errors.ts';
+import { errorTable } from './errors.ts';
+
+/** The documentation's table of error codes, in Markdown. */
+function errorTableMarkdown(): string {
+  const rows = Object.entries(errorTable).map(
+    ([code, { status, meaning }]) => `| ${status} | \`${code}\` | ${meaning} |`,
+  );
+  return ['| status | code | meaning |', '|---|---|---|', ...rows].join('\n');
+}
 
 test('the documented error table matches the code', () => {
   const page = readFileSync(path.join(import.meta.dirname, '../../../docs/reference/http-api.md'), 'utf8');

@@ -193,14 +193,6 @@ export function invalid(message: string): RequestError {
   return new RequestError('invalid_request', message);
 }
 
-/** The documentation's table of error codes, in Markdown. */
-export function errorTableMarkdown(): string {
-  const rows = Object.entries(errorTable).map(
-    ([code, { status, meaning }]) => `| ${status} | \`${code}\` | ${meaning} |`,
-  );
-  return ['| status | code | meaning |', '|---|---|---|', ...rows].join('\n');
-}
-
 /** Thrown when the client disconnects before it has sent the whole request, so no response is needed. */
 export class ClientGone extends Error {}
 
