@@ -111,7 +111,7 @@ export class PeerBootstrapper implements InquiryHandler {
       const views = await Promise.all(
         others.map(async (peer) => ({
           peer,
-          response: await ask(network, peer, { kind: 'Status', format: NEWEST_FORMAT }),
+          response: await queryPeer(network, peer, { kind: 'Status', format: NEWEST_FORMAT }),
         })),
       );
       signal.throwIfAborted();
@@ -168,7 +168,7 @@ async function askToJoin(
   };
   let reason = '';
   for (const peer of peers) {
-    const respond = await ask(network, peer, question);
+    const respond = await queryPeer(network, peer, question);
     if (respond.kind === 'Members') return joinStep(question, respond, claim === null, peerUrls);
     if (respond.kind === 'Rejected') return { kind: 'Refuse', message: `cannot join the cluster: ${respond.reason}` };
     if (respond.kind === 'Unavailable') reason = ` ('${peer.name}': ${respond.reason})`;
@@ -182,7 +182,7 @@ async function askToJoin(
   };
 }
 
-async function ask(network: TcpNetworkOptions, peer: InitialPeer, question: Question): Promise<PeerView['response']> {
+async function queryPeer(network: TcpNetworkOptions, peer: InitialPeer, question: Question): Promise<PeerView['response']> {
   let reason = '';
   for (const address of peerAddressesOf(peer)) {
     const outcome = await inquire(network, address, question);

@@ -46,15 +46,15 @@ const about: z.core.$ZodRegistry<About> = z.registry<About>();
 
 const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
-type Words = { readonly help: string; readonly placeholder?: string | null };
+type HelpText = { readonly help: string; readonly placeholder?: string | null };
 
-function always<T>(type: TextType<T>, group: Group, flag: string, fallback: string, words: Words): TextType<T> {
-  return type.clone().register(about, { group, flag, fallback, placeholder: 'VALUE', ...words });
+function always<T>(type: TextType<T>, group: Group, flag: string, fallback: string, helpText: HelpText): TextType<T> {
+  return type.clone().register(about, { group, flag, fallback, placeholder: 'VALUE', ...helpText });
 }
 
 /** An optional setting, which is null unless set. */
-function maybe<T>(type: TextType<T>, group: Group, flag: string, words: Words): z.ZodType<T | null> {
-  return type.nullable().register(about, { group, flag, fallback: null, placeholder: 'VALUE', ...words });
+function maybe<T>(type: TextType<T>, group: Group, flag: string, helpText: HelpText): z.ZodType<T | null> {
+  return type.nullable().register(about, { group, flag, fallback: null, placeholder: 'VALUE', ...helpText });
 }
 
 const name = textMatching(

@@ -25,7 +25,7 @@ export class Connection {
   #tabs = new BroadcastChannel(location.pathname);
   /** This tab's own stream. A newer stream has a higher ID. @type {{ id: number, end: AbortController } | null} */
   #stream = null;
-  #heardAtMs = 0;
+  #lastMessageAtMs = 0;
   #isLive = false;
 
   constructor(/** @type {Listener} */ listener) {
@@ -38,14 +38,14 @@ export class Connection {
     // A tab that becomes visible opens a stream, which starts with the recent events.
     const restart = () => {
       this.#stream?.end.abort();
-      this.#heardAtMs = performance.now();
+      this.#lastMessageAtMs = performance.now();
       if (!document.hidden) void this.#read();
     };
     document.addEventListener('visibilitychange', restart);
     restart();
     setInterval(() => {
       if (document.hidden) return;
-      const silenceMs = performance.now() - this.#heardAtMs;
+      const silenceMs = performance.now() - this.#lastMessageAtMs;
       if (this.#stream === null && silenceMs > reconnectMs) void this.#read();
       else if (silenceMs > mostSilenceMs) this.#lose(`${location.host} is not responding`);
     }, reconnectMs);
@@ -80,7 +80,7 @@ export class Connection {
     const [, name, data = ''] = /^event: (\w+)\ndata: ([^\n]*)/m.exec(frame) ?? [];
     if (name === 'member') this.#listener.event(JSON.parse(data));
     if (name !== 'cluster') return;
-    this.#heardAtMs = performance.now();
+    this.#lastMessageAtMs = performance.now();
     this.#isLive = true;
     this.#note.classList.add('live');
     setText(this.#note, 'live');

@@ -11,8 +11,8 @@ export function healthOf(/** @type {import('./members.js').ClusterView} */ view)
   // The serving member may be unable to read a status although that member works, for example without a certificate.
   const peers = leaderOf(view)?.status?.peers ?? [];
   const unreachable = view.members.filter(({ id, error }) => {
-    const isHeard = peers.some((peer) => peer.id === id && (peer.last_contact_ms ?? recentMs) < recentMs);
-    return error !== undefined && !/returned HTTP 40[13]$/.test(error) && !isHeard;
+    const hasRecentContact = peers.some((peer) => peer.id === id && (peer.last_contact_ms ?? recentMs) < recentMs);
+    return error !== undefined && !/returned HTTP 40[13]$/.test(error) && !hasRecentContact;
   });
   const statuses = view.members.flatMap(({ status }) => status ?? []);
   const parked = statuses.filter(({ state }) => state === 'Parked');

@@ -123,12 +123,12 @@ function valueIn(/** @type {Change['item']} */ { value, value_base64, mod_revisi
 
 /** Describes the time and author of a change, if known. */
 function authorship(/** @type {Change} */ { time, before, user, lease_ended }) {
-  const words = [];
-  if (time !== undefined) words.push(clockOf(new Date(time)));
-  if (before !== undefined) words.push(`before ${clockOf(new Date(before))}`);
-  if (user !== undefined) words.push(`by ${user}`);
-  if (lease_ended) words.push('because its lease ended');
-  return words;
+  const phrases = [];
+  if (time !== undefined) phrases.push(clockOf(new Date(time)));
+  if (before !== undefined) phrases.push(`before ${clockOf(new Date(before))}`);
+  if (user !== undefined) phrases.push(`by ${user}`);
+  if (lease_ended) phrases.push('because its lease ended');
+  return phrases;
 }
 
 function beginningOf(/** @type {Change | undefined} */ oldest) {

@@ -49,10 +49,10 @@ export function drawKey(
   const position = line.indexOf(item);
   const state = [];
   if (position >= 0) {
-    const words = position === 0 ? 'holds the lock' : `waiting, position ${position} in the queue`;
+    const lockLabel = position === 0 ? 'holds the lock' : `waiting, position ${position} in the queue`;
     const since = sinceCreation(item);
     state.push(
-      element('div', { class: 'lock' }, element('span', { class: position === 0 ? 'holds' : 'waits' }, words), since),
+      element('div', { class: 'lock' }, element('span', { class: position === 0 ? 'holds' : 'waits' }, lockLabel), since),
     );
   }
   const row = element(

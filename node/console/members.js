@@ -80,7 +80,7 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
     const term = member.status?.term;
     if (is === 'unreachable') {
       const text = `${member.name} is unreachable: ${member.error}`;
-      changes.push({ kind: 'lost', text, time_ms: lastHeardMs(member, after) });
+      changes.push({ kind: 'lost', text, time_ms: lastContactMs(member, after) });
     } else if (was === 'unreachable')
       changes.push({ kind: 'found', text: `${member.name} is reachable again as ${is}` });
     else if (is === 'parked')
@@ -105,7 +105,7 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
 }
 
 /** When the leader last heard from a member, which may be long before the page was opened. */
-function lastHeardMs(/** @type {MemberView} */ { id }, /** @type {ClusterView} */ view) {
+function lastContactMs(/** @type {MemberView} */ { id }, /** @type {ClusterView} */ view) {
   const peer = leaderOf(view)?.status?.peers?.find((one) => one.id === id);
   return view.time_ms - (peer?.last_contact_ms ?? 0);
 }

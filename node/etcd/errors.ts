@@ -8,9 +8,9 @@ import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
 import { Code, deadlineExceeded, GrpcError } from './grpc/status.ts';
 
-type Words = readonly [code: Code, text: string];
+type ErrorDefinition = readonly [code: Code, text: string];
 
-const words = {
+const definitions = {
   emptyKey: [Code.InvalidArgument, 'key is not provided'],
   keyNotFound: [Code.InvalidArgument, 'key not found'],
   valueProvided: [Code.InvalidArgument, 'value is provided'],
@@ -67,18 +67,18 @@ const words = {
   authOldRevision: [Code.InvalidArgument, 'revision of auth store is old'],
   hashedPassword: [Code.InvalidArgument, 'hashed passwords are not supported: send the plain password'],
   invalidToken: [Code.Unauthenticated, 'invalid auth token'],
-} as const satisfies Record<string, Words>;
+} as const satisfies Record<string, ErrorDefinition>;
 
-export type EtcdErrorName = keyof typeof words;
+export type EtcdErrorName = keyof typeof definitions;
 
 export function etcdError(name: EtcdErrorName, limit?: LimitName): GrpcError {
-  const [code, text] = words[name];
+  const [code, text] = definitions[name];
   return new GrpcError(code, `etcdserver: ${text}`, limit);
 }
 
 /** An error message with etcd's prefix and no code, as used for a watch's cancel reason. */
 export function etcdText(name: EtcdErrorName): string {
-  return `etcdserver: ${words[name][1]}`;
+  return `etcdserver: ${definitions[name][1]}`;
 }
 
 const ofRequest: Partial<Record<ApiErrorCode | StoreErrorCode, EtcdErrorName>> = {
@@ -114,7 +114,7 @@ const ofRequest: Partial<Record<ApiErrorCode | StoreErrorCode, EtcdErrorName>> =
   corrupt: 'corrupt',
 };
 
-const codesByText: ReadonlyMap<string, Code> = new Map(Object.values(words).map(([code, text]) => [text, code]));
+const codesByText: ReadonlyMap<string, Code> = new Map(Object.values(definitions).map(([code, text]) => [text, code]));
 
 export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string): GrpcError {
   const name = ofRequest[code];
@@ -138,7 +138,7 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');
   const text = `${etcdText('userEmpty')}: the client certificate was rejected (${why})`;
-  return new GrpcError(words.userEmpty[0], text);
+  return new GrpcError(definitions.userEmpty[0], text);
 }
 
 export function requestErrorOf(error: RequestError, call: Call): GrpcError {

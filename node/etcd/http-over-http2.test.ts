@@ -70,13 +70,13 @@ test('bodies of any size are transferred in both directions, even if one side is
 test('a watch delivers events immediately, and ends when its client disconnects', async (t) => {
   const { client, member, put } = await startTestEtcd(t);
   const watch = client.session.request({ ':path': '/v1/watch?prefix=' });
-  let heard = '';
+  let received = '';
   watch.on('data', (chunk: Buffer) => {
-    heard += chunk.toString();
+    received += chunk.toString();
   });
-  while (!heard.includes('event: progress')) await once(watch, 'data');
+  while (!received.includes('event: progress')) await once(watch, 'data');
   await put('/v1/kv/a', 'one');
-  while (!heard.includes('"value":"one"')) await once(watch, 'data');
+  while (!received.includes('"value":"one"')) await once(watch, 'data');
   watch.close();
   while (member.watchesOpen > 0) await new Promise(setImmediate);
 });

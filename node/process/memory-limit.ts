@@ -21,7 +21,7 @@ export type MemoryLimit = {
  */
 export function memoryLimit(givenBytes: number | null = null, root = '/'): MemoryLimit {
   if (givenBytes !== null) return { bytes: givenBytes, origin: '--memory-limit', socketBytes: 0 };
-  const cgroups = textOf(join(root, 'proc/self/cgroup'));
+  const cgroups = readOptionalFile(join(root, 'proc/self/cgroup'));
   const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(cgroups)?.[1];
   const path = v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1] ?? '';
   // On v1, `memory.stat` includes the parents that the mount hides. gVisor does not have that file.
@@ -50,12 +50,12 @@ function visibleCgroups(mount: string, path: string): string[] {
 }
 
 function numberIn(path: string, pattern: RegExp): number | null {
-  const digits = pattern.exec(textOf(path))?.[1];
+  const digits = pattern.exec(readOptionalFile(path))?.[1];
   return digits === undefined ? null : Number(digits);
 }
 
 /** Returns an empty text if the file does not exist, as on systems other than Linux. */
-function textOf(path: string): string {
+function readOptionalFile(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

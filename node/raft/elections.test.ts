@@ -467,15 +467,15 @@ test('a leader or follower counts as active while it sends a large message', () 
   cluster.elect(1);
   cluster.isolate(1);
   for (let ticks = 0; ticks < 100; ticks++) {
-    cluster.member(2).raft.heard(1);
-    cluster.member(3).raft.heard(1);
-    cluster.member(1).raft.heard(3);
+    cluster.member(2).raft.reportPartialMessage(1);
+    cluster.member(3).raft.reportPartialMessage(1);
+    cluster.member(1).raft.reportPartialMessage(3);
     cluster.tick();
   }
   for (const id of [2, 3]) assert.deepEqual(cluster.eventsOf(id, 'ElectionStarted'), []);
   assert.equal(cluster.leader()?.id, 1);
   for (let ticks = 0; ticks < 100; ticks++) {
-    cluster.member(2).raft.heard(3);
+    cluster.member(2).raft.reportPartialMessage(3);
     cluster.tick();
   }
   assert.notEqual(cluster.eventsOf(2, 'ElectionStarted').length, 0, 'only messages from the leader defer a campaign');
@@ -486,7 +486,7 @@ test('a leader does not step down while the only other voter slowly receives a l
   cluster.elect(1);
   cluster.isLost = ({ from }) => from === 1;
   for (let ticks = 0; ticks < 100; ticks++) {
-    cluster.member(2).raft.heard(1);
+    cluster.member(2).raft.reportPartialMessage(1);
     cluster.tick();
   }
   assert.equal(cluster.leader()?.id, 1);

@@ -95,7 +95,7 @@ export class Raft implements RaftCore {
     return !core.outbox.isEmpty;
   }
 
-  heard(from: MemberId): void {
+  reportPartialMessage(from: MemberId): void {
     const core = this.#core;
     const { state } = core;
     if (state.role === 'Leader') {

@@ -321,7 +321,7 @@ export interface RaftCore {
    * Reports that part of a message from a peer has arrived, so that the peer counts as active while the rest is in
    * transit.
    */
-  heard(from: MemberId): void;
+  reportPartialMessage(from: MemberId): void;
   /** Proposes Normal entries: all are appended, or none. */
   propose(data: readonly Uint8Array[]): Proposed;
   proposeConfiguration(data: Uint8Array): Proposed;

@@ -198,7 +198,7 @@ export class RaftLoop implements ComponentEvents {
 
   receiving(from: MemberId): void {
     this.components.peers.heardFrom(from);
-    this.components.raft.heard(from);
+    this.components.raft.reportPartialMessage(from);
   }
 
   connected(peer: MemberId): void {

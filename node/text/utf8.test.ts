@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { documentText, textOf } from './utf8.ts';
+import { documentText, decodeUtf8 } from './utf8.ts';
 
 const TEXT = 'name: Gr\u00fc\u00dfe \u{1f600}\n';
 
@@ -20,7 +20,7 @@ test('a document decodes to the same text regardless of encoding and line ending
 
 test('invalid text is rejected', () => {
   const refused = { message: 'the file is not UTF-8' };
-  assert.throws(() => textOf(Buffer.from('Gr\u00fc\u00dfe', 'latin1'), 'the file'), refused);
+  assert.throws(() => decodeUtf8(Buffer.from('Gr\u00fc\u00dfe', 'latin1'), 'the file'), refused);
   for (const bytes of [
     Buffer.from('Gr\u00fc\u00dfe', 'latin1'),
     Buffer.from('{}', 'utf16le'),
@@ -31,6 +31,6 @@ test('invalid text is rejected', () => {
   }
 });
 
-test('textOf preserves a byte order mark', () => {
-  assert.equal(textOf(Buffer.from('\ufeffa'), 'it'), '\ufeffa');
+test('decodeUtf8 preserves a byte order mark', () => {
+  assert.equal(decodeUtf8(Buffer.from('\ufeffa'), 'it'), '\ufeffa');
 });

@@ -13,7 +13,7 @@ export class NotUtf8 extends Error {
 }
 
 /** @throws NotUtf8 */
-export function textOf(bytes: Buffer, what: string): string {
+export function decodeUtf8(bytes: Buffer, what: string): string {
   if (!isUtf8(bytes)) throw new NotUtf8(what);
   return bytes.toString('utf8');
 }
@@ -44,5 +44,5 @@ function decoded(bytes: Buffer, what: string): string {
   }
   // A text document has no zero bytes, so this is UTF-16 without a byte order mark.
   if (bytes.includes(0)) throw new NotUtf8(what);
-  return textOf(bytes, what);
+  return decodeUtf8(bytes, what);
 }

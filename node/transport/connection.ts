@@ -60,7 +60,7 @@ export class Connection {
   #traffic: Traffic = { bytesSent: 0, bytesReceived: 0 };
   #isOpen = true;
   #isFlushScheduled = false;
-  #hasHeard = true;
+  #hasReceived = true;
   #silentTicks = 0;
   #isPinging = false;
   #pingSentAtMs: number | null = null;
@@ -174,8 +174,8 @@ export class Connection {
    */
   tick(): void {
     if (!this.#isOpen) return;
-    this.#silentTicks = this.#hasHeard ? 0 : this.#silentTicks + 1;
-    this.#hasHeard = false;
+    this.#silentTicks = this.#hasReceived ? 0 : this.#silentTicks + 1;
+    this.#hasReceived = false;
     if (this.#silentTicks >= SILENT_TICKS) this.#fail('timed out waiting for data from the peer');
     else if (this.#isPinging) this.#ping();
     // The peer is sending a large frame, and its ping is stuck behind that frame, so it gets no pong. Ping the peer to
@@ -200,7 +200,7 @@ export class Connection {
 
   #received(chunk: Buffer): void {
     if (!this.#isOpen) return;
-    this.#hasHeard = true;
+    this.#hasReceived = true;
     this.#traffic.bytesReceived += chunk.length;
     try {
       this.#reader.push(chunk, this.#onFrame);

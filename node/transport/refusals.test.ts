@@ -114,9 +114,9 @@ async function expectRefusals(
     3,
   );
   one.network.setPeers(peersOfOne, 3);
-  const heard = (member: TestMember): RefusedHandshake | undefined =>
+  const refusalSeenBy = (member: TestMember): RefusedHandshake | undefined =>
     member.refused.find(({ refusal }) => refusal.code === code)?.refusal;
-  await until(() => heard(one) !== undefined && heard(two) !== undefined);
-  assert.equal(heard(one)!.message, heard(two)!.message);
+  await until(() => refusalSeenBy(one) !== undefined && refusalSeenBy(two) !== undefined);
+  assert.equal(refusalSeenBy(one)!.message, refusalSeenBy(two)!.message);
   assert.deepEqual([...one.connected, ...two.connected], []);
 }

@@ -14,17 +14,17 @@ export async function revisionAt(exchange: Exchange): Promise<void> {
   if (!found.isKnown) {
     const { compactedRevision: compacted_revision, oldestWallMs } = found;
     const reach =
-      oldestWallMs === null ? 'no times have been recorded yet' : `the oldest recorded time is ${textOf(oldestWallMs)}`;
-    return exchange.refuse('compacted', `no revision is recorded for ${textOf(wallMs)}: ${reach}`, {
+      oldestWallMs === null ? 'no times have been recorded yet' : `the oldest recorded time is ${isoTime(oldestWallMs)}`;
+    return exchange.refuse('compacted', `no revision is recorded for ${isoTime(wallMs)}: ${reach}`, {
       compacted_revision,
     });
   }
-  const response: ApiRevisionAt = { revision: found.revision, time: textOf(found.wallMs) };
+  const response: ApiRevisionAt = { revision: found.revision, time: isoTime(found.wallMs) };
   if (found.firstRevision !== found.revision) response.first_revision = found.firstRevision;
   exchange.json(200, response);
 }
 
-function textOf(wallMs: number): string {
+function isoTime(wallMs: number): string {
   return new Date(wallMs).toISOString();
 }
 

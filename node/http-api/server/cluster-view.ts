@@ -19,7 +19,7 @@ export class ClusterView {
   readonly #intervalMs: number;
   readonly #viewers = new Set<(view: ApiClusterView) => void>();
   /** The last response or error from each other member, keyed by client URL. */
-  readonly #heard = new Map<string, { status: ApiStatus } | { error: string }>();
+  readonly #responses = new Map<string, { status: ApiStatus } | { error: string }>();
   readonly #asking = new Map<string, Promise<void>>();
   /** Client URLs of the other members, from this member's last status. */
   #others: readonly string[] = [];
@@ -46,7 +46,7 @@ export class ClusterView {
       if (this.#viewers.size > 0 || this.#timer === null) return;
       clearInterval(this.#timer);
       this.#timer = null;
-      this.#heard.clear();
+      this.#responses.clear();
     };
   }
 
@@ -57,7 +57,7 @@ export class ClusterView {
     try {
       // Read all statuses at the same time. If this member's status were read last, it would always look ahead of the
       // others.
-      const responses = Promise.all(this.#others.map((clientUrl) => this.#ask(clientUrl)));
+      const responses = Promise.all(this.#others.map((clientUrl) => this.#fetchStatus(clientUrl)));
       const own = statusToJson(await this.#member.status());
       await Promise.race([responses, setTimeout(this.#intervalMs / 2, undefined, { ref: false })]);
       const view: ApiClusterView = { time_ms: Date.now(), members: this.#membersOf(own) };
@@ -77,20 +77,20 @@ export class ClusterView {
     const views = others.map(({ id, name, client_url }): ApiMemberView => {
       const view: ApiMemberView = { id, name, is_self: false };
       if (client_url === undefined) return { ...view, error: 'not connected yet' };
-      return { ...view, client_url, ...this.#heard.get(client_url) };
+      return { ...view, client_url, ...this.#responses.get(client_url) };
     });
     return [self, ...views].sort((a, b) => (a.id ?? 0) - (b.id ?? 0));
   }
 
   /** Requests a member's status, with at most one request in flight per member. */
-  #ask(clientUrl: string): Promise<void> {
+  #fetchStatus(clientUrl: string): Promise<void> {
     const underWay = this.#asking.get(clientUrl);
     if (underWay !== undefined) return underWay;
     const asking = this.#statusOf(clientUrl, statusTimeoutMs)
       .then(
-        (status) => void this.#heard.set(clientUrl, { status }),
+        (status) => void this.#responses.set(clientUrl, { status }),
         (error: unknown) =>
-          void this.#heard.set(clientUrl, { error: error instanceof Error ? error.message : String(error) }),
+          void this.#responses.set(clientUrl, { error: error instanceof Error ? error.message : String(error) }),
       )
       .finally(() => this.#asking.delete(clientUrl));
     this.#asking.set(clientUrl, asking);

@@ -171,7 +171,7 @@ export function httpStatusOf(code: ApiErrorCode): number {
 }
 
 /** Transient errors. Their responses carry `Retry-After`. */
-const passing: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
+const transientCodes: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
   'overloaded',
   'too_many_idempotency_keys',
   'rate_limited',
@@ -181,7 +181,7 @@ const passing: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
 ]);
 
 export function isTransientError(code: ApiErrorCode): boolean {
-  return passing.has(code);
+  return transientCodes.has(code);
 }
 
 export function errorBody(code: ApiErrorCode, message: string, detail: RequestError['detail']): ApiErrorBody {

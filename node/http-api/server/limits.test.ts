@@ -8,7 +8,7 @@ import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 const maxRequestBytes = 1000;
 
-async function textOf(response: IncomingMessage): Promise<string> {
+async function readBody(response: IncomingMessage): Promise<string> {
   let text = '';
   for await (const chunk of response) text += String(chunk);
   return text;
@@ -31,7 +31,7 @@ test('the size limit applies to a body without a declared length', async (t) => 
     for (const chunk of chunks) request.write(chunk);
     request.end();
     const [response] = (await once(request, 'response')) as [IncomingMessage];
-    await textOf(response);
+    await readBody(response);
     return response.statusCode;
   };
   assert.equal(await send(['x'.repeat(600), 'y'.repeat(400)]), 200);

@@ -3,7 +3,7 @@
  * delete more than intended.
  */
 import { bytesOfBase64 } from '../../text/base64.ts';
-import { NotUtf8, textOf } from '../../text/utf8.ts';
+import { NotUtf8, decodeUtf8 } from '../../text/utf8.ts';
 import { invalid } from './errors.ts';
 import { decodeQueryValue } from './percent-encoding.ts';
 
@@ -30,7 +30,7 @@ export class Query {
     const raw = this.raw(name);
     if (raw === null || isPlain.test(raw)) return raw;
     try {
-      return textOf(this.#bytesOf(name)!, `the parameter '${name}'`);
+      return decodeUtf8(this.#bytesOf(name)!, `the parameter '${name}'`);
     } catch (error) {
       throw error instanceof NotUtf8 ? invalid(error.message) : error;
     }

@@ -51,14 +51,14 @@ export class PeerPoller {
     if (latest === undefined) {
       const silent = unavailable('no response yet');
       this.#latest.set(address, silent);
-      return Promise.race([this.#ask(address), sleep(FIRST_RESPONSE_MS, silent, { ref: false })]);
+      return Promise.race([this.#fetchStatus(address), sleep(FIRST_RESPONSE_MS, silent, { ref: false })]);
     }
-    if (latest.kind !== 'Unavailable') return this.#ask(address);
-    if (!this.#inFlight.has(address)) void this.#ask(address);
+    if (latest.kind !== 'Unavailable') return this.#fetchStatus(address);
+    if (!this.#inFlight.has(address)) void this.#fetchStatus(address);
     return latest;
   }
 
-  async #ask(address: string): Promise<ImportStatus> {
+  async #fetchStatus(address: string): Promise<ImportStatus> {
     this.#inFlight.add(address);
     const outcome = await inquire(this.#network, address, this.#question);
     const status =

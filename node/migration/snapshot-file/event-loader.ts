@@ -128,7 +128,7 @@ export class EventLoader {
   async #evict(): Promise<void> {
     for (const batch of this.#deferred.drain(PAGE_ROWS)) {
       const writing = this.#engine.write(batch);
-      for (const { kind, key } of batch) if (kind === 'Put' && key[0] === CURRENT_TABLE) this.#written.add(textOf(key));
+      for (const { kind, key } of batch) if (kind === 'Put' && key[0] === CURRENT_TABLE) this.#written.add(latin1Key(key));
       await writing;
     }
   }
@@ -136,7 +136,7 @@ export class EventLoader {
   /** Buffers those of the current rows that only the engine has. */
   async #readBack(rowKeys: readonly Buffer[]): Promise<void> {
     const evicted = rowKeys.filter(
-      (key) => this.#deferred.get(key) === undefined && this.#written.mayHave(textOf(key)),
+      (key) => this.#deferred.get(key) === undefined && this.#written.mayHave(latin1Key(key)),
     );
     const rows = await this.#engine.getMany(evicted);
     for (const [n, key] of evicted.entries()) this.#deferred.set(key, rows[n]!);
@@ -172,6 +172,6 @@ export class EventLoader {
   }
 }
 
-function textOf(rowKey: Buffer): string {
+function latin1Key(rowKey: Buffer): string {
   return rowKey.toString('latin1');
 }

@@ -44,7 +44,7 @@ export function isWellFormed(
 ): boolean {
   if (needsKnownType && !elements.some(({ tag }) => types.has(tag))) return false;
   // DER forbids a string in several parts, but OpenSSL would read it as a name.
-  return elements.every((one) => types.get(one.tag)?.[kind](textOf(one)) ?? !types.has(one.tag ^ CONSTRUCTED));
+  return elements.every((one) => types.get(one.tag)?.[kind](latin1Content(one)) ?? !types.has(one.tag ^ CONSTRUCTED));
 }
 
 /** Completes a sentence about the CA. Null if the CA may issue all of the names. */
@@ -59,11 +59,11 @@ export function nameConstraintProblem(
   if (comparisons === 0) return null;
   if (comparisons > MAX_COMPARISONS) return 'has too many name constraints for the number of names in the chain';
   const isAllowed = (name: Element): boolean => {
-    const [match, text] = [types.get(name.tag)?.match, textOf(name)];
+    const [match, text] = [types.get(name.tag)?.match, latin1Content(name)];
     // Once a CA has any constraint, Go rejects a name that it could not compare with one.
     if (match?.(text, '') === null) return false;
     const matches = (constraints: readonly Element[]) =>
-      constraints.filter(({ tag }) => tag === name.tag).map((constraint) => match!(text, textOf(constraint)));
+      constraints.filter(({ tag }) => tag === name.tag).map((constraint) => match!(text, latin1Content(constraint)));
     const permitted = matches(permittedNames);
     return (
       (permitted.length === 0 || permitted.includes(true)) && matches(excludedNames).every((match) => match === false)
@@ -103,4 +103,4 @@ function matchAddress(address: string, network: string): boolean {
   return network.length === 2 * address.length && address.split('').every((_, at) => differs(at) === 0);
 }
 
-const textOf = ({ content }: Element): string => content.toString('latin1');
+const latin1Content = ({ content }: Element): string => content.toString('latin1');
