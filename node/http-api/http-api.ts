@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
 import { LoadSampler } from '../diagnostics/load-sampler.ts';
 import { AuthorizedMember } from '../server/auth/authorized-member.ts';
+import { statusToJson } from './json/status-json.ts';
 import { keyPathPrefix, serveKeyInPath } from './routes/kv-key.ts';
 import { type Method, type Route, routes } from './routes.ts';
 import { adminCredentialsOf, bearerToken, hasAdminToken } from './server/admin-auth.ts';
@@ -32,7 +33,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
     authorize: (credentials, request) => new AuthorizedMember(member, credentials, request),
     counts: new RequestCounts(limits, member.admission),
     streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
-    clusterView: new ClusterView(member, statusOf, limits.viewIntervalMs),
+    clusterView: new ClusterView(async () => statusToJson(await member.status()), statusOf, limits.viewIntervalMs),
     memberEvents: new MemberEvents(member),
     loadSampler: new LoadSampler(member.admission),
   };

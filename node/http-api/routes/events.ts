@@ -30,7 +30,7 @@ export async function events(exchange: Exchange): Promise<void> {
   stops.push(
     member.onEvent(() => {
       send('member', memberEvents.all().at(-1));
-      void clusterView.look();
+      void clusterView.refresh();
     }),
     clusterView.watch((view) => {
       // A slow client can skip an update, because each update has the full status of all members.

@@ -5,8 +5,6 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../../client/types.ts';
-import type { MemberInfo } from '../../server/types.ts';
-import { statusToJson } from '../json/status-json.ts';
 
 /**
  * Timeout of a status request. It exceeds the polling interval, so that a slow member is not reported as unreachable.
@@ -14,24 +12,24 @@ import { statusToJson } from '../json/status-json.ts';
 const statusTimeoutMs = 1500;
 
 export class ClusterView {
-  readonly #member: MemberInfo;
+  readonly #ownStatus: () => Promise<ApiStatus>;
   readonly #statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
   readonly #intervalMs: number;
   readonly #viewers = new Set<(view: ApiClusterView) => void>();
   /** The last response or error from each other member, keyed by client URL. */
   readonly #responses = new Map<string, { status: ApiStatus } | { error: string }>();
-  readonly #asking = new Map<string, Promise<void>>();
+  readonly #inFlight = new Map<string, Promise<void>>();
   /** Client URLs of the other members, from this member's last status. */
   #others: readonly string[] = [];
   #timer: NodeJS.Timeout | null = null;
-  #isLooking = false;
+  #isRefreshing = false;
 
   constructor(
-    member: MemberInfo,
+    ownStatus: () => Promise<ApiStatus>,
     statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>,
     intervalMs: number,
   ) {
-    this.#member = member;
+    this.#ownStatus = ownStatus;
     this.#statusOf = statusOf;
     this.#intervalMs = intervalMs;
   }
@@ -39,8 +37,8 @@ export class ClusterView {
   /** Calls `viewer` with a first view and then at every interval. Returns a function that unsubscribes. */
   watch(viewer: (view: ApiClusterView) => void): () => void {
     this.#viewers.add(viewer);
-    this.#timer ??= setInterval(() => void this.look(), this.#intervalMs);
-    void this.look();
+    this.#timer ??= setInterval(() => void this.refresh(), this.#intervalMs);
+    void this.refresh();
     return () => {
       this.#viewers.delete(viewer);
       if (this.#viewers.size > 0 || this.#timer === null) return;
@@ -51,21 +49,21 @@ export class ClusterView {
   }
 
   /** Refreshes the view now instead of at the next interval. */
-  async look(): Promise<void> {
-    if (this.#isLooking || this.#viewers.size === 0) return;
-    this.#isLooking = true;
+  async refresh(): Promise<void> {
+    if (this.#isRefreshing || this.#viewers.size === 0) return;
+    this.#isRefreshing = true;
     try {
       // Read all statuses at the same time. If this member's status were read last, it would always look ahead of the
       // others.
       const responses = Promise.all(this.#others.map((clientUrl) => this.#fetchStatus(clientUrl)));
-      const own = statusToJson(await this.#member.status());
+      const own = await this.#ownStatus();
       await Promise.race([responses, setTimeout(this.#intervalMs / 2, undefined, { ref: false })]);
       const view: ApiClusterView = { time_ms: Date.now(), members: this.#membersOf(own) };
       for (const viewer of [...this.#viewers]) viewer(view);
     } catch {
       // A member that cannot report its own status is shutting down. Its viewers will see the stream end.
     } finally {
-      this.#isLooking = false;
+      this.#isRefreshing = false;
     }
   }
 
@@ -84,16 +82,16 @@ export class ClusterView {
 
   /** Requests a member's status, with at most one request in flight per member. */
   #fetchStatus(clientUrl: string): Promise<void> {
-    const underWay = this.#asking.get(clientUrl);
-    if (underWay !== undefined) return underWay;
-    const asking = this.#statusOf(clientUrl, statusTimeoutMs)
+    const pending = this.#inFlight.get(clientUrl);
+    if (pending !== undefined) return pending;
+    const request = this.#statusOf(clientUrl, statusTimeoutMs)
       .then(
         (status) => void this.#responses.set(clientUrl, { status }),
         (error: unknown) =>
           void this.#responses.set(clientUrl, { error: error instanceof Error ? error.message : String(error) }),
       )
-      .finally(() => this.#asking.delete(clientUrl));
-    this.#asking.set(clientUrl, asking);
-    return asking;
+      .finally(() => this.#inFlight.delete(clientUrl));
+    this.#inFlight.set(clientUrl, request);
+    return request;
   }
 }
