@@ -37,6 +37,8 @@ const OPTIONS: RocksDB.Options = {
 const ROWS_PER_FETCH = 1024;
 const SMALL_ROWS_PER_BOUNDED_FETCH = 256;
 const ROWS_PER_BOUNDED_FETCH = 32;
+const FIRST_PAGE_ROWS = 2;
+const MAX_GROWTH_FACTOR = 8;
 const TRIM_LOGS_INTERVAL_MS = 60_000;
 
 /**
@@ -279,9 +281,6 @@ export function reasonOf(error: Error): string {
 const DAMAGE =
   /corrupt|mismatch|magic number|malformed|truncated|too short|bad (block|entry)|CURRENT file|existing log file|MANIFEST-\d+: No such file/i;
 const NO_DAMAGE = /input\/output error|no space left|too many open files|permission denied|hold lock|lock file/i;
-
-const FIRST_PAGE_ROWS = 2;
-const MAX_GROWTH_FACTOR = 8;
 
 /** Reads each page with its own scan. An open RocksDB iterator buffers dozens of rows, however large they are. */
 async function* scannedPages(

@@ -1,4 +1,4 @@
-/** Expands the address templates in the settings for the local machine. */
+/** Expands the address templates in the settings for the local machine, and derives the peer endpoints. */
 import type { BootstrapMode, Config } from '../config/config.ts';
 import type { Listener, Listeners, NetworkConfig } from '../config/listeners.ts';
 import { ConfigError } from '../config/parse-config.ts';

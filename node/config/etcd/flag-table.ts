@@ -12,7 +12,7 @@ export type EtcdFlag<T = unknown> = {
   readonly fallback: string;
   /**
    * Mapped: translated into the member's configuration. Ignored: logged, and without effect. Refused: any value but the
-   * default prevents the start, unless etcd would ignore it (refused-flags.ts).
+   * default prevents the start, unless etcd would ignore it (translate.ts).
    */
   readonly handling: 'Mapped' | 'Ignored' | 'Refused';
   /** The effect of a mapped flag, or the reason for ignoring or refusing one. */

@@ -53,6 +53,26 @@ const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)
 
 const MESSAGES_PER_TURN = 64;
 const JSON_HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
+/** Maps gRPC codes to HTTP statuses as grpc-gateway does. */
+const HTTP_STATUSES: Readonly<Record<Code, number>> = {
+  [Code.Ok]: 200,
+  [Code.Canceled]: 499,
+  [Code.Unknown]: 500,
+  [Code.InvalidArgument]: 400,
+  [Code.DeadlineExceeded]: 504,
+  [Code.NotFound]: 404,
+  [Code.AlreadyExists]: 409,
+  [Code.PermissionDenied]: 403,
+  [Code.ResourceExhausted]: 429,
+  [Code.FailedPrecondition]: 400,
+  [Code.Aborted]: 409,
+  [Code.OutOfRange]: 400,
+  [Code.Unimplemented]: 501,
+  [Code.Internal]: 500,
+  [Code.Unavailable]: 503,
+  [Code.DataLoss]: 500,
+  [Code.Unauthenticated]: 401,
+};
 
 export class Gateway {
   readonly #options: GatewayOptions;
@@ -295,24 +315,3 @@ function streamErrorBody({ code, message }: GrpcError): object {
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
   return { error: { code, message, details: [], ...former } };
 }
-
-/** Maps gRPC codes to HTTP statuses as grpc-gateway does. */
-const HTTP_STATUSES: Readonly<Record<Code, number>> = {
-  [Code.Ok]: 200,
-  [Code.Canceled]: 499,
-  [Code.Unknown]: 500,
-  [Code.InvalidArgument]: 400,
-  [Code.DeadlineExceeded]: 504,
-  [Code.NotFound]: 404,
-  [Code.AlreadyExists]: 409,
-  [Code.PermissionDenied]: 403,
-  [Code.ResourceExhausted]: 429,
-  [Code.FailedPrecondition]: 400,
-  [Code.Aborted]: 409,
-  [Code.OutOfRange]: 400,
-  [Code.Unimplemented]: 501,
-  [Code.Internal]: 500,
-  [Code.Unavailable]: 503,
-  [Code.DataLoss]: 500,
-  [Code.Unauthenticated]: 401,
-};

@@ -58,6 +58,13 @@ const ENCODINGS: ReadonlySet<string> = new Set(['', 'identity', 'gzip']);
 
 /** The memory of a call's stream, promises and closures. */
 const CALL_BYTES = 2048;
+const POST_REQUIRED_TEXT = Buffer.from('gRPC requires the POST method.\n');
+const POST_REQUIRED_HEADERS = encodeHeaders([
+  [':status', '405'],
+  ['content-type', 'text/plain'],
+  ['content-length', String(POST_REQUIRED_TEXT.length)],
+  ['allow', 'POST'],
+]);
 
 type Unary = Method & { readonly kind: 'Unary' };
 type ServerStream = Method & { readonly kind: 'ServerStream' };
@@ -266,14 +273,6 @@ function refuseEncoding(stream: Stream, encoding: string): null {
   replyFailure(stream, new GrpcError(Code.Unimplemented, message), [['grpc-accept-encoding', 'identity,gzip']]);
   return null;
 }
-
-const POST_REQUIRED_TEXT = Buffer.from('gRPC requires the POST method.\n');
-const POST_REQUIRED_HEADERS = encodeHeaders([
-  [':status', '405'],
-  ['content-type', 'text/plain'],
-  ['content-length', String(POST_REQUIRED_TEXT.length)],
-  ['allow', 'POST'],
-]);
 
 /** Rejects a non-POST request with HTTP 405, once the request has been received. */
 class HttpRefusal implements Receiver {
