@@ -135,3 +135,12 @@ function withoutFirst(chunks: readonly Uint8Array[], bytes: number): readonly Ui
   if (left === 0) return chunks.slice(first);
   return [chunks[first]!.subarray(left), ...chunks.slice(first + 1)];
 }
+
+export async function withReadOnlyFile<T>(path: string, use: (file: DiskFile) => Promise<T>): Promise<T> {
+  const file = await systemDisk.open(path, 'read');
+  try {
+    return await use(file);
+  } finally {
+    await file.close();
+  }
+}

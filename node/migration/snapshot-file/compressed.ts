@@ -3,9 +3,8 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { PassThrough, type Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createInflateRaw } from 'node:zlib';
-import type { DiskFile } from '../../data-directory/disk.ts';
 import { SnapshotDamaged } from '../../data-directory/errors.ts';
-import { systemDisk } from '../../data-directory/system-disk.ts';
+import { withReadOnlyFile } from '../../data-directory/system-disk.ts';
 import { onlyZipEntry, type ZipEntry } from './zip-entry.ts';
 
 export type Compression = 'gzip' | 'zip';
@@ -15,7 +14,7 @@ const ZLIB_OPTIONS = { chunkSize: 256 * 1024 };
 
 /** Detects the compression from the first bytes, regardless of the file name. Null for an uncompressed file. */
 export async function compressionOf(path: string): Promise<Compression | null> {
-  const head = (await withFile(path, (file) => file.read(0, 4))).toString('latin1');
+  const head = (await withReadOnlyFile(path, (file) => file.read(0, 4))).toString('latin1');
   return (['gzip', 'zip'] as const).find((compression) => head.startsWith(MAGIC[compression])) ?? null;
 }
 
@@ -32,7 +31,7 @@ export async function decompress(
   signal?: AbortSignal,
 ): Promise<void> {
   try {
-    const entry = compression === 'zip' ? await withFile(from, onlyZipEntry) : null;
+    const entry = compression === 'zip' ? await withReadOnlyFile(from, onlyZipEntry) : null;
     const input = createReadStream(
       from,
       entry === null ? {} : { start: entry.start, end: entry.start + entry.sizeBytes - 1 },
@@ -52,13 +51,4 @@ export async function decompress(
 function decoderOf(entry: ZipEntry | null): Transform {
   if (entry === null) return createGunzip(ZLIB_OPTIONS);
   return entry.isDeflated ? createInflateRaw(ZLIB_OPTIONS) : new PassThrough();
-}
-
-async function withFile<T>(path: string, use: (file: DiskFile) => Promise<T>): Promise<T> {
-  const file = await systemDisk.open(path, 'read');
-  try {
-    return await use(file);
-  } finally {
-    await file.close();
-  }
 }

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import type { DiskFile } from '../../data-directory/disk.ts';
 import { SnapshotDamaged } from '../../data-directory/errors.ts';
-import { systemDisk } from '../../data-directory/system-disk.ts';
+import { withReadOnlyFile } from '../../data-directory/system-disk.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { SHA256_BYTES } from './bolt-pages.ts';
 import { type BoltMeta, BoltReader, readMeta } from './bolt-reader.ts';
@@ -19,7 +19,7 @@ export type EtcdSnapshot = {
 
 /** Whether the file is an etcd snapshot or a copy of an etcd database, even an incomplete one. */
 export async function isOfEtcd(path: string): Promise<boolean> {
-  return withFile(path, async (file) => (await readMeta(file)) !== null);
+  return withReadOnlyFile(path, async (file) => (await readMeta(file)) !== null);
 }
 
 /**
@@ -28,7 +28,7 @@ export async function isOfEtcd(path: string): Promise<boolean> {
  * @throws SnapshotDamaged if the file differs from what etcd sent
  */
 export function withEtcdSnapshot<T>(path: string, use: (snapshot: EtcdSnapshot) => Promise<T>): Promise<T> {
-  return withFile(path, async (file) => {
+  return withReadOnlyFile(path, async (file) => {
     const meta = await readMeta(file);
     if (meta === null) throw new SnapshotDamaged(`${path} is no snapshot of etcd`);
     const sha256 = await verify(path, file, meta);
@@ -68,13 +68,4 @@ async function verify(path: string, file: DiskFile, { pageBytes, pageCount }: Bo
     );
   }
   return sha256;
-}
-
-async function withFile<T>(path: string, use: (file: DiskFile) => Promise<T>): Promise<T> {
-  const file = await systemDisk.open(path, 'read');
-  try {
-    return await use(file);
-  } finally {
-    await file.close();
-  }
 }
