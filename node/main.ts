@@ -29,7 +29,7 @@ import { systemClock } from './runtime/clock.ts';
 import { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
 import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
-import { type Addresses, resolveAddresses, peerEndpoints } from './startup/addresses.ts';
+import { type Addresses, peerEndpoints, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
 import { startClientPort } from './startup/client-port.ts';
 import { followMemoryLimit } from './startup/follow-memory-limit.ts';

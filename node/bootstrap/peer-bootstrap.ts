@@ -182,7 +182,11 @@ async function askToJoin(
   };
 }
 
-async function queryPeer(network: TcpNetworkOptions, peer: InitialPeer, question: Question): Promise<PeerView['response']> {
+async function queryPeer(
+  network: TcpNetworkOptions,
+  peer: InitialPeer,
+  question: Question,
+): Promise<PeerView['response']> {
   let reason = '';
   for (const address of peerAddressesOf(peer)) {
     const outcome = await inquire(network, address, question);

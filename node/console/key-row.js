@@ -52,7 +52,12 @@ export function drawKey(
     const lockLabel = position === 0 ? 'holds the lock' : `waiting, position ${position} in the queue`;
     const since = sinceCreation(item);
     state.push(
-      element('div', { class: 'lock' }, element('span', { class: position === 0 ? 'holds' : 'waits' }, lockLabel), since),
+      element(
+        'div',
+        { class: 'lock' },
+        element('span', { class: position === 0 ? 'holds' : 'waits' }, lockLabel),
+        since,
+      ),
     );
   }
   const row = element(

@@ -7,14 +7,25 @@
 
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
-import type { Engine, EngineBacklog, EngineOperation, EngineReader, EngineSnapshot, KeyRange, PageOptions, ReclaimOptions, Row, ScanOptions } from '../store/engine.ts';
+import type {
+  Engine,
+  EngineBacklog,
+  EngineOperation,
+  EngineReader,
+  EngineSnapshot,
+  KeyRange,
+  PageOptions,
+  ReclaimOptions,
+  Row,
+  ScanOptions,
+} from '../store/engine.ts';
 import { CompactionsStopped } from '../store/errors.ts';
+import { keyAfter } from '../store/key-range.ts';
 import { DataDamaged } from './errors.ts';
 import { reclaimSpace } from './reclaim-space.ts';
 import { trimInfoLogs } from './rocksdb-info-log.ts';
 import { RowIterator } from './row-iterator.ts';
 import { systemDisk } from './system-disk.ts';
-import { keyAfter } from '../store/key-range.ts';
 
 /** Options for a small memory footprint: two write buffers, and the binding's 32 MiB block cache. */
 const OPTIONS: RocksDB.Options = {

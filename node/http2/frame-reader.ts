@@ -1,6 +1,6 @@
 /** Reads a client's frames (RFC 9113, section 4.1) from arbitrarily split chunks, and validates them. */
 import { ConnectionError } from './errors.ts';
-import { DEFAULT_MAX_FRAME_BYTES, ErrorCode, FRAME_HEAD_BYTES, PREFACE, Flag, FrameType } from './protocol.ts';
+import { DEFAULT_MAX_FRAME_BYTES, ErrorCode, Flag, FRAME_HEAD_BYTES, FrameType, PREFACE } from './protocol.ts';
 
 /** A frame whose payload is `bytes` from `start` to `end`, including any padding and priority fields. */
 export type Frame = { type: number; flags: number; streamId: number; bytes: Buffer; start: number; end: number };

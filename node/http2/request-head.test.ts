@@ -3,7 +3,7 @@ import test from 'node:test';
 import { encodeHeaders } from './hpack/encode.ts';
 import { HeaderField } from './hpack/header-field.ts';
 import { TestEncoder, type TestField } from './hpack/testing/encode-blocks.ts';
-import { areValidTrailers, requestHeadOf, RequestHeads } from './request-head.ts';
+import { areValidTrailers, RequestHeads, requestHeadOf } from './request-head.ts';
 
 type Pair = readonly [string, string];
 const pseudo: Pair[] = [

@@ -1,8 +1,9 @@
 /** A request's method, target and headers, parsed from its header block (RFC 9113, section 8.3.1). */
-import type { HeaderField } from './hpack/header-field.ts';
+
 import { ConnectionError } from './errors.ts';
-import { ErrorCode } from './protocol.ts';
 import { HpackDecoder } from './hpack/decoder.ts';
+import type { HeaderField } from './hpack/header-field.ts';
+import { ErrorCode } from './protocol.ts';
 
 export type RequestHead = {
   readonly method: string;

@@ -6,9 +6,9 @@ import type { MemberStatus } from '../server/member-status.ts';
 import type { ProposalRefusal } from '../server/observer.ts';
 import { PRIMARY } from '../store/replication/state.ts';
 import type { MetricSources } from './collect.ts';
-import { httpMetrics, grpcMetrics } from './request-metrics.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { metricsObserver } from './observer.ts';
+import { grpcMetrics, httpMetrics } from './request-metrics.ts';
 
 const own = {
   name: 'm1',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { documentText, decodeUtf8 } from './utf8.ts';
+import { decodeUtf8, documentText } from './utf8.ts';
 
 const TEXT = 'name: Gr\u00fc\u00dfe \u{1f600}\n';
 

@@ -1,7 +1,7 @@
 /** Options and dependencies of the peer network. */
 import type { HostPort } from './address.ts';
-import type { TransportLog } from './types.ts';
 import type { ReloadingTls } from './tls.ts';
+import type { TransportLog } from './types.ts';
 
 /** A monotonic clock, with timers that do not keep the process alive. */
 export interface TransportClock {

@@ -21,7 +21,6 @@ import {
   type TlsOptions,
 } from 'node:tls';
 import { dialedHostProblem } from './certificate-names.ts';
-import type { TransportLog } from './types.ts';
 import { type LoadedFiles, type Material, readMaterial, signatureOf, type TlsPaths } from './pem-files.ts';
 import {
   contextOptions,
@@ -30,6 +29,7 @@ import {
   type TlsPolicy,
   verifiedCertificate,
 } from './tls-policy.ts';
+import type { TransportLog } from './types.ts';
 import type { Usage } from './x509/verify-chain.ts';
 
 export type TlsFiles = TlsPaths & {

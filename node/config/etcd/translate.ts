@@ -1,18 +1,18 @@
 /** Translates etcd's flags into a member's configuration. It does no I/O itself. */
 import { isAbsolute, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { UserError } from '../../text/user-error.ts';
 import { type AutoCompaction, etcdAutoCompaction, etcdBackendQuota } from '../api-policies.ts';
 import { authToken } from '../auth-token-setting.ts';
 import type { Config } from '../config.ts';
 import type { Environment } from '../parse-config.ts';
 import { nestedDataDirectories } from './data-layout.ts';
+import { etcdFlags } from './flag-table.ts';
 import { duration } from './flag-types.ts';
-import type { Flags, Warning, Given } from './given-flags.ts';
+import type { Flags, Given, Warning } from './given-flags.ts';
 import { baseConfig } from './own-settings.ts';
 import { translateBootstrap } from './translate-bootstrap.ts';
 import { translateNetwork } from './translate-network.ts';
-import { isDeepStrictEqual } from 'node:util';
-import { etcdFlags } from './flag-table.ts';
 
 export type Machine = {
   /** The address on the default route, or null if there is none. */

@@ -11,6 +11,7 @@ import { type Chunk, isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { Transfer } from '../../admission/transfer.ts';
+import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
@@ -24,7 +25,6 @@ import { Code, codeName, GrpcError } from './status.ts';
 import { StreamingRequests } from './streaming-requests.ts';
 import { parseTimeout } from './timeout.ts';
 import { UnaryRequest, type UnaryRequestHandler } from './unary-request.ts';
-import { encodeHeaders } from '../../http2/hpack/encode.ts';
 
 export type GrpcLimits = {
   readonly maxMessageBytes: number;

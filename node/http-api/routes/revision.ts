@@ -14,7 +14,9 @@ export async function revisionAt(exchange: Exchange): Promise<void> {
   if (!found.isKnown) {
     const { compactedRevision: compacted_revision, oldestWallMs } = found;
     const reach =
-      oldestWallMs === null ? 'no times have been recorded yet' : `the oldest recorded time is ${isoTime(oldestWallMs)}`;
+      oldestWallMs === null
+        ? 'no times have been recorded yet'
+        : `the oldest recorded time is ${isoTime(oldestWallMs)}`;
     return exchange.refuse('compacted', `no revision is recorded for ${isoTime(wallMs)}: ${reach}`, {
       compacted_revision,
     });

@@ -3,7 +3,7 @@
  * delete more than intended.
  */
 import { bytesOfBase64 } from '../../text/base64.ts';
-import { NotUtf8, decodeUtf8 } from '../../text/utf8.ts';
+import { decodeUtf8, NotUtf8 } from '../../text/utf8.ts';
 import { invalid } from './errors.ts';
 import { decodeQueryValue } from './percent-encoding.ts';
 

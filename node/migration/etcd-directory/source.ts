@@ -2,13 +2,13 @@
 import { statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { type Backend, readBackend } from './backend.ts';
 import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
 import { appliedMembership } from './members.ts';
 import { readV2Membership, snapFileOf } from './v2-membership.ts';
 import { scanWal, type Wal } from './wal.ts';
 import { listSegments, type Segment } from './wal-records.ts';
-import { DatabaseSync } from 'node:sqlite';
 
 /** The name of etcd's database behind the fence (fence.ts). */
 export const FENCED_DATABASE_NAME = 'db.before-quorate';

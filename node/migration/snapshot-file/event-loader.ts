@@ -128,7 +128,8 @@ export class EventLoader {
   async #evict(): Promise<void> {
     for (const batch of this.#deferred.drain(PAGE_ROWS)) {
       const writing = this.#engine.write(batch);
-      for (const { kind, key } of batch) if (kind === 'Put' && key[0] === CURRENT_TABLE) this.#written.add(latin1Key(key));
+      for (const { kind, key } of batch)
+        if (kind === 'Put' && key[0] === CURRENT_TABLE) this.#written.add(latin1Key(key));
       await writing;
     }
   }
