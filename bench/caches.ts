@@ -12,7 +12,7 @@ import { RangeCache } from '../node/store/caches/range-cache.ts';
 import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
 import { VersionCache } from '../node/store/caches/version-cache.ts';
 import { BlockCounts } from '../node/store/counts/block-counts.ts';
-import { FORMAT } from '../node/store/formats.ts';
+import { FORMAT } from '../node/formats/data-formats.ts';
 import { bootstrapRows } from '../node/store/initial-state.ts';
 import { type KnownKeys, LeaseKeys } from '../node/store/leases/lease-keys.ts';
 import { Store } from '../node/store/store.ts';

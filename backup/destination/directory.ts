@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { link, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { syncFile } from '../../node/data-directory/sync-file.ts';
+import { syncFile } from '../../node/process/sync-file.ts';
 import { systemDisk } from '../../node/data-directory/system-disk.ts';
 import { BackupError } from '../error.ts';
 import { ifDiskIsFull } from '../full-disk.ts';

@@ -2,7 +2,7 @@
  * Loads a snapshot into a temporary offline store. This verifies that it can be restored, and yields the hash of its
  * keys.
  */
-import type { VerifiedChunk } from '../../node/data-directory/verified-chunks.ts';
+import type { VerifiedChunk } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { Store } from '../../node/store/store.ts';
 import { BackupError } from '../error.ts';

@@ -1,8 +1,8 @@
 /** Reads a stored snapshot chunk by chunk, and returns a summary at the end. */
 import { createHash } from 'node:crypto';
 import { SnapshotDamaged } from '../../node/data-directory/errors.ts';
-import type { SnapshotSummary } from '../../node/data-directory/snapshot-chain.ts';
-import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
+import type { SnapshotSummary } from '../../node/data-directory/snapshot-format/snapshot-chain.ts';
+import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
 import { unpack } from '../archive/archive.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';

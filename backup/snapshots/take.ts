@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Client } from '../../client/client.ts';
 import type { SnapshotHeader } from '../../node/data-directory/types.ts';
-import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
+import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
 import { encodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { LINEAGE_ROW, lineageInRow } from '../../node/store/layout/lineage-row.ts';
 import type { Lineage } from '../../node/store/lineage.ts';

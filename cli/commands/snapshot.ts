@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
 import type { SnapshotOptions } from '../../client/index.ts';
-import { syncFile } from '../../node/data-directory/sync-file.ts';
+import { syncFile } from '../../node/process/sync-file.ts';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';

@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import { access, mkdir, constants as mode, open, rename } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { syncFile } from '../../node/data-directory/sync-file.ts';
+import { syncFile } from '../../node/process/sync-file.ts';
 import { UserError } from '../../node/text/user-error.ts';
 
 /**

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
-import { encodeHeaderChunk } from '../../node/data-directory/snapshot-format.ts';
+import { encodeHeaderChunk } from '../../node/data-directory/snapshot-format/chunks.ts';
 import type { SnapshotHeader } from '../../node/data-directory/types.ts';
 import { saveToFile, saveToOutput } from './save.ts';
 

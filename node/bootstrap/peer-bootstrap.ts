@@ -8,7 +8,7 @@ import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
-import { NEWEST_FORMAT } from '../store/formats.ts';
+import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { inquire } from '../transport/inquiry.ts';
 import { Listener } from '../transport/listener.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';

@@ -10,7 +10,7 @@ import type { BootstrapRecord, InitialMember, JoinRecord } from '../data-directo
 import { quorumOf } from '../server/leader/membership-guard.ts';
 import { etcdMemberId, initialEtcdId } from '../store/etcd-ids.ts';
 import { isUnclaimed } from '../store/execute/membership.ts';
-import { IDENTITY_FORMAT, NEWEST_FORMAT } from '../store/formats.ts';
+import { IDENTITY_FORMAT, NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { NO_MIXED_CLUSTERS } from '../transport/mixed-cluster.ts';
 import type { ClusterStatus, EmptyStatus, JoinQuestion, Members, Reply } from './peer-messages.ts';
 

@@ -1,9 +1,9 @@
 /** Reads a snapshot file: the chunks of a `SnapshotSource` in order, followed by an optional trailer. */
 import type { Disk } from './disk.ts';
 import { SnapshotDamaged } from './errors.ts';
-import { SnapshotChain, type SnapshotSummary } from './snapshot-chain.ts';
-import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './snapshot-format.ts';
-import { MAX_TRAILER_BYTES, SnapshotTrailer } from './snapshot-trailer.ts';
+import { SnapshotChain, type SnapshotSummary } from './snapshot-format/snapshot-chain.ts';
+import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './snapshot-format/chunks.ts';
+import { MAX_TRAILER_BYTES, SnapshotTrailer } from './snapshot-format/snapshot-trailer.ts';
 
 /**
  * Reads and verifies each chunk. The file is known to be valid only when the iteration ends.

@@ -3,7 +3,7 @@
 import { type FileHandle, mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises';
 import { diskSizeOf } from '../process/disk-size.ts';
 import type { Disk, DiskFile } from './disk.ts';
-import { syncFile, syncFileData } from './sync-file.ts';
+import { syncFile, syncFileData } from '../process/sync-file.ts';
 import { SyncThread } from './sync-thread.ts';
 
 const SPARSE_READ_BYTES = 8 << 20;

@@ -5,7 +5,7 @@
 
 import { RequestError } from '../runtime/request-error.ts';
 import { firstFormatOf } from '../store/commands.ts';
-import { NEWEST_FORMAT } from '../store/formats.ts';
+import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { Command } from '../store/types.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { ApiReadiness } from '../../client/types.ts';
 import type { Identity } from '../data-directory/types.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
-import { NEWEST_FORMAT } from '../store/formats.ts';
+import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { isIncomplete, PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';

@@ -8,7 +8,7 @@ import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../data-direc
 import { type Entry, EntryKind } from '../raft/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
-import { FORMAT } from '../store/formats.ts';
+import { FORMAT } from '../formats/data-formats.ts';
 import { bootstrapRows, formatFor, recoveryOperations, restoredRows, standbyRows } from '../store/initial-state.ts';
 import { isDeleteInProgress, readMeta } from '../store/layout/meta.ts';
 import { Store } from '../store/store.ts';

@@ -4,7 +4,7 @@
  */
 import type { AuthChange } from './auth/state.ts';
 import { hasDetails } from './execute/membership.ts';
-import { IDENTITY_FORMAT, LARGE_TXN_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
+import { IDENTITY_FORMAT, LARGE_TXN_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from './txn-size.ts';
 import type { Command, CommandOf, Keys, MembershipChange, Put, Replay, Txn } from './types.ts';
 

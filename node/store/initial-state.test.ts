@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { MEMBER_DETAILS_FORMAT } from './formats.ts';
+import { MEMBER_DETAILS_FORMAT } from '../formats/data-formats.ts';
 import { keepRevisionsRow, REVISION_GAP, recoveryOperations, restoredRevision, restoredRows } from './initial-state.ts';
 import { readMeta } from './layout/meta.ts';
 import { Store } from './store.ts';

@@ -8,7 +8,7 @@
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
 import { hasDetails } from './execute/membership.ts';
-import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from './formats.ts';
+import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
 import { amongMembers, putAlarm } from './layout/alarms.ts';
 import { hasIdentity } from './layout/identity-row.ts';
 import { LINEAGE_ROW } from './layout/lineage-row.ts';

@@ -2,7 +2,7 @@
  * Limits on the size of transactions. `--max-txn-operations` applies only where a member accepts a request. When a
  * member applies the log, the limit depends on the cluster format alone, so all members reach the same result.
  */
-import { LARGE_TXN_FORMAT } from './formats.ts';
+import { LARGE_TXN_FORMAT } from '../formats/data-formats.ts';
 import type { Txn } from './types.ts';
 
 /** The default of `--max-txn-operations`, and the fixed limit before `LARGE_TXN_FORMAT`. */

@@ -18,7 +18,7 @@ import { loadSnapshot } from '../../backup/snapshots/scratch-store.ts';
 import { takeBackup } from '../../backup/snapshots/take.ts';
 import { type Selection, selectTimeline } from '../../backup/timelines/select.ts';
 import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
-import { verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
+import { verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
 import type { Row } from '../../node/store/engine.ts';
 import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
 import { Clock } from './clock.ts';

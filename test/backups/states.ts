@@ -2,7 +2,7 @@
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
-import { FORMAT } from '../../node/store/formats.ts';
+import { FORMAT } from '../../node/formats/data-formats.ts';
 import { bootstrapRows } from '../../node/store/initial-state.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
 import type { Lineage } from '../../node/store/lineage.ts';

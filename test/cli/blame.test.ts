@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AUTHORS_FORMAT } from '../../node/store/formats.ts';
+import { AUTHORS_FORMAT } from '../../node/formats/data-formats.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';

@@ -13,7 +13,7 @@ import { restore } from '../../backup/log/restore.ts';
 import { readBack } from '../../backup/snapshots/read-back.ts';
 import type { StoredSnapshot } from '../../backup/snapshots/read-snapshot.ts';
 import { takeBackup } from '../../backup/snapshots/take.ts';
-import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/verified-chunks.ts';
+import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 

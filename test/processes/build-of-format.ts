@@ -29,6 +29,6 @@ export async function buildOfFormat(tree: string, format: number): Promise<Build
 
 /** The file that declares a tree's supported formats. Its path was different in 0.1.0. */
 function formatsFile(tree: string): string {
-  const file = join(tree, 'node/store/formats.ts');
+  const file = join(tree, 'node/formats/data-formats.ts');
   return existsSync(file) ? file : join(tree, 'node/server/format.ts');
 }

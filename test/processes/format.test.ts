@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { NEWEST_FORMAT } from '../../node/store/formats.ts';
+import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { run } from '../cli/testing/program.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';

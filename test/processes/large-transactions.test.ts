@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { operation } from '../../client/transaction.ts';
-import { LARGE_TXN_FORMAT } from '../../node/store/formats.ts';
+import { LARGE_TXN_FORMAT } from '../../node/formats/data-formats.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 
 const keysOf = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, n) => `${prefix}${n}`);

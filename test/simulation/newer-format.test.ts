@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
-import { NEWEST_FORMAT } from '../../node/store/formats.ts';
+import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { scenario } from './scenario.ts';
 
 test('a member that parks on a newer format responds to pending requests and can be stopped', () =>

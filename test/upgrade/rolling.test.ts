@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, joinCluster } from '../../client/index.ts';
-import { AUTHORS_FORMAT } from '../../node/store/formats.ts';
+import { AUTHORS_FORMAT } from '../../node/formats/data-formats.ts';
 import { releaseName } from '../../tools/release/releases.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createClient } from '../../client/index.ts';
-import { FORMAT } from '../../node/store/formats.ts';
+import { FORMAT } from '../../node/formats/data-formats.ts';
 import { releaseName } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';

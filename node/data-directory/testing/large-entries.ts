@@ -1,6 +1,6 @@
 /** Applies entries that each touch every key of a store on RocksDB. Arguments: a directory and the number of keys. */
 import assert from 'node:assert/strict';
-import { FORMAT } from '../../store/formats.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import { bootstrapRows } from '../../store/initial-state.ts';
 import { Store } from '../../store/store.ts';
 import { applyBatch, del, entry, INITIAL_MEMBERS, put, range } from '../../store/testing/store-under-test.ts';

@@ -1,6 +1,6 @@
 /** Derives the identity and revision of a cluster that is bootstrapped from an etcd snapshot. */
 import type { SnapshotHeader } from '../../data-directory/types.ts';
-import { FROM_ETCD_FORMAT } from '../../store/formats.ts';
+import { FROM_ETCD_FORMAT } from '../../formats/data-formats.ts';
 import type { BoltReader } from './bolt-reader.ts';
 import { decodeNumber } from './etcd-number.ts';
 import type { EtcdSnapshot } from './etcd-snapshot.ts';

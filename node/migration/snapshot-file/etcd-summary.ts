@@ -1,6 +1,6 @@
 /** Summarizes an etcd snapshot with a read-only scan, which needs no free space or writable directory. */
 import { stat } from 'node:fs/promises';
-import type { SnapshotSummary } from '../../data-directory/snapshot-chain.ts';
+import type { SnapshotSummary } from '../../data-directory/snapshot-format/snapshot-chain.ts';
 import { decodeEtcdEvent } from './etcd-events.ts';
 import { readHeader } from './etcd-header.ts';
 import { decodeEtcdLease } from './etcd-leases.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openRocksDbEngine } from '../../data-directory/rocksdb-engine.ts';
 import type { EngineOperation } from '../../store/engine.ts';
-import { FORMAT } from '../../store/formats.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import { bootstrapRows } from '../../store/initial-state.ts';
 import { putApplied, readMeta } from '../../store/layout/meta.ts';
 import { currentKey, currentTable, historyKey, keyOfCurrent } from '../../store/layout/row-keys.ts';

@@ -19,7 +19,7 @@ import type { LogPosition } from '../../data-directory/types.ts';
 import type { Entry } from '../../raft/types.ts';
 import { applyTail, snapshotHeaderOf } from '../../server/stored-state.ts';
 import type { Engine } from '../../store/engine.ts';
-import { BACKUP_FORMAT, NEWEST_FORMAT } from '../../store/formats.ts';
+import { BACKUP_FORMAT, NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { type Applied, putApplied, readMeta } from '../../store/layout/meta.ts';
 import { unlessDamaged } from './readable-rows.ts';
 import { type Loss, rebuildState } from './rebuild-state.ts';

@@ -5,7 +5,7 @@ import test, { type TestContext } from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { ANONYMOUS, clientIn } from '../../store/auth/proposer.ts';
-import { NEWEST_FORMAT } from '../../store/formats.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import { PATIENT, startWithFollower } from '../testing/test-cluster.ts';

@@ -6,7 +6,7 @@
 import type { Position } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { COMMANDS } from '../../store/commands.ts';
-import { AUTHORS_FORMAT, FORMAT } from '../../store/formats.ts';
+import { AUTHORS_FORMAT, FORMAT } from '../../formats/data-formats.ts';
 import { acceptsWrites } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
-import { FORMAT } from '../../store/formats.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import { PRIMARY } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Lease } from '../../store/types.ts';

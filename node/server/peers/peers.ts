@@ -5,7 +5,7 @@ import { type MemberId, type Message, NO_MEMBER } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { etcdMemberId } from '../../store/etcd-ids.ts';
 import { isUnclaimed } from '../../store/execute/membership.ts';
-import { NEWEST_FORMAT } from '../../store/formats.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import type { Membership } from '../../store/types.ts';
 import type { Network, Peer, PeerState } from '../../transport/types.ts';
 import type { ReplicationTimings } from './replication-timings.ts';

@@ -5,7 +5,7 @@ import { testAdmission, testClient } from '../../admission/testing/test-admissio
 import { LargestItem } from '../../store/caches/largest-item.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { prescanComparisons } from '../../store/execute/prescan.ts';
-import { PRESCAN_FORMAT } from '../../store/formats.ts';
+import { PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import {
   applyAll,
   del,

@@ -5,7 +5,7 @@ import { RequestError } from '../../runtime/request-error.ts';
 import { firstFormatOf } from '../../store/commands.ts';
 import type { Engine } from '../../store/engine.ts';
 import { asTxn } from '../../store/execute/prescan.ts';
-import { FORMAT } from '../../store/formats.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, DeleteRange, Failed, Result, Txn } from '../../store/types.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';

@@ -4,7 +4,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
-import { FORMAT } from '../../store/formats.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import type { Command } from '../../store/types.ts';
 import type { Network, PeerFrame } from '../../transport/types.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';

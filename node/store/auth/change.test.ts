@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { NEWEST_FORMAT } from '../formats.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { applyAuthChange } from './change.ts';
 import { type AuthChange, type AuthState, byName, NO_AUTH } from './state.ts';
 

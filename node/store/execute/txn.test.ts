@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { LARGE_TXN_FORMAT } from '../formats.ts';
+import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
 import { keyCommands, txns } from '../testing/arbitraries.ts';
 import { del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { THRESHOLDS } from '../thresholds.ts';

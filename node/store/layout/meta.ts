@@ -9,7 +9,7 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
-import { IDENTITY_FORMAT } from '../formats.ts';
+import { IDENTITY_FORMAT } from '../../formats/data-formats.ts';
 import { putLimits, readLimits } from '../quotas/prefix-quotas.ts';
 import { putReplication, readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { AUTHORS_FORMAT } from '../formats.ts';
+import { AUTHORS_FORMAT } from '../../formats/data-formats.ts';
 import { keyProposals, keys } from '../testing/arbitraries.ts';
 import { Model } from '../testing/model.ts';
 import { applyAll, entry, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';

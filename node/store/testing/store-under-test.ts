@@ -6,7 +6,7 @@ import { isMemberCommand } from '../commands.ts';
 import { BlockCounts } from '../counts/block-counts.ts';
 import type { Row } from '../engine.ts';
 import type { UnreadResponse } from '../execute/responses.ts';
-import { FORMAT } from '../formats.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import { bootstrapRows } from '../initial-state.ts';
 import { IsolatedEngine } from '../isolated-engine.ts';
 import { PendingTombstones } from '../large-deletes/pending-tombstones.ts';

@@ -1,7 +1,7 @@
 /** Restores random revisions from a backup and the entries archived after it, as `quorate backup restore` does. */
 import { replay } from '../../../backup/log/replay.ts';
 import { loadSnapshot } from '../../../backup/snapshots/scratch-store.ts';
-import { verifiedChunks } from '../../../node/data-directory/verified-chunks.ts';
+import { verifiedChunks } from '../../../node/data-directory/snapshot-format/verified-chunks.ts';
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import { Store } from '../../../node/store/store.ts';
 import { MemoryEngine } from '../../../node/store/testing/memory-engine.ts';

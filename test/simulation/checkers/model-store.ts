@@ -4,7 +4,7 @@
  */
 import { applyAuthChange } from '../../../node/store/auth/change.ts';
 import { type AuthState, NO_AUTH } from '../../../node/store/auth/state.ts';
-import { OLDEST_FORMAT } from '../../../node/store/formats.ts';
+import { OLDEST_FORMAT } from '../../../node/formats/data-formats.ts';
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type {
   Command,

@@ -13,7 +13,7 @@ import { PATIENT, startWithFollower } from '../../../server/testing/test-cluster
 import { changeAuth, ENABLE, proposeAsRoot, rootUser } from '../../../server/testing/test-users.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import type { AuthChange } from '../../../store/auth/state.ts';
-import { AUTHORS_FORMAT } from '../../../store/formats.ts';
+import { AUTHORS_FORMAT } from '../../../formats/data-formats.ts';
 import { put } from '../../../store/testing/store-under-test.ts';
 import { Code } from '../../grpc/status.ts';
 import {

@@ -2,9 +2,9 @@
  * Verifies a snapshot stream. Each chunk authenticates all earlier ones, and the last one is marked. Only complete,
  * verified chunks are yielded, so the output of an interrupted stream never looks complete.
  */
-import { SnapshotDamaged } from './errors.ts';
+import { SnapshotDamaged } from '../errors.ts';
 import { SnapshotChain, type SnapshotSummary } from './snapshot-chain.ts';
-import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './snapshot-format.ts';
+import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './chunks.ts';
 
 export type VerifiedChunk = { readonly bytes: Buffer; readonly content: ChunkContent };
 

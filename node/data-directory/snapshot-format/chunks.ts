@@ -9,10 +9,10 @@
  * key-value pairs), each as key bytes u32, value bytes u32, key, value. The last chunk is marked as such.
  */
 import { createHash } from 'node:crypto';
-import type { Row } from '../store/engine.ts';
-import { NEWEST_FORMAT } from '../store/formats.ts';
-import { NewerFormat, SnapshotDamaged } from './errors.ts';
-import type { SnapshotHeader } from './types.ts';
+import type { Row } from '../../store/engine.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
+import { NewerFormat, SnapshotDamaged } from '../errors.ts';
+import type { SnapshotHeader } from '../types.ts';
 
 export const CHUNK_FRAME_BYTES = 48;
 /** The value used as the previous hash for chunk 0. */
