@@ -1,6 +1,6 @@
 /** The operator's settings, read from flags or environment variables and validated once. */
 import { type Command, Option } from 'commander';
-import { ConfigError, type Environment, type Flags } from '../node/config/parse-config.ts';
+import { ConfigError, type Environment, type Flags } from '../node/process/configuration.ts';
 import { bool, hostAndPort, integer, oneOf, type TextType, textMatching } from '../node/text/values.ts';
 
 export type OperatorConfig = {

@@ -1,7 +1,7 @@
 /** The operator process. It runs until it receives a signal or loses the lease. */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { ConfigError, type Environment, type Flags } from '../node/config/parse-config.ts';
+import { ConfigError, type Environment, type Flags } from '../node/process/configuration.ts';
 import { VERSION } from '../node/process/version.ts';
 import { type OperatorCaches, startCaches } from './cache/caches.ts';
 import { type OperatorConfig, parseOperatorConfig } from './config.ts';

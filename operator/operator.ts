@@ -1,7 +1,7 @@
 /** Assembles the operator's components. The operator acts from the time it becomes leader until it is stopped. */
 import { randomBytes } from 'node:crypto';
-import { VERSION } from '../node/process/version.ts';
 import { NEWEST_FORMAT } from '../node/formats/data-formats.ts';
+import { VERSION } from '../node/process/version.ts';
 import type { RaftCluster } from './api/types.ts';
 import { BackupController } from './backups/controller/backup-controller.ts';
 import { monitoringKinds, type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';

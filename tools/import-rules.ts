@@ -18,18 +18,28 @@ const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:cryp
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
   'node/runtime/': { allowed: ['client/types.ts'] },
+  'node/formats/': { allowed: [], packages: [] },
   'node/raft/': { allowed: [], packages: [] },
   'node/admission/': {
     allowed: ['node/runtime/'],
     packages: [],
   },
-  'node/store/': { allowed: ['node/admission/'], packages: pureNode },
-  'node/data-directory/': { allowed: ['node/process/disk-size.ts', 'node/store/', 'node/raft/types.ts'] },
+  'node/store/': { allowed: ['node/formats/', 'node/admission/'], packages: pureNode },
+  'node/data-directory/': {
+    allowed: [
+      'node/formats/',
+      'node/process/disk-size.ts',
+      'node/process/sync-file.ts',
+      'node/store/',
+      'node/raft/types.ts',
+    ],
+  },
   'node/transport/': {
     allowed: ['node/runtime/', 'node/raft/types.ts', 'node/data-directory/types.ts', 'node/text/'],
   },
   'node/server/': {
     allowed: [
+      'node/formats/',
       'node/runtime/',
       'node/admission/',
       'node/raft/',
@@ -59,6 +69,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/etcd/': {
     allowed: [
+      'node/formats/',
       'node/admission/',
       'node/http2/',
       'node/etcd/proto/',
@@ -77,6 +88,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/migration/etcd-directory/': {
     allowed: [
+      'node/formats/',
       'node/etcd/proto/',
       'node/migration/snapshot-file/',
       'node/etcd/services/kv-commands.ts',
@@ -86,8 +98,10 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts', 'node/admission/chunk.ts'] },
-  'node/migration/snapshot-file/': { allowed: ['node/etcd/proto/', 'node/data-directory/', 'node/store/'] },
-  'node/config/': { allowed: ['node/process/', 'node/process/disk-size.ts', 'node/store/txn-size.ts', 'node/text/'] },
+  'node/migration/snapshot-file/': {
+    allowed: ['node/formats/', 'node/etcd/proto/', 'node/data-directory/', 'node/store/'],
+  },
+  'node/config/': { allowed: ['node/process/', 'node/store/txn-size.ts', 'node/text/'] },
   'node/metrics/': {
     allowed: [
       'node/runtime/',
@@ -178,19 +192,19 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   // The rest of operator/ assembles the parts.
   'operator/': {
-    allowed: [
-      'node/runtime/',
-      'operator/',
-      'client/',
-      'node/config/parse-config.ts',
-      'node/process/',
-      'node/text/',
-      'node/formats/data-formats.ts',
-    ],
+    allowed: ['node/runtime/', 'operator/', 'client/', 'node/process/', 'node/text/', 'node/formats/'],
   },
   // This module may access a running member only through the client.
   'backup/': {
-    allowed: ['node/process/', 'node/runtime/', 'client/', 'node/raft/types.ts', 'node/data-directory/', 'node/store/'],
+    allowed: [
+      'node/formats/',
+      'node/process/',
+      'node/runtime/',
+      'client/',
+      'node/raft/types.ts',
+      'node/data-directory/',
+      'node/store/',
+    ],
   },
   'standby/': {
     allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/migration/snapshot-file/', 'node/store/'],
@@ -203,7 +217,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'standby/',
       'node/config/',
       'node/migration/snapshot-file/',
-      'node/process/memory-limit.ts',
       'node/process/',
       'node/startup/check-start.ts',
       'node/main.ts',
@@ -212,7 +225,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/text/',
       'node/restore/download-snapshot.ts',
       'node/data-directory/directory-lock.ts',
-      'node/process/sync-file.ts',
       'node/transport/pem-files.ts',
       'operator/config.ts',
       'operator/main.ts',
@@ -227,12 +239,9 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'cli/drill/report/',
       'cli/terminal/',
       'node/text/',
-      'node/data-directory/errors.ts',
-      'node/data-directory/snapshot-format/snapshot-chain.ts',
-      'node/process/sync-file.ts',
-      'node/data-directory/snapshot-format/verified-chunks.ts',
-      'node/process/version.ts',
-      'node/formats/data-formats.ts',
+      'node/formats/',
+      'node/process/',
+      'node/data-directory/snapshot-format/',
       'operator/actions/merge-patch.ts',
       'operator/api/',
       'operator/decide/',

@@ -4,10 +4,10 @@
  */
 
 import { NewerFormat } from '../../node/data-directory/errors.ts';
+import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { decodeProposal } from '../../node/store/codec/codec.ts';
 import type { Engine } from '../../node/store/engine.ts';
-import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';

@@ -1,6 +1,7 @@
 /** Observes a RaftCluster once, as a reconciliation would, optionally with a different spec. */
-import { VERSION } from '../../node/process/version.ts';
+
 import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
+import { VERSION } from '../../node/process/version.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { type Node, nodeKind, persistentVolumeKind, storageClassKind } from '../../operator/kube/kinds.ts';

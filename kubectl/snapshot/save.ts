@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { createAtomically } from '../../cli/terminal/atomic-files.ts';
 import type { SnapshotSummary } from '../../node/data-directory/snapshot-format/snapshot-chain.ts';
-import { syncFile } from '../../node/process/sync-file.ts';
 import { verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
+import { syncFile } from '../../node/process/sync-file.ts';
 import { UserError } from '../../node/text/user-error.ts';
 
 type Received = AsyncIterable<Uint8Array>;

@@ -8,7 +8,7 @@ import { createClient } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { type JoinProgress, joinCluster } from '../../client/join.ts';
 import type { BootstrapMode } from '../config/config.ts';
-import { ConfigError } from '../config/parse-config.ts';
+import { ConfigError } from '../process/configuration.ts';
 import type { Observer } from '../server/observer.ts';
 
 export type AutoBootstrapOptions = {

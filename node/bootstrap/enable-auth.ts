@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../config/config.ts';
-import { ConfigError } from '../config/parse-config.ts';
 import { hashPassword } from '../etcd/services/auth/password.ts';
+import { ConfigError } from '../process/configuration.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';

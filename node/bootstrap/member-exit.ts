@@ -1,5 +1,6 @@
 /** Ends the process, as etcd does, when the member stops participating in its cluster (the `Parked` state). */
-import { ConfigError } from '../config/parse-config.ts';
+
+import { ConfigError } from '../process/configuration.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 

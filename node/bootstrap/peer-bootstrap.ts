@@ -2,13 +2,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
-import { ConfigError } from '../config/parse-config.ts';
+import { NEWEST_FORMAT } from '../formats/data-formats.ts';
+import { ConfigError } from '../process/configuration.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { awaitsPromotion, isUnclaimed } from '../store/execute/membership.ts';
-import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { inquire } from '../transport/inquiry.ts';
 import { Listener } from '../transport/listener.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';

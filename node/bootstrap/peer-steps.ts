@@ -7,10 +7,10 @@
 import { createHash } from 'node:crypto';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
 import type { BootstrapRecord, InitialMember, JoinRecord } from '../data-directory/types.ts';
+import { IDENTITY_FORMAT, NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { quorumOf } from '../server/leader/membership-guard.ts';
 import { etcdMemberId, initialEtcdId } from '../store/etcd-ids.ts';
 import { isUnclaimed } from '../store/execute/membership.ts';
-import { IDENTITY_FORMAT, NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { NO_MIXED_CLUSTERS } from '../transport/mixed-cluster.ts';
 import type { ClusterStatus, EmptyStatus, JoinQuestion, Members, Reply } from './peer-messages.ts';
 

@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { IDENTITY_FORMAT } from '../formats/data-formats.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
-import { IDENTITY_FORMAT } from '../formats/data-formats.ts';
 import type { MemberRecord, MembershipChange } from '../store/types.ts';
 
 type Attributes = { readonly name: string; readonly clientUrls: readonly string[] };

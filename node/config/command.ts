@@ -1,7 +1,7 @@
 /** Exposes the settings as command-line options. */
 import { type Command, Option } from 'commander';
+import type { Flags } from '../process/configuration.ts';
 import { etcdSettingAdvice } from './etcd/node-advice.ts';
-import type { Flags } from './parse-config.ts';
 import { type About, aboutSetting, configFile, settingNames, variableOf } from './settings.ts';
 
 /** Adds a grouped option for each setting, with its environment variable and default in the help. */

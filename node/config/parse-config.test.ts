@@ -3,9 +3,10 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Command } from 'commander';
+import { ConfigError, type Environment, type Flags } from '../process/configuration.ts';
 import { addSettings, settingsGiven } from './command.ts';
 import type { Config } from './config.ts';
-import { ConfigError, type Environment, type Flags, parseConfig } from './parse-config.ts';
+import { parseConfig } from './parse-config.ts';
 
 type Sources = { flags?: Flags; env?: Environment; file?: string };
 

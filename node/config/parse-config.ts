@@ -3,6 +3,7 @@
  */
 
 import type { z } from 'zod';
+import { ConfigError, type Environment, type Flags } from '../process/configuration.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
 import { unexpandedPathProblem } from '../text/unexpanded-path.ts';
 import { type Config, configSchema } from './config.ts';
@@ -10,18 +11,6 @@ import { etcdSettingAdvice } from './etcd/node-advice.ts';
 import { loadYaml } from './load-yaml.ts';
 import { aboutSetting, configFile, type SettingName, settingNames, settingVariables, variableOf } from './settings.ts';
 import { suggestName } from './suggest-name.ts';
-
-/** A configuration error by the user. The message has one line per problem, and needs no stack trace. */
-export class ConfigError extends Error {
-  constructor(problems: readonly string[]) {
-    super(problems.join('\n'));
-    this.name = 'ConfigError';
-  }
-}
-
-/** Values by flag name, without the leading dashes. A flag without a value is `true`. */
-export type Flags = Readonly<Record<string, string | boolean | undefined>>;
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A setting's raw text, and its source for error messages. */
 type Found = { readonly text: string; readonly where: string };

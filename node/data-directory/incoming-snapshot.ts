@@ -6,7 +6,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { EngineReader, Row } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
 import { SnapshotDamaged } from './errors.ts';
-import { afterChunk, CHAIN_BEGIN, type ChainPosition, type ChunkContent, decodeChunk } from './snapshot-format/chunks.ts';
+import {
+  afterChunk,
+  CHAIN_BEGIN,
+  type ChainPosition,
+  type ChunkContent,
+  decodeChunk,
+} from './snapshot-format/chunks.ts';
 import type { StagedState } from './state-directories.ts';
 import type { IncomingSnapshot, SnapshotHeader } from './types.ts';
 

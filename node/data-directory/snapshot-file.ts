@@ -1,8 +1,8 @@
 /** Reads a snapshot file: the chunks of a `SnapshotSource` in order, followed by an optional trailer. */
 import type { Disk } from './disk.ts';
 import { SnapshotDamaged } from './errors.ts';
-import { SnapshotChain, type SnapshotSummary } from './snapshot-format/snapshot-chain.ts';
 import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './snapshot-format/chunks.ts';
+import { SnapshotChain, type SnapshotSummary } from './snapshot-format/snapshot-chain.ts';
 import { MAX_TRAILER_BYTES, SnapshotTrailer } from './snapshot-format/snapshot-trailer.ts';
 
 /**

@@ -2,7 +2,13 @@
 import type { EngineReader, EngineSnapshot, Row } from '../store/engine.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { allRows } from './all-rows.ts';
-import { afterChunk, CHAIN_BEGIN, type ChainPosition, encodeHeaderChunk, encodeRowsChunk } from './snapshot-format/chunks.ts';
+import {
+  afterChunk,
+  CHAIN_BEGIN,
+  type ChainPosition,
+  encodeHeaderChunk,
+  encodeRowsChunk,
+} from './snapshot-format/chunks.ts';
 import type { RowPages } from './state-rows.ts';
 import type { SnapshotHeader, SnapshotSource } from './types.ts';
 

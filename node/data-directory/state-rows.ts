@@ -1,6 +1,7 @@
 /** The initial rows (RocksDB key-value pairs) of a new state, from another state or from a backup. */
-import type { Row } from '../store/engine.ts';
+
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
+import type { Row } from '../store/engine.ts';
 import type { Disk } from './disk.ts';
 import { NewerFormat } from './errors.ts';
 import { readSnapshotFile } from './snapshot-file.ts';

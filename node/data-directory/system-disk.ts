@@ -2,8 +2,8 @@
 
 import { type FileHandle, mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises';
 import { diskSizeOf } from '../process/disk-size.ts';
-import type { Disk, DiskFile } from './disk.ts';
 import { syncFile, syncFileData } from '../process/sync-file.ts';
+import type { Disk, DiskFile } from './disk.ts';
 import { SyncThread } from './sync-thread.ts';
 
 const SPARSE_READ_BYTES = 8 << 20;

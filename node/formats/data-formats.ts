@@ -1,7 +1,8 @@
 /**
  * The data formats that this build supports for entries, snapshots, the handshake and the data directory. A cluster
  * uses one format, and its leader raises it with a log entry once all members support the new one. The additions of
- * each format are documented with the feature: commands in commands.ts, the history index in layout/indexed-events.ts.
+ * each format are documented with the feature: commands in node/store/commands.ts, the history index in
+ * node/store/layout/indexed-events.ts.
  */
 
 /**

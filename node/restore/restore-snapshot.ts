@@ -1,8 +1,8 @@
 /** Creates a new cluster's data directories from a snapshot file, offline. */
 import { randomBytes } from 'node:crypto';
 import { type DirectoryLock, lockDataDirectory } from '../data-directory/directory-lock.ts';
-import type { SnapshotSummary } from '../data-directory/snapshot-format/snapshot-chain.ts';
 import { verifySnapshotFile } from '../data-directory/snapshot-file.ts';
+import type { SnapshotSummary } from '../data-directory/snapshot-format/snapshot-chain.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import type { DataDirectory } from '../data-directory/types.ts';
 import { restoreDirectories } from '../server/snapshots/restore-data-directories.ts';

@@ -3,9 +3,9 @@
  * support.
  */
 
+import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { firstFormatOf } from '../store/commands.ts';
-import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { Command } from '../store/types.ts';
 
 /**

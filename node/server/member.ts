@@ -14,13 +14,13 @@ import type {
   ScrubTimes,
   SnapshotSource,
 } from '../data-directory/types.ts';
+import { BACKUP_FORMAT } from '../formats/data-formats.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import type { EngineBacklog } from '../store/engine.ts';
 import { hasEtcdIds } from '../store/etcd-ids.ts';
 import { awaitsPromotion, hasDetails, isVoter } from '../store/execute/membership.ts';
-import { BACKUP_FORMAT } from '../formats/data-formats.ts';
 import type { Lineage } from '../store/lineage.ts';
 import type { EncodeKeys, Sized } from '../store/reads/encoded-pages.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';

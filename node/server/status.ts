@@ -1,9 +1,9 @@
 /** Builds a member's status and readiness from local information. */
 import type { ApiReadiness } from '../../client/types.ts';
 import type { Identity } from '../data-directory/types.ts';
+import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
-import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { isIncomplete, PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';

@@ -5,10 +5,10 @@
 
 import type { StateOrigin } from '../data-directory/data-directory.ts';
 import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../data-directory/types.ts';
+import { FORMAT } from '../formats/data-formats.ts';
 import { type Entry, EntryKind } from '../raft/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
-import { FORMAT } from '../formats/data-formats.ts';
 import { bootstrapRows, formatFor, recoveryOperations, restoredRows, standbyRows } from '../store/initial-state.ts';
 import { isDeleteInProgress, readMeta } from '../store/layout/meta.ts';
 import { Store } from '../store/store.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { authToken } from '../config/auth-token-setting.ts';
-import { ConfigError } from '../config/parse-config.ts';
+import { ConfigError } from '../process/configuration.ts';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
 import { ecPairs, edPair, otherRsaPair, rsaPair } from '../server/testing/foreign-jwt.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';

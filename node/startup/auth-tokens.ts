@@ -2,7 +2,7 @@
 import { createPublicKey, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { AuthTokenSetting } from '../config/auth-token-setting.ts';
-import { ConfigError } from '../config/parse-config.ts';
+import { ConfigError } from '../process/configuration.ts';
 import { type JwtMethodName, jwtMethods } from '../server/auth/jwt-method.ts';
 import { JwtTokens } from '../server/auth/jwt-tokens.ts';
 import { RekeyingTokens } from '../server/auth/rekeying-tokens.ts';

@@ -5,7 +5,6 @@ import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/config.ts';
 import { nearestExisting, volumeOf } from '../config/etcd/machine.ts';
-import { ConfigError, type Environment } from '../config/parse-config.ts';
 import { readRootPassword } from '../config/root-password.ts';
 import { digestBackend } from '../migration/etcd-directory/backend.ts';
 import { assertDecodable } from '../migration/etcd-directory/replay.ts';
@@ -15,6 +14,7 @@ import { IMPORT_BYTES_PER_SECOND, importSpaceBytes, importSpaceProblem, mebibyte
 import { assertImportable, assertNotCorrupt, inspectEtcdData } from '../migration/import/inspect.ts';
 import type { ImportSettings } from '../migration/import/options.ts';
 import { hasStartedBefore, reasonOf } from '../migration/import-etcd.ts';
+import { ConfigError, type Environment } from '../process/configuration.ts';
 import { documentText } from '../text/utf8.ts';
 import { resolveAddresses } from './addresses.ts';
 import { authTokens } from './auth-tokens.ts';

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Config } from '../config/config.ts';
 import { etcdDataProblem, FINGERPRINT_NAME, hasEtcdData } from '../config/etcd/data-layout.ts';
-import { ConfigError } from '../config/parse-config.ts';
 import { type DirectoryLock, lockDataDirectory } from '../data-directory/directory-lock.ts';
+import { ConfigError } from '../process/configuration.ts';
 import { ownerHint } from '../text/file-owner-hint.ts';
 
 /** @throws DataDirectoryInUse, ConfigError */

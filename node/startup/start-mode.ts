@@ -6,7 +6,7 @@ import { publishMember } from '../bootstrap/publish-member.ts';
 import type { Config } from '../config/config.ts';
 import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../config/membership.ts';
-import { ConfigError } from '../config/parse-config.ts';
+import { ConfigError } from '../process/configuration.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { Observer } from '../server/observer.ts';
 import { documentText } from '../text/utf8.ts';

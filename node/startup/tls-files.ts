@@ -1,7 +1,7 @@
 /** Loads the configured certificates, for this member's ports and for its calls to other members. */
 import { existsSync } from 'node:fs';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
-import { ConfigError } from '../config/parse-config.ts';
+import { ConfigError } from '../process/configuration.ts';
 import type { Observer } from '../server/observer.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
 import { TlsFileError } from '../transport/pem-files.ts';

@@ -2,9 +2,15 @@
  * The single table of each replicated command's properties. Code that treats commands differently consults this table,
  * so the compiler requires every property to be defined for a new command.
  */
+
+import {
+  IDENTITY_FORMAT,
+  LARGE_TXN_FORMAT,
+  MEMBER_DETAILS_FORMAT,
+  REPLICATION_FORMAT,
+} from '../formats/data-formats.ts';
 import type { AuthChange } from './auth/state.ts';
 import { hasDetails } from './execute/membership.ts';
-import { IDENTITY_FORMAT, LARGE_TXN_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from './txn-size.ts';
 import type { Command, CommandOf, Keys, MembershipChange, Put, Replay, Txn } from './types.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { IDENTITY_FORMAT } from '../formats/data-formats.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm, ownMemberId } from './etcd-ids.ts';
 import { applyMembershipChange } from './execute/membership.ts';
-import { IDENTITY_FORMAT } from '../formats/data-formats.ts';
 import { recoveryOperations, restoredRows } from './initial-state.ts';
 import { putCluster, readMeta } from './layout/meta.ts';
 import { bootstrappedEngine, StoreUnderTest } from './testing/store-under-test.ts';

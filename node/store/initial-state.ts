@@ -5,10 +5,10 @@
  * watch that resumes from it fails as compacted instead of silently missing the lost writes.
  */
 
+import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
 import { hasDetails } from './execute/membership.ts';
-import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
 import { amongMembers, putAlarm } from './layout/alarms.ts';
 import { hasIdentity } from './layout/identity-row.ts';
 import { LINEAGE_ROW } from './layout/lineage-row.ts';

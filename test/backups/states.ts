@@ -1,8 +1,9 @@
 /** Every state that a cluster or one of its copies has had. The production store computes them. */
+
+import { FORMAT } from '../../node/formats/data-formats.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
-import { FORMAT } from '../../node/formats/data-formats.ts';
 import { bootstrapRows } from '../../node/store/initial-state.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
 import type { Lineage } from '../../node/store/lineage.ts';

@@ -27,8 +27,10 @@ export async function buildOfFormat(tree: string, format: number): Promise<Build
   return { program: join(root, 'bin/quorate.cjs'), [Symbol.asyncDispose]: () => rm(root, { recursive: true }) };
 }
 
-/** The file that declares a tree's supported formats. Its path was different in 0.1.0. */
+/** The file that declares a tree's supported formats. Its path differs between releases. */
 function formatsFile(tree: string): string {
-  const file = join(tree, 'node/formats/data-formats.ts');
-  return existsSync(file) ? file : join(tree, 'node/server/format.ts');
+  const paths = ['node/formats/data-formats.ts', 'node/store/formats.ts', 'node/server/format.ts'];
+  const file = paths.map((path) => join(tree, path)).find((path) => existsSync(path));
+  assert.ok(file !== undefined, `${tree} declares no formats`);
+  return file;
 }

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { IDENTITY_FORMAT } from '../../node/formats/data-formats.ts';
 import type { Message } from '../../node/raft/types.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
-import { IDENTITY_FORMAT } from '../../node/formats/data-formats.ts';
 import type { Machine } from './machine/machine.ts';
 import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';
 

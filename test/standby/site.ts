@@ -3,10 +3,10 @@
  * same store plus CORRUPT alarms and restores that keep the cluster ID.
  */
 
+import { FORMAT } from '../../node/formats/data-formats.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
-import { FORMAT } from '../../node/formats/data-formats.ts';
 import { bootstrapRows, raisedRevision, standbyRows } from '../../node/store/initial-state.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { acceptsWrites, type Replication } from '../../node/store/replication/state.ts';

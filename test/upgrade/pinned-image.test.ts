@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import type { Environment, Flags } from '../../node/config/parse-config.ts';
+import type { Environment, Flags } from '../../node/process/configuration.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { releaseName } from '../../tools/release/releases.ts';

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import type { Config } from '../../node/config/config.ts';
-import { type Environment, type Flags, parseConfig } from '../../node/config/parse-config.ts';
+import { parseConfig } from '../../node/config/parse-config.ts';
 import { variableOf } from '../../node/config/settings.ts';
+import type { Environment, Flags } from '../../node/process/configuration.ts';
 import { releaseName } from '../../tools/release/releases.ts';
 import { releasedTree, releasesUnderTest } from './released-tree.ts';
 

@@ -1,7 +1,7 @@
 /** Combines etcd's command line, variables and configuration file, with etcd's precedence. */
 
+import type { Environment } from '../../process/configuration.ts';
 import { UserError } from '../../text/user-error.ts';
-import type { Environment } from '../parse-config.ts';
 import { parseArguments } from './arguments.ts';
 import { readConfigFile } from './config-file.ts';
 import { etcdFlags } from './flag-table.ts';

@@ -1,8 +1,9 @@
 /** The `QUORATE_*` variables that `quorate etcd` accepts: only those for settings that have no etcd flag. */
 
+import type { Environment } from '../../process/configuration.ts';
 import { UserError } from '../../text/user-error.ts';
 import type { Config } from '../config.ts';
-import { type Environment, parseConfig } from '../parse-config.ts';
+import { parseConfig } from '../parse-config.ts';
 import { aboutSetting, type SettingName, settingVariables, variableOf } from '../settings.ts';
 
 const ownSettings: readonly SettingName[] = [

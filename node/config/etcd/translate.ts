@@ -1,11 +1,11 @@
 /** Translates etcd's flags into a member's configuration. It does no I/O itself. */
 import { isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { Environment } from '../../process/configuration.ts';
 import { UserError } from '../../text/user-error.ts';
 import { type AutoCompaction, etcdAutoCompaction, etcdBackendQuota } from '../api-policies.ts';
 import { authToken } from '../auth-token-setting.ts';
 import type { Config } from '../config.ts';
-import type { Environment } from '../parse-config.ts';
 import { nestedDataDirectories } from './data-layout.ts';
 import { etcdFlags } from './flag-table.ts';
 import { duration } from './flag-types.ts';

@@ -1,7 +1,7 @@
 /** Reads etcd's flags from `ETCD_*` environment variables. */
 
+import type { Environment } from '../../process/configuration.ts';
 import { UserError } from '../../text/user-error.ts';
-import type { Environment } from '../parse-config.ts';
 import { spellings } from './flag-table.ts';
 import { checked, type Given, type Source } from './given-flags.ts';
 

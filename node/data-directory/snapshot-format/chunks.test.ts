@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { FaultyDisk } from '../../../test/harness/faulty-disk.ts';
-import type { Row } from '../../store/engine.ts';
 import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
+import type { Row } from '../../store/engine.ts';
 import { NewerFormat, SnapshotDamaged } from '../errors.ts';
 import { readSnapshotFile, verifySnapshotFile } from '../snapshot-file.ts';
-import { CHAIN_BEGIN, decodeChunk, encodeHeaderChunk } from './chunks.ts';
 import { EngineSnapshotSource } from '../snapshot-source.ts';
-import { SnapshotTrailer } from './snapshot-trailer.ts';
 import { openRecordEngine } from '../testing/record-engine.ts';
 import type { SnapshotHeader } from '../types.ts';
+import { CHAIN_BEGIN, decodeChunk, encodeHeaderChunk } from './chunks.ts';
+import { SnapshotTrailer } from './snapshot-trailer.ts';
 
 const HEADER: SnapshotHeader = {
   format: 1,

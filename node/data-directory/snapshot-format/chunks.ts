@@ -9,8 +9,8 @@
  * key-value pairs), each as key bytes u32, value bytes u32, key, value. The last chunk is marked as such.
  */
 import { createHash } from 'node:crypto';
-import type { Row } from '../../store/engine.ts';
 import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
+import type { Row } from '../../store/engine.ts';
 import { NewerFormat, SnapshotDamaged } from '../errors.ts';
 import type { SnapshotHeader } from '../types.ts';
 

@@ -1,6 +1,7 @@
 /** Verifies a snapshot's chunks in order, from any source, and summarizes them. */
-import { afterChunk, CHAIN_BEGIN, type ChunkContent, decodeChunk } from './chunks.ts';
+
 import type { SnapshotHeader } from '../types.ts';
+import { afterChunk, CHAIN_BEGIN, type ChunkContent, decodeChunk } from './chunks.ts';
 
 export type SnapshotSummary = {
   readonly header: SnapshotHeader;

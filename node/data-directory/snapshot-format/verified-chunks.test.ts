@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { afterChunk, CHAIN_BEGIN, encodeHeaderChunk, encodeRowsChunk } from './chunks.ts';
 import type { SnapshotHeader } from '../types.ts';
+import { afterChunk, CHAIN_BEGIN, encodeHeaderChunk, encodeRowsChunk } from './chunks.ts';
 import { verifiedChunks } from './verified-chunks.ts';
 
 function snapshot(): Buffer[] {

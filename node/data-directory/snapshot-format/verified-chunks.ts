@@ -3,8 +3,8 @@
  * verified chunks are yielded, so the output of an interrupted stream never looks complete.
  */
 import { SnapshotDamaged } from '../errors.ts';
-import { SnapshotChain, type SnapshotSummary } from './snapshot-chain.ts';
 import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './chunks.ts';
+import { SnapshotChain, type SnapshotSummary } from './snapshot-chain.ts';
 
 export type VerifiedChunk = { readonly bytes: Buffer; readonly content: ChunkContent };
 

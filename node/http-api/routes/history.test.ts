@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { ApiHistory } from '../../../client/types.ts';
+import { AUTHORS_FORMAT } from '../../formats/data-formats.ts';
 import { PATIENT } from '../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
-import { AUTHORS_FORMAT } from '../../formats/data-formats.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 

@@ -6,10 +6,10 @@
 
 import { GrpcError } from '../../etcd/grpc/status.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
+import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
 import { clientIn } from '../../store/auth/proposer.ts';
 import { putAuth } from '../../store/auth/state-codec.ts';
 import type { Engine } from '../../store/engine.ts';
-import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
 import { Store } from '../../store/store.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from '../../store/txn-size.ts';
 import type { Command, StoreErrorCode, TxnOperation } from '../../store/types.ts';

@@ -4,10 +4,10 @@
  */
 
 import { permissionMessage } from '../../etcd/proto/permission.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import { isRoot, type Need, needsOf, permits } from '../../store/auth/authorization.ts';
 import { applyAuthChange } from '../../store/auth/change.ts';
 import type { AuthChange, AuthState, Permission } from '../../store/auth/state.ts';
-import { FORMAT } from '../../formats/data-formats.ts';
 import { isEmpty } from '../../store/key-range.ts';
 import type { LeaseId, Txn, TxnOperation } from '../../store/types.ts';
 import { NotReplayable } from './import-refused.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { ANONYMOUS, clientIn } from '../../store/auth/proposer.ts';
-import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import { PATIENT, startWithFollower } from '../testing/test-cluster.ts';

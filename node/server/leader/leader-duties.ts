@@ -3,10 +3,11 @@
  * wall-clock time and upgrading the cluster's data format. They start once the leader has applied an entry of its own
  * term, and with it all entries of earlier terms. They end with its leadership.
  */
+
+import { AUTHORS_FORMAT, FORMAT } from '../../formats/data-formats.ts';
 import type { Position } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { COMMANDS } from '../../store/commands.ts';
-import { AUTHORS_FORMAT, FORMAT } from '../../formats/data-formats.ts';
 import { acceptsWrites } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';

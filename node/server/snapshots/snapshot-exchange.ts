@@ -4,9 +4,9 @@
  */
 
 import type { DataDirectory } from '../../data-directory/types.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import { FormatTooNew } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';

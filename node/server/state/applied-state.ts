@@ -11,12 +11,12 @@ import type {
   SnapshotSource,
   SnapshotToSend,
 } from '../../data-directory/types.ts';
+import { OLDEST_FORMAT } from '../../formats/data-formats.ts';
 import type { Entry, HardState, MemberId, Position } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
-import { OLDEST_FORMAT } from '../../formats/data-formats.ts';
 import type { StateHash } from '../../store/reads/store-reads.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';

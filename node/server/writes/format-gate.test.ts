@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { AUTHORS_FORMAT, NEWEST_FORMAT, OLDEST_FORMAT } from '../../formats/data-formats.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import { firstFormatOf } from '../../store/commands.ts';
-import { AUTHORS_FORMAT, NEWEST_FORMAT, OLDEST_FORMAT } from '../../formats/data-formats.ts';
 import { everyCommand } from '../../store/testing/every-command.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import type { Command, Proposal } from '../../store/types.ts';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
+import { PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import { LargestItem } from '../../store/caches/largest-item.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { prescanComparisons } from '../../store/execute/prescan.ts';
-import { PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import {
   applyAll,
   del,

@@ -1,9 +1,9 @@
 /** Does a write's long scans in its client's turns, before the write enters the log (store/execute/prescan.ts). */
 
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import { mayMeasureLong, prescanComparisons, prescanResult, previousValuesFit } from '../../store/execute/prescan.ts';
 import type { ReadSet } from '../../store/execute/read-set.ts';
-import { PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import type { Thresholds } from '../../store/thresholds.ts';
 import type { Prescan, Txn } from '../../store/types.ts';
 import type { WriteOptions } from '../types.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
-import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { ENABLED_AT_FORMAT, FORMAT, PRESCAN_FORMAT } from '../../formats/data-formats.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { del, put } from '../../store/testing/store-under-test.ts';
 import type { Command, Txn } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';

@@ -1,11 +1,11 @@
 /** Checks a client's write against the limits and quotas, and submits it to the log in the client's turn. */
 
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { firstFormatOf } from '../../store/commands.ts';
 import type { Engine } from '../../store/engine.ts';
 import { asTxn } from '../../store/execute/prescan.ts';
-import { FORMAT } from '../../formats/data-formats.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, DeleteRange, Failed, Result, Txn } from '../../store/types.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';

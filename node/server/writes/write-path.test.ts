@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { FORMAT } from '../../formats/data-formats.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
-import { FORMAT } from '../../formats/data-formats.ts';
 import type { Command } from '../../store/types.ts';
 import type { Network, PeerFrame } from '../../transport/types.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';

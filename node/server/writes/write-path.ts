@@ -2,12 +2,12 @@
  * The path of a write from command to outcome. The leader appends it to the log directly, and other members forward it.
  */
 
+import { AUTHORS_FORMAT, PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import type { MemberId, RaftCore, Refusal } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { decodeProposal, encodeProposal, stampTime } from '../../store/codec/codec.ts';
 import { growsStore, isMemberCommand } from '../../store/commands.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
-import { AUTHORS_FORMAT, PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
 import { type ClosedReason, closed, closedBeforeOutcome } from '../closed-errors.ts';

@@ -1,6 +1,7 @@
 /** Pure functions that change users and roles. Error messages match etcd's, because etcd clients match on the text. */
-import { failed } from '../errors.ts';
+
 import { ENABLED_AT_FORMAT } from '../../formats/data-formats.ts';
+import { failed } from '../errors.ts';
 import type { Failed } from '../types.ts';
 import { type AuthChange, type AuthState, byName, type Permission, ROOT, type Role, type User } from './state.ts';
 

@@ -2,11 +2,11 @@
  * Executes one committed entry. The same replicated state and entry give the same result on every member.
  */
 
+import { AUTHORS_FORMAT } from '../../formats/data-formats.ts';
 import { applyAuthChange } from '../auth/change.ts';
 import { refuseIfOutdated } from '../auth/proposer.ts';
 import { failsIfCorrupt, failsIfFollowing, growsStore } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
-import { AUTHORS_FORMAT } from '../../formats/data-formats.ts';
 import { amongMembers, marked } from '../layout/alarms.ts';
 import type { Meta } from '../layout/meta.ts';
 import { putRecordedTime } from '../layout/revision-times.ts';

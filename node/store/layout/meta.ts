@@ -2,6 +2,8 @@
  * The store's metadata rows (RocksDB key-value pairs): one with the cluster's identity, and one with the applied index
  * and counters. The applied-index row is written atomically with the data of every batch.
  */
+
+import { IDENTITY_FORMAT } from '../../formats/data-formats.ts';
 import type { AuthState } from '../auth/state.ts';
 import { putAuth, readAuth } from '../auth/state-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -9,7 +11,6 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
-import { IDENTITY_FORMAT } from '../../formats/data-formats.ts';
 import { putLimits, readLimits } from '../quotas/prefix-quotas.ts';
 import { putReplication, readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';

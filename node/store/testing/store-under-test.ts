@@ -1,12 +1,12 @@
 /** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
 
+import { FORMAT } from '../../formats/data-formats.ts';
 import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { RecentDeletes } from '../caches/recent-deletes.ts';
 import { isMemberCommand } from '../commands.ts';
 import { BlockCounts } from '../counts/block-counts.ts';
 import type { Row } from '../engine.ts';
 import type { UnreadResponse } from '../execute/responses.ts';
-import { FORMAT } from '../../formats/data-formats.ts';
 import { bootstrapRows } from '../initial-state.ts';
 import { IsolatedEngine } from '../isolated-engine.ts';
 import { PendingTombstones } from '../large-deletes/pending-tombstones.ts';

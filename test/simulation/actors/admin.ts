@@ -2,8 +2,9 @@
  * The cluster administrator. It replaces lost members and, if the plan says so, makes random membership changes. Like
  * the operator, it uses only the public API and the state that it has just read.
  */
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
+
 import { IDENTITY_FORMAT } from '../../../node/formats/data-formats.ts';
+import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import type { MemberRecord, Membership, MembershipChange } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';

@@ -2,9 +2,10 @@
  * A minimal model of the replicated store that keeps every revision in memory. It applies the same committed entries as
  * the production store and defines the expected content of each revision.
  */
+
+import { OLDEST_FORMAT } from '../../../node/formats/data-formats.ts';
 import { applyAuthChange } from '../../../node/store/auth/change.ts';
 import { type AuthState, NO_AUTH } from '../../../node/store/auth/state.ts';
-import { OLDEST_FORMAT } from '../../../node/formats/data-formats.ts';
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type {
   Command,

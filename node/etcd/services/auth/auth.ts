@@ -1,11 +1,11 @@
 /** `etcdserverpb.Auth`: users, roles and tokens. */
 
 import { randomBytes } from 'node:crypto';
+import { ENABLED_AT_FORMAT } from '../../../formats/data-formats.ts';
 import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
 import type { WriteOptions } from '../../../server/types.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
 import { randomTokenKey } from '../../../store/auth/token-key.ts';
-import { ENABLED_AT_FORMAT } from '../../../formats/data-formats.ts';
 import { isEmpty } from '../../../store/key-range.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { until } from '../../../../test/harness/until.ts';
+import { AUTHORS_FORMAT } from '../../../formats/data-formats.ts';
 import { testMemberOn } from '../../../http-api/testing/test-member.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import type { LocalMember } from '../../../server/member.ts';
@@ -13,7 +14,6 @@ import { PATIENT, startWithFollower } from '../../../server/testing/test-cluster
 import { changeAuth, ENABLE, proposeAsRoot, rootUser } from '../../../server/testing/test-users.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import type { AuthChange } from '../../../store/auth/state.ts';
-import { AUTHORS_FORMAT } from '../../../formats/data-formats.ts';
 import { put } from '../../../store/testing/store-under-test.ts';
 import { Code } from '../../grpc/status.ts';
 import {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import test from 'node:test';
+import { NEWEST_FORMAT } from '../../../formats/data-formats.ts';
 import { WITH_LEARNER } from '../../../http-api/testing/test-member.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
 import { PATIENT } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
-import { NEWEST_FORMAT } from '../../../formats/data-formats.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
