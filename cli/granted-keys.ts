@@ -26,11 +26,11 @@ export function grantedKeys(key: string, end: string | undefined, { prefix, from
 /** Formats the range as arguments that can be pasted into `role revoke-permission`. */
 export function describeKeys({ key, range_end }: GrantedKeys): string {
   const first = Buffer.from(key, 'base64');
-  if (range_end === undefined) return textOf(first);
+  if (range_end === undefined) return formatKey(first);
   const end = Buffer.from(range_end, 'base64');
   if (!end.equals(ZERO))
-    return end.equals(endOfPrefix(first)) ? `${textOf(first)} --prefix` : `${textOf(first)} ${textOf(end)}`;
-  return first.length === 0 || first.equals(ZERO) ? "'' --prefix" : `${textOf(first)} --from-key`;
+    return end.equals(endOfPrefix(first)) ? `${formatKey(first)} --prefix` : `${formatKey(first)} ${formatKey(end)}`;
+  return first.length === 0 || first.equals(ZERO) ? "'' --prefix" : `${formatKey(first)} --from-key`;
 }
 
 /** The first key after all keys with this prefix. UTF-8 never contains the byte 0xff. */
@@ -40,6 +40,6 @@ function endOfPrefix(prefix: Buffer): Buffer {
   return end;
 }
 
-function textOf(key: Buffer): string {
+function formatKey(key: Buffer): string {
   return isUtf8(key) ? key.toString() : `base64:${key.toString('base64')}`;
 }

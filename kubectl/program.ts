@@ -38,7 +38,7 @@ export async function runPlugin(args: readonly string[]): Promise<void> {
   try {
     await pluginProgram().parseAsync([...args], { from: 'user' });
   } catch (error) {
-    reportError('kubectl quorate', error, words);
+    reportError('kubectl quorate', error, errorTexts);
   }
 }
 
@@ -60,4 +60,4 @@ export function pluginProgram(): Command {
   return program;
 }
 
-const words: ErrorTexts = { expected: new Set(['KubeError', 'SpecNotUnderstood']), hintFor: () => null };
+const errorTexts: ErrorTexts = { expected: new Set(['KubeError', 'SpecNotUnderstood']), hintFor: () => null };

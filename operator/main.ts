@@ -210,7 +210,7 @@ class Process {
       namespace,
       workers,
       clusterDomain: await clusterDomain(),
-      chartBringsAlerts: chartAlerts,
+      chartInstallsAlerts: chartAlerts,
     });
   }
 

@@ -41,7 +41,7 @@ export type OperatorParts = {
   readonly clusterDomain: string;
   readonly workers: number;
   /** Whether the Helm chart provides the alerts for all members; see `MonitoringContext`. */
-  readonly chartBringsAlerts: boolean;
+  readonly chartInstallsAlerts: boolean;
 };
 
 /** How long to coalesce changes before reconciling. They arrive in bursts, for example when a pod starts. */
@@ -74,7 +74,7 @@ export class Operator {
         operatorFormat: NEWEST_FORMAT,
         templateHashes: (cluster) => hashesOf(cluster, image),
         membersOf,
-        monitoring: () => ({ ...monitoringKinds(caches), chartBringsAlerts: parts.chartBringsAlerts }),
+        monitoring: () => ({ ...monitoringKinds(caches), chartInstallsAlerts: parts.chartInstallsAlerts }),
       },
       decide,
       statusOf,

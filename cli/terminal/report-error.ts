@@ -14,7 +14,7 @@ export type ErrorTexts = {
 const EXPECTED_BY_ALL: ReadonlySet<string> = new Set(['UserError', 'QuorateError', 'SnapshotDamaged', 'NewerFormat']);
 
 /** @param program the prefix of the message */
-export function reportError(program: string, error: unknown, words: ErrorTexts): void {
+export function reportError(program: string, error: unknown, errorTexts: ErrorTexts): void {
   if (error instanceof CommanderError) {
     // Commander has already printed the message. Requested help is not an error.
     process.exitCode = error.exitCode === 0 || error.code === 'commander.help' ? error.exitCode : 2;
@@ -22,7 +22,7 @@ export function reportError(program: string, error: unknown, words: ErrorTexts):
   }
   // A member's message is one line, so a newline in it comes from a key or a name.
   const kept = error instanceof Error && error.name === 'QuorateError' ? '' : '\n';
-  process.stderr.write(`${program}: ${escapeHidden(messageOf(error, words), process.stderr.isTTY, kept)}\n`);
+  process.stderr.write(`${program}: ${escapeHidden(messageOf(error, errorTexts), process.stderr.isTTY, kept)}\n`);
   process.exitCode =
     error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number' ? error.exitCode : 1;
 }

@@ -6,7 +6,7 @@ export type Cell = Bytes | number | null;
 
 /** The lines of the table, without newlines. Null is shown as a dash. */
 export function renderTable(headers: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
-  const texts = rows.map((row) => row.map(textOf));
+  const texts = rows.map((row) => row.map(cellText));
   const widths = headers.map((header, column) => Math.max(header.length, ...texts.map((row) => row[column]!.length)));
   const isNumeric = headers.map((_, column) => rows.some((row) => typeof row[column] === 'number'));
   const line = (cells: readonly string[]) =>
@@ -17,7 +17,7 @@ export function renderTable(headers: readonly string[], rows: readonly (readonly
   return [line(headers), ...texts.map(line)];
 }
 
-function textOf(cell: Cell): string {
+function cellText(cell: Cell): string {
   return cell === null ? '-' : printable(typeof cell === 'number' ? String(cell) : cell);
 }
 

@@ -111,7 +111,7 @@ export class MemberProcess {
 
   /** The exit reason from the log, and the path of the log. */
   #reason(): string {
-    const words = exitReasonIn(endOfFile(this.logFile, LOG_TAIL_BYTES));
-    return words === null ? ` (see ${this.logFile})` : `: ${words} (more in ${this.logFile})`;
+    const exitReason = exitReasonIn(endOfFile(this.logFile, LOG_TAIL_BYTES));
+    return exitReason === null ? ` (see ${this.logFile})` : `: ${exitReason} (more in ${this.logFile})`;
   }
 }

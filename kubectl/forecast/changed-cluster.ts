@@ -28,7 +28,7 @@ export type Manifest = {
 
 /** Reads the single RaftCluster in a file, which may also contain other objects. @throws UserError */
 export async function readManifest(file: string): Promise<Manifest> {
-  const documents = parseAllDocuments(textOf(await readInput(file)));
+  const documents = parseAllDocuments(decodeManifest(await readInput(file)));
   const problem = documents.flatMap(({ errors }) => errors)[0];
   if (problem !== undefined) throw new UserError(`${file}: ${problem.message}`);
   const objects = documents.flatMap((document) => itemsOf(document.toJS() as Fields | null));
@@ -51,7 +51,7 @@ export async function readManifest(file: string): Promise<Manifest> {
 }
 
 /** Decodes text like kubectl: PowerShell writes UTF-16 with a byte order mark. */
-function textOf(bytes: Buffer): string {
+function decodeManifest(bytes: Buffer): string {
   const mark = bytes.subarray(0, 2).toString('hex');
   const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
   return new TextDecoder(encoding).decode(bytes);

@@ -53,7 +53,7 @@ export async function observeNow(
       hasPodMonitors: false,
       hasPrometheusRules: false,
       hasGrafanaDashboards: false,
-      chartBringsAlerts: false,
+      chartInstallsAlerts: false,
     }),
     refused: () => [],
     blocked: () => [],

@@ -13,7 +13,7 @@ export type LogSource = 'Member' | 'Operator';
 export function cleanLogLine(line: string, source: LogSource, scrub: Scrub): string {
   const { time, text, entry } = parseLogLine('', line);
   if (entry === null) return `${time} ${foreignText(text)}`;
-  const clean: Scrub = source === 'Member' ? (words) => withoutQuotes(scrub(words)) : scrub;
+  const clean: Scrub = source === 'Member' ? (content) => withoutQuotes(scrub(content)) : scrub;
   const { level, event } = entry;
   const { key: _key, range_end: _rangeEnd, ...withoutKeys } = entry.fields;
   const fields = source === 'Member' ? withoutKeys : entry.fields;

@@ -64,7 +64,7 @@ export async function collect(collecting: Collecting): Promise<Collected> {
     (objects.find((one) => one.path === path)?.items ?? []) as readonly Stored<Pod>[];
   const memberFiles = await Promise.all(
     [
-      ...wordsOf(collecting, scrub),
+      ...commandOutputParts(collecting, scrub),
       ...podsAt('objects/pods.json').flatMap((pod) => [
         ...memberParts(collecting, pod, scrub),
         ...logParts(collecting, pod, memberContainer, 'Member', scrub),
@@ -153,7 +153,7 @@ function byTime(a: Stored<KubeObject>, b: Stored<KubeObject>): number {
 }
 
 /** The parts of the report that hold the output of the `status` and `plan` commands. */
-function wordsOf({ kubernetes, cluster, access }: Collecting, scrub: Scrub): Part[] {
+function commandOutputParts({ kubernetes, cluster, access }: Collecting, scrub: Scrub): Part[] {
   const { namespace, name } = cluster.metadata;
   return [
     { path: 'status.txt', read: async () => scrub(text(clusterLines(cluster, Date.now()))) },

@@ -43,7 +43,7 @@ const actions: { readonly [Kind in Action['kind']]: Extract<Action, { kind: Kind
   AddFinalizer: { kind: 'AddFinalizer' },
   MarkCluster: { kind: 'MarkCluster' },
   StopCascade: { kind: 'StopCascade' },
-  RemoveFinalizer: { kind: 'RemoveFinalizer', toShield: [object], podsStay: false },
+  RemoveFinalizer: { kind: 'RemoveFinalizer', toProtect: [object], podsStay: false },
 };
 
 const plan = (reason: string) => ({ subject: 'db-1, db-2', reason });

@@ -79,7 +79,7 @@ test('an eviction refused by a PodDisruptionBudget is reported as refused', asyn
 
 for (const [what, action] of [
   ['are stopped', { kind: 'ScaleSet', set: 'Voters', replicas: 0, start: 0, resourceVersion: '4' }],
-  ['go with their RaftCluster', { kind: 'RemoveFinalizer', toShield: [], podsStay: false }],
+  ['go with their RaftCluster', { kind: 'RemoveFinalizer', toProtect: [], podsStay: false }],
   ['go with their namespace', { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] }],
 ] as const) {
   test(`members that ${what} are notified first, and an unresponsive one does not block the action`, async () => {
@@ -114,7 +114,7 @@ test('members that keep running are not told to stop', async () => {
     const resourceVersion = set === 'Voters' ? '4' : '5';
     await run({ kind: 'ScaleSet', set, replicas: set === 'Voters' ? 1 : 0, start: 0, resourceVersion });
   }
-  assert.deepEqual(await run({ kind: 'RemoveFinalizer', toShield: [], podsStay: true }), { kind: 'Done' });
+  assert.deepEqual(await run({ kind: 'RemoveFinalizer', toProtect: [], podsStay: true }), { kind: 'Done' });
   assert.deepEqual(calls, []);
 });
 
@@ -200,7 +200,7 @@ test('a policy that forbids volume protection does not block finalization, but a
       if (name.name === volume.name) throw new KubeError(code, `${volume.name} is not written`);
       return patch(kind, name, ...rest);
     };
-    const done = run({ kind: 'RemoveFinalizer', toShield: [volume, other], podsStay: false });
+    const done = run({ kind: 'RemoveFinalizer', toProtect: [volume, other], podsStay: false });
     if (code === 'Forbidden') assert.deepEqual(await done, { kind: 'Done' });
     else await assert.rejects(done, KubeError);
     assert.deepEqual(
@@ -250,7 +250,7 @@ test('all initial members get the same bootstrap record, and an unreachable one 
 test("only the operator's finalizer is removed, and only from the RaftCluster that was read", async () => {
   const { api, run } = setUp();
   api.put('RaftCluster', { metadata: { name: 'db', uid: 'cluster-uid', resourceVersion: '7' } });
-  await run({ kind: 'RemoveFinalizer', toShield: [], podsStay: false });
+  await run({ kind: 'RemoveFinalizer', toProtect: [], podsStay: false });
   assert.deepEqual(api.writes[0]?.body, { metadata: { finalizers: ['other/finalizer'] } });
   assert.deepEqual(api.writes[0]?.options, { uid: 'cluster-uid', resourceVersion: '7', notAfterMs: 1000 });
 });

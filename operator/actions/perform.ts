@@ -19,11 +19,11 @@ import { reachableMembers } from './reachable-members.ts';
 import {
   deleteVolume,
   disposeVolume,
-  growVolume,
+  expandVolume,
   markVolume,
   releaseVolume,
-  shieldVolumes,
-  shieldWhereAllowed,
+  protectFromPruning,
+  protectWhereAllowed,
 } from './volumes.ts';
 
 /** Every action except `Record`, which the reconciler writes as part of the status. */
@@ -109,9 +109,9 @@ async function attempt(
     case 'ReleaseVolume':
       return releaseVolume(action, observed, context);
     case 'GrowVolume':
-      return growVolume(action, observed, context);
+      return expandVolume(action, observed, context);
     case 'ShieldVolumes':
-      return shieldVolumes(action, observed, context);
+      return protectFromPruning(action, observed, context);
     case 'ScaleSet': {
       if (action.set === 'Voters' && action.replicas === 0) await letStop(running(observed), context);
       const set = { namespace, name: setName(name, action.set) };
@@ -160,7 +160,7 @@ async function attempt(
     case 'StopCascade':
       return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
-      await shieldWhereAllowed(action.toShield, observed, context);
+      await protectWhereAllowed(action.toProtect, observed, context);
       if (!action.podsStay && !observed.isNamespaceTerminating) await attachChildren(observed.cluster, context);
       // Kubernetes deletes the StatefulSets with the RaftCluster, so first tell the members that all of them are
       // stopping. Orphaned pods keep running and are not notified. If a drain stops an orphaned member later, that

@@ -13,7 +13,7 @@ import { objectOf, type ResourceWrite } from './resource-writes.ts';
  */
 export function refusalOf(write: ResourceWrite, error: unknown): RefusedWrite | null {
   const advice = adviceOn(error);
-  return advice === null ? null : { ...objectOf(write), words: stableMessage(error), advice };
+  return advice === null ? null : { ...objectOf(write), errorMessage: stableMessage(error), advice };
 }
 
 /** Whether the API server rejects this particular object but would accept others. */

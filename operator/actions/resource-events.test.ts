@@ -74,10 +74,10 @@ test('the leader EndpointSlice update after an election produces no extra event'
 });
 
 test('the event for a refused write gives the object, the reason and advice', () => {
-  const words = 'admission webhook "limits" denied the request: too many';
-  const note = refusedWriteEvent({ kind: 'PodMonitor', name: 'db', task: 'create', words, advice: 'Find the policy.' });
+  const errorMessage = 'admission webhook "limits" denied the request: too many';
+  const note = refusedWriteEvent({ kind: 'PodMonitor', name: 'db', task: 'create', errorMessage, advice: 'Find the policy.' });
   assert.equal(note.type, 'Warning');
-  assert.equal(note.message, `Could not create PodMonitor db: ${words}. Find the policy.`);
+  assert.equal(note.message, `Could not create PodMonitor db: ${errorMessage}. Find the policy.`);
 });
 
 test('a stalled cluster gets one event per cause, unless an action already reports it', () => {

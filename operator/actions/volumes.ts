@@ -81,7 +81,7 @@ export async function releaseVolume(
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
 }
 
-export async function shieldVolumes(
+export async function protectFromPruning(
   { volumes }: Of<'ShieldVolumes'>,
   observed: Observed,
   { api, fence }: ActionContext,
@@ -99,21 +99,21 @@ export async function shieldVolumes(
  * Annotates volumes so that Argo CD does not prune them. Skips a volume if the API server forbids the change.
  * @throws KubeError for any other failure. The caller must retry, because Argo CD could delete an unprotected volume.
  */
-export async function shieldWhereAllowed(
+export async function protectWhereAllowed(
   volumes: readonly VolumeRef[],
   observed: Observed,
   context: ActionContext,
 ): Promise<void> {
   for (const volume of volumes) {
     try {
-      await shieldVolumes({ kind: 'ShieldVolumes', volumes: [volume] }, observed, context);
+      await protectFromPruning({ kind: 'ShieldVolumes', volumes: [volume] }, observed, context);
     } catch (error) {
       if (!isKubeError(error, 'Forbidden', 'Unauthorized', 'Invalid', 'BadRequest')) throw error;
     }
   }
 }
 
-export async function growVolume(
+export async function expandVolume(
   action: Of<'GrowVolume'>,
   observed: Observed,
   { api, fence }: ActionContext,

@@ -11,14 +11,14 @@ export type RefusedWrite = {
   readonly name: string;
   readonly task: 'create' | 'change' | 'revert' | 'delete' | 'issue' | 'label' | 'protect';
   /** The API server's message, without parts that vary between attempts. */
-  readonly words: string;
+  readonly errorMessage: string;
   /** Advice for the user, as a sentence. */
   readonly advice: string;
 };
 
 /** The refusal as an entry of `status.plan.blockers`. */
-export function refusalText({ kind, name, task, words }: RefusedWrite): string {
-  return `could not ${task} ${kind} ${name}: ${words}`;
+export function refusalText({ kind, name, task, errorMessage }: RefusedWrite): string {
+  return `could not ${task} ${kind} ${name}: ${errorMessage}`;
 }
 
 /** The refusal as a sentence, followed by the advice. */

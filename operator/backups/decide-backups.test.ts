@@ -162,13 +162,13 @@ test('a verified backup reports its contents, and the cluster reports its restor
 });
 
 test('a failure reports the termination message until a later backup succeeds', () => {
-  const words = 's3://no-such-bucket/: The specified bucket does not exist (NoSuchBucket)';
-  const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: words }) });
+  const errorMessage = 's3://no-such-bucket/: The specified bucket does not exist (NoSuchBucket)';
+  const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: errorMessage }) });
   const before = runOf('before', verified(nowMs - 1000));
   const { steps, summary } = decide([before, failed]);
   assert.ok(steps[0]?.kind === 'UpdateStatus');
   assert.equal(steps[0].event?.reason, 'BackupFailed');
-  assert.deepEqual(summary?.failure, { name: 'failed', message: `${words}.` });
+  assert.deepEqual(summary?.failure, { name: 'failed', message: `${errorMessage}.` });
   assert.equal(summary?.lastProved?.name, 'before');
   const after = runOf('after', verified(nowMs + 1000));
   const repaired = decide(
@@ -192,12 +192,12 @@ test('a pod waiting for a Secret is reported immediately and eventually gives up
 });
 
 test('a run whose Job is refused reports why, lets other runs go first and eventually fails', () => {
-  const words = 'exceeded quota: jobs';
-  const refused = { words, isNameTaken: false, sinceMs: nowMs, retryAtMs: nowMs + 10_000 };
+  const errorMessage = 'exceeded quota: jobs';
+  const refused = { errorMessage, isNameTaken: false, sinceMs: nowMs, retryAtMs: nowMs + 10_000 };
   const first = runOf('first', { createdMs: nowMs - 1, refused });
   const { steps, summary, againAfterMs } = decide([first, runOf('second')]);
   assert.deepEqual(kinds({ steps } as BackupPlan), ['UpdateStatus first', 'Start second']);
-  assert.deepEqual(summary?.failure, { name: 'first', message: `The Job cannot be created: ${words}.` });
+  assert.deepEqual(summary?.failure, { name: 'first', message: `The Job cannot be created: ${errorMessage}.` });
   assert.equal(againAfterMs, 10_000);
   assert.deepEqual(kinds(decide([first], nowMs + 10_000)), ['Start first']);
   const [inTheEnd] = decide([first], nowMs + 16 * 60_000).steps;

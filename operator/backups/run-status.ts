@@ -37,7 +37,7 @@ export function nextStatus(
     if (isRestored) return report('Failed', 'this RaftBackup was restored without its result, and does not run again');
     if (refused === null || blocker !== null) return report('Waiting', blocker ?? 'queued: backups run one at a time');
     const cannotStart = refused.isNameTaken || nowMs - refused.sinceMs > START_LIMIT_MS;
-    return report(cannotStart ? 'Failed' : 'Waiting', `the Job cannot be created: ${refused.words}`);
+    return report(cannotStart ? 'Failed' : 'Waiting', `the Job cannot be created: ${refused.errorMessage}`);
   }
   if (job.outcome === 'Failed')
     return report('Failed', job.terminationMessage ?? job.givenUpFor ?? 'the backup pod no longer exists');

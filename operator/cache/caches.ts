@@ -117,7 +117,7 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
 }
 
 /** Which kinds of monitoring objects the operator can create now. */
-export function monitoringKinds({ monitoring }: OperatorCaches): Omit<MonitoringContext, 'chartBringsAlerts'> {
+export function monitoringKinds({ monitoring }: OperatorCaches): Omit<MonitoringContext, 'chartInstallsAlerts'> {
   const has = (wanted: Kind<KubeObject>): boolean =>
     monitoring.some(({ kind, isServed }) => kind === wanted && isServed);
   return {

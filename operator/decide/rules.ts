@@ -39,8 +39,8 @@ import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
 import { rollingUpdate } from './rollout/rolling-update.ts';
 import { type Rule, skippable } from './rule.ts';
 import type { ConfiguredView } from './view/cluster-view.ts';
-import { shieldVolumes } from './volumes/argocd-protection.ts';
-import { chooseLargerSize, growVolumes, takeBackGrowth } from './volumes/expand-volumes.ts';
+import { protectFromPruning } from './volumes/argocd-protection.ts';
+import { chooseLargerSize, expandVolumes, revertExpansion } from './volumes/expand-volumes.ts';
 import { foreignVolumes } from './volumes/foreign-volumes.ts';
 import { markVolumes } from './volumes/mark-volumes.ts';
 import { disposeVolumes } from './volumes/scale-down-volumes.ts';
@@ -80,7 +80,7 @@ export const rules: readonly Rule[] = [
  * The rules that run next if no quorum confirms the membership. Volume expansion comes first, because full disks may
  * have stopped the members.
  */
-export const rulesWithoutConfiguration: readonly Rule[] = [skippable(growVolumes), quorumLoss];
+export const rulesWithoutConfiguration: readonly Rule[] = [skippable(expandVolumes), quorumLoss];
 
 /** The rules that run instead if the membership is confirmed. */
 export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
@@ -97,14 +97,14 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(unblockTerminatingVolumes),
   skippable(addMembers),
   skippable(chooseLargerSize),
-  skippable(growVolumes),
+  skippable(expandVolumes),
   skippable(scaleDown),
   skippable(disposeVolumes),
   skippable(sizeSets),
   skippable(rollingUpdate),
   skippable(spreadVoters),
-  skippable(shieldVolumes),
-  skippable(takeBackGrowth),
+  skippable(protectFromPruning),
+  skippable(revertExpansion),
   follow,
   unreadyPods,
   skippable(markCluster),

@@ -151,13 +151,13 @@ export type Action =
   /** Stops Kubernetes from deleting the dependents of a deleted RaftCluster that has deletion protection. */
   | { readonly kind: 'StopCascade' }
   /**
-   * Removes the finalizer as the last step of a deletion. The action first annotates the volumes in `toShield` to
+   * Removes the finalizer as the last step of a deletion. The action first annotates the volumes in `toProtect` to
    * protect them from Argo CD. If a policy forbids those annotations, they are skipped, so that the deletion is not
    * blocked forever.
    */
   | {
       readonly kind: 'RemoveFinalizer';
-      readonly toShield: readonly VolumeRef[];
+      readonly toProtect: readonly VolumeRef[];
       /** Whether the pods outlive the RaftCluster. If not, the members are notified that all of them are stopping. */
       readonly podsStay: boolean;
     };

@@ -64,7 +64,7 @@ async function takeWatch(from: number): Promise<Exchange> {
   return request;
 }
 
-async function heard(expected: readonly string[]): Promise<void> {
+async function expectChanges(expected: readonly string[]): Promise<void> {
   await until(`${expected.length} changes, not ${changes.join(', ')}`, () => changes.length >= expected.length);
   assert.deepEqual(changes, expected);
 }
@@ -84,7 +84,7 @@ test('the cache syncs after the first list and then follows the watch', async ()
   watch.event('MODIFIED', objectOf('a', 11));
   watch.event('DELETED', objectOf('b', 12));
   watch.event('ADDED', objectOf('c', 13));
-  await heard(['a: - -> 3', 'b: - -> 7', 'a: 3 -> 11', 'b: 7 -> -', 'c: - -> 13']);
+  await expectChanges(['a: - -> 3', 'b: - -> 7', 'a: 3 -> 11', 'b: 7 -> -', 'c: - -> 13']);
   assert.deepEqual(
     cache
       .list('ns')
@@ -108,7 +108,7 @@ test('a silent watch is abandoned, and missed changes are reported', async () =>
   assert.equal(failures[0]?.code, 'Timeout');
   await until('the dead connection was closed', () => silent.closed);
   await serveList(20, objectOf('kept', 3));
-  await heard(['kept: - -> 3', 'deleted: - -> 7', 'deleted: 7 -> -']);
+  await expectChanges(['kept: - -> 3', 'deleted: - -> 7', 'deleted: 7 -> -']);
   await takeWatch(20);
 });
 
@@ -138,7 +138,7 @@ test('a watch that ends at its timeout resumes from its last version', async () 
   const watch = await takeWatch(10);
   assert.equal(watch.query.get('timeoutSeconds'), '30');
   watch.event('ADDED', objectOf('a', 12));
-  await heard(['a: - -> 12']);
+  await expectChanges(['a: - -> 12']);
   clock.advance(30_000);
   watch.end();
   await takeWatch(12);
@@ -150,7 +150,7 @@ test('a 410 response triggers a new list', async () => {
   (await takeWatch(10)).respond(410, status(410, 'Expired', 'too old resource version'));
   await throughBackoff(1);
   await serveList(50, objectOf('a', 45));
-  await heard(['a: - -> 3', 'a: 3 -> 45']);
+  await expectChanges(['a: - -> 3', 'a: 3 -> 45']);
 });
 
 test('a 410 during a watch triggers a new list, which reports missed deletions', async () => {
@@ -161,7 +161,7 @@ test('a 410 during a watch triggers a new list, which reports missed deletions',
   await throughBackoff(1);
   assert.equal(failures[0]?.code, 'Gone');
   await serveList(50, objectOf('b', 11));
-  await heard(['a: - -> 3', 'b: - -> 11', 'a: 3 -> -']);
+  await expectChanges(['a: - -> 3', 'b: - -> 11', 'a: 3 -> -']);
 });
 
 test('an object recreated during a gap is reported as deleted and added', async () => {
@@ -169,7 +169,7 @@ test('an object recreated during a gap is reported as deleted and added', async 
   (await takeWatch(10)).respond(410, status(410, 'Expired', 'too old'));
   await throughBackoff(1);
   await serveList(50, objectOf('a', 45, 'second'));
-  await heard(['a: - -> 3', 'a: 3 -> -', 'a: - -> 45']);
+  await expectChanges(['a: - -> 3', 'a: 3 -> -', 'a: - -> 45']);
 });
 
 test('repeated errors are retried forever with a capped backoff', async () => {
@@ -196,7 +196,7 @@ test('the cache reconnects to a restarted API server and resumes watching', asyn
   await serveList(10, objectOf('a', 3));
   const watch = await takeWatch(10);
   watch.event('MODIFIED', objectOf('a', 11));
-  await heard(['a: - -> 3', 'a: 3 -> 11']);
+  await expectChanges(['a: - -> 3', 'a: 3 -> 11']);
   const { port } = server;
   await server.kill();
   await throughBackoff(1);
@@ -206,7 +206,7 @@ test('the cache reconnects to a restarted API server and resumes watching', asyn
   clock.advance(failures.at(-1)!.retryInMs);
   // A watch has failed without delivering anything, so the cache no longer trusts its version and lists.
   await serveList(30, objectOf('a', 11), objectOf('b', 25));
-  await heard(['a: - -> 3', 'a: 3 -> 11', 'b: - -> 25']);
+  await expectChanges(['a: - -> 3', 'a: 3 -> 11', 'b: - -> 25']);
   assert.deepEqual(new Set(failures.map(({ code }) => code)), new Set(['Unreachable']));
 });
 
@@ -214,7 +214,7 @@ test('a watch that is dropped after delivering events resumes without a list', a
   await serveList(10);
   const watch = await takeWatch(10);
   watch.event('ADDED', objectOf('a', 11));
-  await heard(['a: - -> 11']);
+  await expectChanges(['a: - -> 11']);
   watch.write('{"type":"MODIFIED","object":{"metad');
   watch.cut();
   await throughBackoff(1);
@@ -243,7 +243,7 @@ test('duplicate events have no effect', async () => {
   watch.event('DELETED', objectOf('b', 13));
   watch.event('DELETED', objectOf('b', 13));
   watch.event('ADDED', objectOf('end', 14));
-  await heard(['a: - -> 3', 'a: 3 -> 11', 'b: - -> 12', 'b: 12 -> -', 'end: - -> 14']);
+  await expectChanges(['a: - -> 3', 'a: 3 -> 11', 'b: - -> 12', 'b: 12 -> -', 'end: - -> 14']);
   assert.deepEqual(failures, []);
 });
 
@@ -264,7 +264,7 @@ test('the cache accepts lower versions from an API server restored from a backup
   watch.respond(504, status(504, 'Timeout', 'Too large resource version: 1000, current: 40'));
   await throughBackoff(1);
   await serveList(40, objectOf('a', 30));
-  await heard(['a: - -> 900', 'lost: - -> 950', 'lost: 950 -> -', 'a: 900 -> 30']);
+  await expectChanges(['a: - -> 900', 'lost: - -> 950', 'lost: 950 -> -', 'a: 900 -> 30']);
   const next = await takeWatch(40);
   next.event('MODIFIED', objectOf('a', 41));
   await until('it follows', () => changes.length === 5);
@@ -293,7 +293,7 @@ test('a silent watch is not resumed if the API server has gone back to an older 
   await serveList(1000, objectOf('a', 900));
   await endSilently(await takeWatch(1000), 40);
   await serveList(40, objectOf('a', 30));
-  await heard(['a: - -> 900', 'a: 900 -> 30']);
+  await expectChanges(['a: - -> 900', 'a: 900 -> 30']);
   assert.deepEqual(failures, []);
 });
 
@@ -329,7 +329,7 @@ test('the cache relists periodically, regardless of the watch', async () => {
     watch.end();
   }
   await serveList(99);
-  await heard(['a: - -> 3', 'a: 3 -> -']);
+  await expectChanges(['a: - -> 3', 'a: 3 -> -']);
 });
 
 test('invalid data in a watch is handled like any other error', async () => {

@@ -193,12 +193,12 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
       })
       [Symbol.asyncIterator]();
     const began = this.#clock.nowMs();
-    let heard = false;
+    let hasEvents = false;
     try {
       for (;;) {
         const next = await this.#nextOrSilence(events);
         if (next.done === true) break;
-        heard = true;
+        hasEvents = true;
         alive();
         this.#lastContactMs = this.#clock.nowMs();
         this.#take(next.value);
@@ -208,12 +208,12 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
         // retries back off.
         throw new KubeError('Unreachable', `watch ${this.kind.kind}: ended early`);
       }
-      if (!heard) await this.#checkVersion();
+      if (!hasEvents) await this.#checkVersion();
       alive();
     } catch (error) {
       // If the watch delivered events, its resource version is valid, and the next watch can resume from it. If it
       // delivered none, or the version was compacted, list again.
-      if (!heard || isKubeError(error, 'Gone')) this.#resourceVersion = null;
+      if (!hasEvents || isKubeError(error, 'Gone')) this.#resourceVersion = null;
       throw error;
     } finally {
       this.#stopping.signal.removeEventListener('abort', stop);

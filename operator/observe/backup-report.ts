@@ -20,9 +20,9 @@ const schema = z.object({
 export type BackupReport = z.output<typeof schema>;
 
 /** Parses a termination message as a report; null if it is not one. */
-export function reportIn(words: string | null): BackupReport | null {
+export function reportIn(terminationMessage: string | null): BackupReport | null {
   try {
-    return schema.parse(JSON.parse(words ?? ''));
+    return schema.parse(JSON.parse(terminationMessage ?? ''));
   } catch {
     return null;
   }

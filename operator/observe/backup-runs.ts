@@ -65,10 +65,10 @@ function endOf({ status }: Job, type: 'Complete' | 'Failed') {
 function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
   const newestFirst = pods.toSorted((a, b) => createdMs(b) - createdMs(a));
   const [newest] = newestFirst;
-  const words = newestFirst.map(terminationMessage).filter((reported) => reported !== null);
+  const messages = newestFirst.map(terminationMessage).filter((reported) => reported !== null);
   // The report may come from an older pod, because Kubernetes retries the Job if a sidecar fails after the backup was
   // taken.
-  const report = words.map(reportIn).find((reported) => reported !== null) ?? null;
+  const report = messages.map(reportIn).find((reported) => reported !== null) ?? null;
   const failure = endOf(job, 'Failed');
   const isOutlived = newest !== undefined && isOutlivedByOthers(newest);
   const { state } = commandIn(newest) ?? {};
@@ -85,7 +85,7 @@ function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
     hasStarted: state?.running !== undefined || state?.terminated !== undefined,
     startingSinceMs: createdMs(newest ?? job),
     newestUid: (newest ?? job).metadata!.uid!,
-    terminationMessage: words[0] ?? null,
+    terminationMessage: messages[0] ?? null,
     report,
     waitingFor: newest === undefined ? null : waitingFor(newest),
     givenUpFor: failure === undefined ? null : whyGivenUp(failure),

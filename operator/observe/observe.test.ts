@@ -88,7 +88,7 @@ function parts(members: Partial<Members>): ObserverParts {
       hasPodMonitors: false,
       hasPrometheusRules: false,
       hasGrafanaDashboards: false,
-      chartBringsAlerts: false,
+      chartInstallsAlerts: false,
     }),
   };
 }

@@ -119,7 +119,7 @@ export type MonitoringContext = {
    * Whether the chart provides member alerts for all clusters. If so, `Auto` creates no per-cluster alerts, which would
    * be duplicates.
    */
-  readonly chartBringsAlerts: boolean;
+  readonly chartInstallsAlerts: boolean;
 };
 
 export type RestorerView =
@@ -340,7 +340,7 @@ export type BackupRun = {
 
 export type RefusedJob = {
   /** The API server's message. */
-  readonly words: string;
+  readonly errorMessage: string;
   /** Whether an unrelated Job has the same name, so that retrying is pointless. */
   readonly isNameTaken: boolean;
   readonly sinceMs: number;

@@ -18,9 +18,9 @@ function refuse(
   refusals: ClusterMemory['refusals'],
   resourceWrite: ResourceWrite,
   nowMs: number,
-  words = 'no',
+  errorMessage = 'no',
 ): string | undefined {
-  return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', words))!, nowMs)?.words;
+  return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', errorMessage))!, nowMs)?.errorMessage;
 }
 
 test('refused writes are retried with a backoff of at most one minute', () => {
@@ -47,7 +47,7 @@ test('repeated failures update one entry, which keeps the time of the first', ()
   assert.equal(refuse(refusals, creation(), 1000), undefined);
   assert.equal(refuse(refusals, creation(), 15_000, 'not now'), 'no');
   assert.deepEqual(
-    refusals.all.map(({ words, attempts, sinceMs }) => [words, attempts, sinceMs]),
+    refusals.all.map(({ errorMessage, attempts, sinceMs }) => [errorMessage, attempts, sinceMs]),
     [['not now', 2, 1000]],
   );
 });
@@ -80,15 +80,15 @@ test('an error that is not specific to the object ends the reconciliation', () =
   const ofAll: KubeErrorCode[] = ['Conflict', 'NotFound', 'TooLate', 'Unreachable', 'TooManyRequests'];
   assert.ok(!ofAll.some(isRefusal));
   assert.match(
-    refusalOf(creation(), new NameTaken('Service db exists but does not belong to this RaftCluster'))!.words,
+    refusalOf(creation(), new NameTaken('Service db exists but does not belong to this RaftCluster'))!.errorMessage,
     /does not belong to this/,
   );
   assert.equal(refusalOf(creation(), new TypeError('a mistake')), null);
 });
 
 test('an internal API server error is not blamed on a webhook', () => {
-  const adviceOn = (words: string): string | undefined =>
-    refusalOf(creation(), new KubeError('ServerError', `create Service apps/db: ${words}`))?.advice;
+  const adviceOn = (errorMessage: string): string | undefined =>
+    refusalOf(creation(), new KubeError('ServerError', `create Service apps/db: ${errorMessage}`))?.advice;
   assert.match(adviceOn('Internal error occurred: failed calling webhook "policy.example": EOF')!, /webhook/);
   assert.doesNotMatch(adviceOn('etcdserver: leader changed')!, /webhook/);
 });

@@ -35,7 +35,7 @@ export class ClusterMemory {
   /** Caches the certificate from a user-provided Secret, which no watch cache contains. */
   userTls: { readonly tls: MemberTls | null; readonly untilMs: number } | null = null;
   /** The last result that the `LeaderPoller` got from a member; null before the first poll. */
-  heard: string | null = null;
+  lastPollResult: string | null = null;
 
   constructor(random: Random) {
     const backoff = (minMs: number, attempts: number): number => backoffMs({ minMs, maxMs: 60_000 }, attempts, random);

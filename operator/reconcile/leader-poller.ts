@@ -67,21 +67,21 @@ export class LeaderPoller {
 
   async #ask(key: string, pod: string, object: Stored<RaftClusterObject>): Promise<void> {
     const memory = this.#parts.memories.of(key);
-    const heard = await this.#hear(pod, object);
-    if (memory.heard === heard) return;
-    const isFirst = memory.heard === null;
-    memory.heard = heard;
+    const result = await this.#queryLeaderState(pod, object);
+    if (memory.lastPollResult === result) return;
+    const isFirst = memory.lastPollResult === null;
+    memory.lastPollResult = result;
     if (!isFirst) this.#parts.changed(key);
   }
 
-  async #hear(pod: string, object: Stored<RaftClusterObject>): Promise<string> {
+  async #queryLeaderState(pod: string, object: Stored<RaftClusterObject>): Promise<string> {
     try {
       const members = await this.#parts.membersOf(this.#clusterOf(object));
       const status = await members.status(pod);
       const { cluster_id, state, leader = 0, config_index = 0 } = status;
       return `${cluster_id} ${state} ${leader} ${config_index}`;
     } catch {
-      return 'silence';
+      return 'unreachable';
     }
   }
 

@@ -66,7 +66,7 @@ export function pendingProtection(
 }
 
 function wantedChildren(
-  { cluster, hasPodMonitors, hasPrometheusRules, hasGrafanaDashboards, chartBringsAlerts }: Observed,
+  { cluster, hasPodMonitors, hasPrometheusRules, hasGrafanaDashboards, chartInstallsAlerts }: Observed,
   desired: DesiredState,
   sets: readonly Stored<StatefulSet>[],
   caches: OperatorCaches,
@@ -79,7 +79,7 @@ function wantedChildren(
     hasPodMonitors,
     hasPrometheusRules,
     hasGrafanaDashboards,
-    chartBringsAlerts,
+    chartInstallsAlerts,
   });
 }
 

@@ -4,7 +4,7 @@ import { RequeueBackoff } from './requeue-backoff.ts';
 
 test('a repeated action backs off up to ten seconds, and a different action does not', () => {
   const requeueBackoff = new RequeueBackoff();
-  const action = { kind: 'RemoveFinalizer', toShield: [], podsStay: false } as const;
+  const action = { kind: 'RemoveFinalizer', toProtect: [], podsStay: false } as const;
   const delays = Array.from({ length: 9 }, () => requeueBackoff.afterAction(action));
   assert.deepEqual(delays, [0, 250, 500, 1000, 2000, 4000, 8000, 10_000, 10_000]);
   assert.equal(requeueBackoff.afterAction({ kind: 'AddFinalizer' }), 0);

@@ -48,7 +48,7 @@ function setUp() {
   };
   const run = (due = resourceWrite) => syncResources(clusterOf(), due, parts);
   const written = () => api.writes.map(({ object }) => object);
-  const refused = () => parts.memory.refusals.all.map(({ kind, words }) => `${kind}: ${words}`);
+  const refused = () => parts.memory.refusals.all.map(({ kind, errorMessage }) => `${kind}: ${errorMessage}`);
   const errors = async () =>
     (await metrics.reconcileErrors.get()).values.flatMap(({ labels, value }) =>
       value > 0 ? [[labels.error, value]] : [],

@@ -49,8 +49,8 @@ export async function syncResources(
       const { kind, name } = objectOf(one);
       const { verb } = one;
       if (slow !== null) {
-        const untried = { ...objectOf(one), words: `not attempted after ${slow.words}`, advice: slow.advice };
-        isRefused = refusals.note(one, untried, clock.nowMs())?.words !== untried.words || isRefused;
+        const untried = { ...objectOf(one), errorMessage: `not attempted after ${slow.errorMessage}`, advice: slow.advice };
+        isRefused = refusals.note(one, untried, clock.nowMs())?.errorMessage !== untried.errorMessage || isRefused;
         continue;
       }
       log.write('info', 'write_child', { verb, kind, name });
@@ -69,7 +69,7 @@ export async function syncResources(
         log.write('warn', 'write_refused', { verb, kind, name, message: (error as Error).message });
         metrics.reconcileErrors.inc({ error: errorCode(error) });
         emit(refusedWriteEvent(refused));
-        isRefused = refusals.note(one, refused, clock.nowMs())?.words !== refused.words || isRefused;
+        isRefused = refusals.note(one, refused, clock.nowMs())?.errorMessage !== refused.errorMessage || isRefused;
         if (isKubeError(error, 'Timeout')) slow = refused;
         continue;
       }

@@ -76,7 +76,7 @@ test('every optional object can be turned on and off', () => {
 });
 
 test('if the chart provides alerts, a cluster gets its own only when explicitly enabled', () => {
-  const context = { ...nothingLive, chartBringsAlerts: true };
+  const context = { ...nothingLive, chartInstallsAlerts: true };
   const alertsOf = (prometheusRule: 'Auto' | 'Enabled' | 'Disabled'): boolean =>
     summary(childObjects(clusterOf({ monitoring: { prometheusRule } }), desired, context)).includes(
       'PrometheusRule db',

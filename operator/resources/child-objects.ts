@@ -101,9 +101,9 @@ function services(cluster: RaftCluster): readonly Service[] {
   ];
 }
 
-function wantsAlerts({ spec }: RaftCluster, { chartBringsAlerts }: ResourceContext): boolean {
+function wantsAlerts({ spec }: RaftCluster, { chartInstallsAlerts }: ResourceContext): boolean {
   const { prometheusRule } = spec.monitoring;
-  return chartBringsAlerts ? prometheusRule === 'Enabled' : wants(prometheusRule);
+  return chartInstallsAlerts ? prometheusRule === 'Enabled' : wants(prometheusRule);
 }
 
 function wants(mode: 'Auto' | 'Enabled' | 'Disabled'): boolean {

@@ -15,7 +15,7 @@ export type ResourceContext = {
   readonly hasPodMonitors: boolean;
   readonly hasPrometheusRules: boolean;
   readonly hasGrafanaDashboards: boolean;
-  readonly chartBringsAlerts: boolean;
+  readonly chartInstallsAlerts: boolean;
 };
 
 export type LiveSet = {

@@ -350,7 +350,7 @@ test('a cluster that waits for both its turn and manual restarts is not stuck', 
 });
 
 test('a refused object never makes a cluster with up-to-date members unready', () => {
-  const refused = [{ kind: 'PodMonitor', name: 'db', task: 'create', words: 'no', advice: 'Allow it.' }] as const;
+  const refused = [{ kind: 'PodMonitor', name: 'db', task: 'create', errorMessage: 'no', advice: 'Allow it.' }] as const;
   const text = 'could not create PodMonitor db: no';
   const after = (seconds: number, change: Partial<Observed>, blockers: string[], reason = blockers[0]!) => {
     const decision = decisionOf({ action: 'Wait', reason, blockers });
@@ -526,12 +526,12 @@ test('one or two voters have no budget, and the condition explains the consequen
 });
 
 test("a refused write is reported with the API server's message and advice", () => {
-  const words = 'admission webhook "limits" denied the request: too many';
-  const refused = [{ kind: 'PodDisruptionBudget', name: 'db', task: 'change', words, advice: 'Find it.' }] as const;
+  const errorMessage = 'admission webhook "limits" denied the request: too many';
+  const refused = [{ kind: 'PodDisruptionBudget', name: 'db', task: 'change', errorMessage, advice: 'Find it.' }] as const;
   const status = statusAfterHealth({ refused });
   const { reason, message } = conditionIn(status, 'Degraded');
   assert.equal(reason, 'WriteRefused');
-  assert.equal(message, `Could not change PodDisruptionBudget db: ${words}. Find it.`);
+  assert.equal(message, `Could not change PodDisruptionBudget db: ${errorMessage}. Find it.`);
   assert.equal(conditionIn(status, 'DisruptionBudget').reason, 'Refused');
   assert.equal(conditionIn(status, 'Available').status, 'True');
 });
@@ -738,8 +738,8 @@ test('members whose version contradicts the spec are not up to date', () => {
 });
 
 test('the reason why a pod does not run is reported first, with the relevant spec field', () => {
-  const words = '0/3 nodes are available: 3 Insufficient memory.';
-  const pod = podOf(2, { node: null, phase: 'Pending', isReady: false, unschedulable: words });
+  const errorMessage = '0/3 nodes are available: 3 Insufficient memory.';
+  const pod = podOf(2, { node: null, phase: 'Pending', isReady: false, unschedulable: errorMessage });
   const silent = { ...peerOf(3), state: 'Probe' as const, last_contact_ms: null };
   const leader = reportedStatusOf(0, { peers: [peerOf(2), silent], last_index: 9 });
   const outdated = { pod: podOf(0, { templateHash: 'before' }), report: { kind: 'Answered', status: leader } } as const;
@@ -748,7 +748,7 @@ test('the reason why a pod does not run is reported first, with the relevant spe
   // The operator also has a newer image, which the cluster adopts once it is healthy.
   const view = viewOf(settledOf({}, { members: [lost] }, { nowMs: later(10), slots, operatorImage: 'quorate:1.1.0' }));
   const decision = decide(view);
-  const cause = `pod db-2 cannot be scheduled (check spec.resources): ${words}`;
+  const cause = `pod db-2 cannot be scheduled (check spec.resources): ${errorMessage}`;
   assert.deepEqual(decision.plan.blockers, [cause, "the upgrade to the operator's image starts when db-2 is healthy"]);
   const status = statusOf(view, decision, view.status);
   for (const type of ['Ready', 'Progressing'] as const)

@@ -73,14 +73,14 @@ function seenLater(observed: Observed, minutes: number): RaftCluster {
 const cases: Readonly<
   Record<
     string,
-    { readonly see: () => object; readonly kstatus: string; readonly argo: string; readonly words: RegExp }
+    { readonly see: () => object; readonly kstatus: string; readonly argo: string; readonly expectedMessage: RegExp }
   >
 > = {
   'not looked at yet': {
     see: () => ({ ...settledOf({}, {}).cluster, status: { observedGeneration: -1 } }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /has not observed/,
+    expectedMessage: /has not observed/,
   },
   forming: {
     see: () =>
@@ -89,26 +89,26 @@ const cases: Readonly<
       ),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /The cluster is bootstrapping/,
+    expectedMessage: /The cluster is bootstrapping/,
   },
-  ready: { see: () => seen(settledOf({}, {})), kstatus: 'Current', argo: 'Healthy', words: /3 of 3 voters are ready/ },
+  ready: { see: () => seen(settledOf({}, {})), kstatus: 'Current', argo: 'Healthy', expectedMessage: /3 of 3 voters are ready/ },
   scaling: {
     see: () => seen(settledOf({ replicas: 5 }, {}, { configuration: configurationOf(3) })),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /3 of 5 voters have joined/,
+    expectedMessage: /3 of 5 voters have joined/,
   },
   rolling: {
     see: () => seen(settledOf({}, {}, { templateHashes: { Voters: 'next', Readers: 'next' } })),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /db-0/,
+    expectedMessage: /db-0/,
   },
   'a member that is away for long': {
     see: () => seenLater(settledOf({}, {}, { slots: withUnavailable(2) }), 5),
     kstatus: 'InProgress',
     argo: 'Degraded',
-    words: /db-2 \(PodMissing\) is not participating/,
+    expectedMessage: /db-2 \(PodMissing\) is not participating/,
   },
   'a change that does not come through': {
     see: () => {
@@ -123,7 +123,7 @@ const cases: Readonly<
     },
     kstatus: 'Failed',
     argo: 'Degraded',
-    words: /db-2/,
+    expectedMessage: /db-2/,
   },
   'a quorum that is lost for good': {
     see: () => {
@@ -144,7 +144,7 @@ const cases: Readonly<
     },
     kstatus: 'Failed',
     argo: 'Degraded',
-    words: /Quorum is lost.*acknowledge to abc/,
+    expectedMessage: /Quorum is lost.*acknowledge to abc/,
   },
   'an object that is refused': {
     see: () => {
@@ -152,16 +152,16 @@ const cases: Readonly<
         kind: 'PodMonitor',
         name: 'db',
         task: 'create' as const,
-        words: 'a policy',
+        errorMessage: 'a policy',
         advice: 'Ask for it.',
       };
       return seen(settledOf({}, {}, { refused: [refused] }));
     },
     kstatus: 'Current',
     argo: 'Degraded',
-    words: /PodMonitor db: a policy/,
+    expectedMessage: /PodMonitor db: a policy/,
   },
-  paused: { see: () => seen(settledOf({ paused: true }, {})), kstatus: 'Current', argo: 'Suspended', words: /paused/i },
+  paused: { see: () => seen(settledOf({ paused: true }, {})), kstatus: 'Current', argo: 'Suspended', expectedMessage: /paused/i },
   hibernating: {
     see: () => {
       const hibernation = { replicas: 3, readReplicas: 0 };
@@ -172,7 +172,7 @@ const cases: Readonly<
     },
     kstatus: 'InProgress',
     argo: 'Suspended',
-    words: /replicas is 0/,
+    expectedMessage: /replicas is 0/,
   },
   deleting: {
     see: () => {
@@ -182,15 +182,15 @@ const cases: Readonly<
     },
     kstatus: 'Terminating',
     argo: 'Progressing',
-    words: /being deleted/,
+    expectedMessage: /being deleted/,
   },
 };
 
-for (const [name, { see, kstatus, argo, words }] of Object.entries(cases)) {
+for (const [name, { see, kstatus, argo, expectedMessage }] of Object.entries(cases)) {
   test(`${name}: ${kstatus} in Flux, ${argo} in Argo CD`, () => {
     const verdict = verdictOn(see());
     assert.deepEqual([verdict.kstatus, verdict.argo], [kstatus, argo], JSON.stringify(verdict));
-    assert.match(verdict.argoMessage, words);
+    assert.match(verdict.argoMessage, expectedMessage);
   });
 }
 

@@ -60,7 +60,7 @@ export function observedCluster(change: Partial<Observed> = {}): Observed {
     hasPodMonitors: false,
     hasPrometheusRules: false,
     hasGrafanaDashboards: false,
-    chartBringsAlerts: false,
+    chartInstallsAlerts: false,
     ...change,
   };
 }

@@ -66,7 +66,7 @@ const LOG_AGAIN_MS = 10_000;
 export class BackupController {
   readonly #parts: BackupControllerParts;
   /** The RaftBackups, by UID, whose Jobs the API server refuses to create. */
-  readonly #refused = new BlockedWork<string, Pick<RefusedJob, 'words' | 'isNameTaken'>>(
+  readonly #refused = new BlockedWork<string, Pick<RefusedJob, 'errorMessage' | 'isNameTaken'>>(
     (uid) => uid,
     () => RUNNING_MS,
   );
@@ -218,11 +218,11 @@ export class BackupController {
       const refusal = isKubeError(error, 'AlreadyExists')
         ? await this.#whyTaken({ namespace, name }, uid)
         : isRefusal(error)
-          ? { words: stableMessage(error), isNameTaken: false }
+          ? { errorMessage: stableMessage(error), isNameTaken: false }
           : null;
       if (refusal === null) throw error;
       this.#refused.note(uid, refusal, this.#parts.clock.wallMs());
-      const message = sentence(`Backup ${name} cannot start: ${refusal.words}`);
+      const message = sentence(`Backup ${name} cannot start: ${refusal.errorMessage}`);
       this.#record(cluster, { type: 'Warning', reason: 'BackupFailed', message });
       return;
     }
@@ -233,17 +233,17 @@ export class BackupController {
   async #whyTaken(
     { namespace, name }: ObjectName,
     run: string,
-  ): Promise<Pick<RefusedJob, 'words' | 'isNameTaken'> | null> {
+  ): Promise<Pick<RefusedJob, 'errorMessage' | 'isNameTaken'> | null> {
     const fieldSelector = `metadata.name=${name}`;
     const jobs = (await this.#parts.api.list(jobKind, { namespace, fieldSelector })).items;
     const present = jobs.find(({ metadata }) => metadata.name === name);
     const owner = present === undefined ? undefined : controllerOf(present.metadata);
     if (present === undefined || owner?.uid === run) return null;
     if (owner?.kind === raftBackupKind.kind || present.metadata.deletionTimestamp !== undefined) {
-      return { words: `an earlier Job ${name} is still being deleted`, isNameTaken: false };
+      return { errorMessage: `an earlier Job ${name} is still being deleted`, isNameTaken: false };
     }
-    const words = `Job ${name} exists but does not belong to this RaftBackup: delete it, or use another name for the RaftBackup`;
-    return { words, isNameTaken: true };
+    const errorMessage = `Job ${name} exists but does not belong to this RaftBackup: delete it, or use another name for the RaftBackup`;
+    return { errorMessage, isNameTaken: true };
   }
 
   async #updateStatus(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {

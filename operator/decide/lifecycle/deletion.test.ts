@@ -91,7 +91,7 @@ test('remaining volumes are protected from Argo CD before the StatefulSet is del
   const { action } = decide(viewOf({ ...observed, slots }));
   assert.ok(action?.kind === 'RemoveFinalizer');
   assert.deepEqual(
-    action.toShield.map(({ name }) => name),
+    action.toProtect.map(({ name }) => name),
     ['data-db-0', 'data-db-2'],
   );
   const { cluster } = observed;
@@ -103,5 +103,5 @@ test('remaining volumes are protected from Argo CD before the StatefulSet is del
       slots: slots.map((slot) => (slot.ordinal === 2 ? slot : { ...slot, volume: null })),
     }),
   );
-  assert.ok(released.action?.kind === 'RemoveFinalizer' && released.action.toShield.length === 1);
+  assert.ok(released.action?.kind === 'RemoveFinalizer' && released.action.toProtect.length === 1);
 });

@@ -7,7 +7,7 @@ import { finalizer, foregroundFinalizer, orphanFinalizer } from '../../api/types
 import type { SetView } from '../../observe/types.ts';
 import { action, externalBlocker, type Outcome, type Rule, skip, wait } from '../rule.ts';
 import { type ClusterView, ref, setNames } from '../view/cluster-view.ts';
-import { unshieldedVolumes } from '../volumes/argocd-protection.ts';
+import { prunableVolumes } from '../volumes/argocd-protection.ts';
 
 export const deletion: Rule = (view) => {
   const { metadata } = view.cluster;
@@ -20,7 +20,7 @@ export const deletion: Rule = (view) => {
   }
   if (view.observed.isNamespaceTerminating) {
     const reason = 'the namespace is being deleted, including the volumes';
-    return action({ kind: 'RemoveFinalizer', toShield: [], podsStay: false }, metadata.name, reason);
+    return action({ kind: 'RemoveFinalizer', toProtect: [], podsStay: false }, metadata.name, reason);
   }
   if (isHeldBack(view.cluster)) {
     // A foreground deletion, as used by Argo CD, makes Kubernetes delete the dependents first. Kubernetes would delete
@@ -105,6 +105,6 @@ function deleteVolumes(view: ClusterView): Outcome {
  * does not delete the StatefulSet earlier, because Argo CD could then prune the retained volumes.
  */
 function releaseResources(view: ClusterView, reason: string, podsStay = false): Outcome {
-  const toShield = unshieldedVolumes(view).map(ref);
-  return action({ kind: 'RemoveFinalizer', toShield, podsStay }, view.cluster.metadata.name, reason);
+  const toProtect = prunableVolumes(view).map(ref);
+  return action({ kind: 'RemoveFinalizer', toProtect, podsStay }, view.cluster.metadata.name, reason);
 }

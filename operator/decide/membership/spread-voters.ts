@@ -16,12 +16,12 @@ import {
 } from '../view/cluster-view.ts';
 
 /** How long all voters must have been ready before one is moved, because a node-by-node drain may be in progress. */
-const CALM_MS = 60_000;
+const STABLE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 export const spreadVoters: Rule<ConfiguredView> = (view) => {
   const { criticalNode } = view.observed;
-  if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isCalm(view)) return skip;
+  if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isStable(view)) return skip;
   // Without the StatefulSet, an evicted pod would not be recreated.
   if (view.sets.Voters === null) return skip;
   const { lastMove } = view.status;
@@ -58,7 +58,7 @@ function begin(
 }
 
 /** Whether all voters have been in their desired state for a while. */
-function isCalm(view: ClusterView): boolean {
+function isStable(view: ClusterView): boolean {
   // Ignore ordinals that have only a volume, which was retained after a scale-down.
   const voters = instancesOf(view, 'Voters').filter(({ isWanted, member }) => isWanted || member !== null);
   return (
@@ -66,7 +66,7 @@ function isCalm(view: ClusterView): boolean {
     view.status.replacing === undefined &&
     voters.every(
       ({ isHealthy, isWanted, pod }) =>
-        isHealthy && isWanted && pod?.isReady === true && view.nowMs - (pod.readyChangedMs ?? view.nowMs) >= CALM_MS,
+        isHealthy && isWanted && pod?.isReady === true && view.nowMs - (pod.readyChangedMs ?? view.nowMs) >= STABLE_MS,
     )
   );
 }

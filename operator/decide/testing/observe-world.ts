@@ -78,7 +78,7 @@ export function observeWorld(world: World): Observed {
     hasPodMonitors: false,
     hasPrometheusRules: false,
     hasGrafanaDashboards: false,
-    chartBringsAlerts: false,
+    chartInstallsAlerts: false,
   };
 }
 

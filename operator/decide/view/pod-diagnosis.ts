@@ -80,14 +80,14 @@ export function lacksCapacity({ unschedulable }: PodView): boolean {
   return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
 }
 
-const deciding: readonly (readonly [words: RegExp, field: string])[] = [
+const deciding: readonly (readonly [pattern: RegExp, field: string])[] = [
   [/Insufficient (cpu|memory|ephemeral-storage)/, 'spec.resources'],
   [/Pod's node affinity|anti-affinity|topology spread/, 'spec.scheduling'],
   [/PersistentVolumeClaim|persistent volumes to bind/, 'spec.storage'],
 ];
 
-function fieldsIn(words: string): string {
-  const fields = deciding.flatMap(([pattern, field]) => (pattern.test(words) ? [field] : []));
+function fieldsIn(schedulerMessage: string): string {
+  const fields = deciding.flatMap(([pattern, field]) => (pattern.test(schedulerMessage) ? [field] : []));
   return fields.length === 0 ? '' : ` (check ${listed(fields)})`;
 }
 

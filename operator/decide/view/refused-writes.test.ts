@@ -25,7 +25,7 @@ const refusal = (kind: string, task: RefusedWrite['task'] = 'change', name = 'db
   kind,
   name,
   task,
-  words: 'the quota is used up',
+  errorMessage: 'the quota is used up',
   advice: 'Raise it.',
 });
 const outdated: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };

@@ -7,14 +7,14 @@ import type { VolumeView } from '../../observe/types.ts';
 import { action, type Outcome, skip } from '../rule.ts';
 import { type ClusterView, ref } from '../view/cluster-view.ts';
 
-export function shieldVolumes(view: ClusterView): Outcome {
-  const volumes = unshieldedVolumes(view);
+export function protectFromPruning(view: ClusterView): Outcome {
+  const volumes = prunableVolumes(view);
   if (volumes.length === 0) return skip;
   const names = volumes.map(({ name }) => name).join(', ');
   return action({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could prune the volumes');
 }
 
-export function unshieldedVolumes({ instances }: ClusterView): readonly VolumeView[] {
+export function prunableVolumes({ instances }: ClusterView): readonly VolumeView[] {
   return instances.flatMap(({ volume }) =>
     volume !== null && volume.incarnation !== null && !volume.hasArgoCdProtection && !volume.isTerminating
       ? [volume]

@@ -32,7 +32,7 @@ export const chooseLargerSize: Rule = (view) => {
  * Expands volumes immediately: more space may revive members with full disks, and new members join only after their
  * volumes have expanded. Only the choice of a larger size can be delayed; see `growthOf`.
  */
-export const growVolumes: Rule = (view) =>
+export const expandVolumes: Rule = (view) =>
   firstOf(
     view.instances.map((instance) => {
       const { volume, isWanted } = instance;
@@ -66,7 +66,7 @@ export const growVolumes: Rule = (view) =>
  * a lower request that still exceeds the volume's capacity. Kubernetes versions before 1.32 reject any lower request,
  * so this action can fail permanently. No other rule may depend on its success.
  */
-export const takeBackGrowth: Rule = (view) =>
+export const revertExpansion: Rule = (view) =>
   firstOf(
     view.instances.map((instance) => {
       const { volume } = instance;

@@ -39,7 +39,7 @@ export const nothingLive: ResourceContext = {
   hasPodMonitors: true,
   hasPrometheusRules: true,
   hasGrafanaDashboards: true,
-  chartBringsAlerts: false,
+  chartInstallsAlerts: false,
 };
 
 const size = (min: number, max: number): fc.Arbitrary<string> => fc.integer({ min, max }).map((mib) => `${mib}Mi`);

@@ -22,7 +22,7 @@ export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }
   if (refused !== undefined) {
     return no(
       'Refused',
-      `Could not ${refused.task} the PodDisruptionBudget, so healthy voters are not restarted: ${refused.words}`,
+      `Could not ${refused.task} the PodDisruptionBudget, so healthy voters are not restarted: ${refused.errorMessage}`,
     );
   }
   if (observed.pdb === null) return no('Missing', 'The PodDisruptionBudget does not exist yet.');

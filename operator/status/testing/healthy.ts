@@ -159,7 +159,7 @@ export function observedOf(change: Partial<Observed> = {}): Observed {
     hasPodMonitors: true,
     hasPrometheusRules: true,
     hasGrafanaDashboards: true,
-    chartBringsAlerts: false,
+    chartInstallsAlerts: false,
     ...change,
   };
 }

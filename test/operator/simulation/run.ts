@@ -723,7 +723,7 @@ class Run {
           hasPodMonitors: false,
           hasPrometheusRules: false,
           hasGrafanaDashboards: false,
-          chartBringsAlerts: false,
+          chartInstallsAlerts: false,
         }),
       },
       watchedNamespace: null,
