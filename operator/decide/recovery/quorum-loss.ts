@@ -19,9 +19,8 @@ import {
 import { digest } from '../view/digest.ts';
 import { holdsVoterData } from '../view/last-copy.ts';
 import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
-import { problemsOf } from '../view/pod-diagnosis.ts';
+import { problemsOf, fileRestoreBlocker } from '../view/pod-diagnosis.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
-import { fileRestoreBlocker } from './restored-objects.ts';
 import { startMembersWithData } from './start-members-with-data.ts';
 
 export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {

@@ -5,7 +5,7 @@
  */
 import { annotations, podName, volumeName } from '../../api/names.ts';
 import { action, type Rule, skip, wait } from '../rule.ts';
-import { type ClusterView, type ConfiguredView, type Instance, instanceNamed, setNames } from '../view/cluster-view.ts';
+import { type ClusterView, type ConfiguredView, instanceNamed, setNames } from '../view/cluster-view.ts';
 
 /** The wait is limited, because a backup need not include every object. */
 const RESTORE_TIMEOUT_MS = 300_000;
@@ -49,13 +49,3 @@ export const awaitRestoredData: Rule = ({ observed, instances }) => {
   const mayApply = instances.some(({ volume }) => volume !== null);
   return wait('the RaftCluster was restored without its data', [advice], { mayApply });
 };
-
-/**
- * Why a pod must be left alone; null if it need not be. If a volume's member has never responded to this RaftCluster, an
- * added init container may be restoring its files. A new pod would start on incomplete data.
- */
-export function fileRestoreBlocker({ cluster }: ClusterView, { pod, volume }: Instance): string | null {
-  if (pod?.foreignInitContainer === undefined || volume === null) return null;
-  if (volume.clusterId === null || volume.ownerUid === cluster.metadata.uid) return null;
-  return `init container ${pod.foreignInitContainer} may be restoring the files of ${pod.name}; if not, delete the pod`;
-}

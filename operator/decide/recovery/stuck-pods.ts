@@ -5,9 +5,9 @@
  * - The Node has been missing for a while.
  * - The Node is both not ready and tainted out-of-service.
  */
-import type { NodeView } from '../../observe/types.ts';
 import { action, firstOf, note, type Rule, skip } from '../rule.ts';
 import { ref } from '../view/cluster-view.ts';
+import { nodeFencingAdvice } from '../view/pod-diagnosis.ts';
 
 /**
  * How long a pod must exist before its claim counts as missing. A claim is created before its pod, but the list of
@@ -39,10 +39,3 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
       return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
     }),
   );
-
-/** Advises how to fence a node that is not ready, to guarantee that nothing runs on it. */
-export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
-  return exists && !isOutOfService
-    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`
-    : `Kubernetes will remove the pod soon because node ${name} is gone`;
-}

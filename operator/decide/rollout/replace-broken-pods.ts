@@ -3,10 +3,10 @@
  * recovers from the rollout of a broken image once the spec is reverted.
  */
 
-import { fileRestoreBlocker } from '../recovery/restored-objects.ts';
 import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
-import { type ClusterView, type Instance, isEmpty, ref } from '../view/cluster-view.ts';
+import { type ClusterView, type Instance, isEmpty, ref, canBeUpdated } from '../view/cluster-view.ts';
 import { isLeftByRevert } from '../view/failed-template.ts';
+import { fileRestoreBlocker } from '../view/pod-diagnosis.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') return skip;
@@ -25,15 +25,6 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
     pod.name,
     'the pod is outdated and its member is not participating',
   );
-}
-
-/**
- * Whether a pod is outdated and the StatefulSet controller has observed the current template, so that a new pod would
- * be up to date.
- */
-export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set }: Instance): boolean {
-  const live = sets[set];
-  return isOutdated && live?.templateHash === observed.templateHashes[set] && live.isObserved;
 }
 
 /**

@@ -17,11 +17,10 @@ import {
   SOON_MS,
   skip,
 } from '../rule.ts';
-import { type ClusterView, type ConfiguredView, endOfMembers, type Instance, ref } from '../view/cluster-view.ts';
+import { type ClusterView, type ConfiguredView, endOfMembers, type Instance, ref, canBeUpdated } from '../view/cluster-view.ts';
 import { problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
-import { canBeUpdated } from './replace-broken-pods.ts';
 
 const RESIZE_TIMEOUT_MS = 300_000;
 /** How long the rollout waits for an outdated member to become healthy without a restart. */

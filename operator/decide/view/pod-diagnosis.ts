@@ -7,7 +7,7 @@
 import { isImagePullFailure } from '../../api/image-pull.ts';
 import { memberContainer } from '../../api/names.ts';
 import { listed } from '../../api/sentence.ts';
-import type { PodView, VolumeView } from '../../observe/types.ts';
+import type { PodView, VolumeView, NodeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
@@ -94,4 +94,21 @@ function fieldsIn(schedulerMessage: string): string {
 /** @param pod the pod name, which ends in its ordinal */
 export function eventsOfSet(pod: string): string {
   return `if this persists, check the events of StatefulSet ${pod.slice(0, pod.lastIndexOf('-'))}`;
+}
+
+/**
+ * Why a pod must be left alone; null if it need not be. If a volume's member has never responded to this RaftCluster, an
+ * added init container may be restoring its files. A new pod would start on incomplete data.
+ */
+export function fileRestoreBlocker({ cluster }: ClusterView, { pod, volume }: Instance): string | null {
+  if (pod?.foreignInitContainer === undefined || volume === null) return null;
+  if (volume.clusterId === null || volume.ownerUid === cluster.metadata.uid) return null;
+  return `init container ${pod.foreignInitContainer} may be restoring the files of ${pod.name}; if not, delete the pod`;
+}
+
+/** Advises how to fence a node that is not ready, to guarantee that nothing runs on it. */
+export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
+  return exists && !isOutOfService
+    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`
+    : `Kubernetes will remove the pod soon because node ${name} is gone`;
 }
