@@ -21,7 +21,7 @@ import { finishJoins } from './membership/finish-joins.ts';
 import { jointConsensus } from './membership/joint-consensus.ts';
 import { scaleDown } from './membership/scale-down.ts';
 import { sizeSets } from './membership/size-statefulsets.ts';
-import { spreadVoters } from './membership/spread-voters.ts';
+import { spreadVoters } from './rollout/spread-voters.ts';
 import { updateTargetSize } from './membership/target-size.ts';
 import { handleDataMismatch } from './recovery/data-mismatch.ts';
 import { heal } from './recovery/heal.ts';

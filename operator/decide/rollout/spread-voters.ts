@@ -4,7 +4,7 @@
  * node. The operator then does not try the same candidate nodes again for a day.
  */
 
-import { restart } from '../rollout/rolling-update.ts';
+import { restart } from './rolling-update.ts';
 import { type Outcome, type Rule, record, skip } from '../rule.ts';
 import {
   type ClusterView,
