@@ -83,6 +83,67 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
       const task = `${action.name} (member ${action.memberId}) from the cluster`;
       return { reason: 'MemberRemoved', task: `remove ${task}`, done: `Removed ${task}: ${why}` };
     }
+    case 'MarkVolume':
+    case 'DeleteVolume':
+    case 'DisposeVolume':
+    case 'ReleaseVolume':
+    case 'ShieldVolumes':
+    case 'GrowVolume':
+      return describeVolumeAction(action, why);
+    case 'ScaleSet': {
+      const task = `the ${action.set.toLowerCase()}' StatefulSet to ${action.replicas}`;
+      return { reason: 'Scaled', task: `scale ${task}`, done: `Scaled ${task}: ${why}` };
+    }
+    case 'EvictPod': {
+      const task = `pod ${action.pod.name}`;
+      return { reason: 'PodEvicted', task: `evict ${task}`, done: `Evicted ${task}: ${why}` };
+    }
+    case 'DeletePod': {
+      const task = `pod ${action.pod.name}`;
+      return { reason: 'PodDeleted', task: `delete ${task}`, done: `Deleted ${task}: ${why}` };
+    }
+    case 'RecoverQuorum': {
+      const task = `${action.slot} the only voter of the new cluster ${action.clusterId}`;
+      return {
+        type: 'Warning',
+        reason: 'QuorumRecovered',
+        task: `make ${task}`,
+        done: `Made ${task}: writes that only the lost members had are lost`,
+      };
+    }
+    case 'LetStop': {
+      const task = `${action.slots.join(', ')} to stop without waiting for quorum`;
+      return { reason: 'MembersLetGo', task: `tell ${task}`, done: `Told ${task}` };
+    }
+    case 'LeaveServices': {
+      const task = `${action.slot} from the Services`;
+      return { reason: 'LeavingServices', task: `remove ${task}`, done: `Removed ${task}: ${why}` };
+    }
+    case 'AddFinalizer':
+      return {
+        reason: 'Guarded',
+        task: 'add the finalizer',
+        done:
+          'Added the finalizer: deletion waits until the volumes are retained or deleted according to ' +
+          'the reclaim policy',
+      };
+    case 'MarkCluster': {
+      const task = 'the RaftCluster as bootstrapped';
+      return { reason: 'ClusterMarked', task: `mark ${task}`, done: `Marked ${task}: ${why}` };
+    }
+    case 'StopCascade': {
+      const task = "the cascading deletion of the cluster's resources";
+      return { type: 'Warning', reason: 'DeletionHeldBack', task: `stop ${task}`, done: `Stopped ${task}: ${why}` };
+    }
+    case 'RemoveFinalizer':
+      return { reason: 'Finalized', task: 'finish the deletion', done: 'Finished the deletion' };
+  }
+}
+
+type VolumeAction = Extract<Action, { kind: `${string}Volume` | 'ShieldVolumes' }>;
+
+function describeVolumeAction(action: VolumeAction, why: string): Description {
+  switch (action.kind) {
     case 'MarkVolume': {
       const task = `volume ${action.volume.name} as holding ${dataOf(action)}`;
       return { reason: 'VolumeMarked', task: `mark ${task}`, done: `Marked ${task}` };
@@ -111,57 +172,10 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
       const task = `expansion of volume ${action.volume.name} to ${action.size}`;
       return { reason: 'VolumeGrown', task: `request ${task}`, done: `Requested ${task}` };
     }
-    case 'ScaleSet': {
-      const task = `the ${action.set.toLowerCase()}' StatefulSet to ${action.replicas}`;
-      return { reason: 'Scaled', task: `scale ${task}`, done: `Scaled ${task}: ${why}` };
-    }
-    case 'EvictPod': {
-      const task = `pod ${action.pod.name}`;
-      return { reason: 'PodEvicted', task: `evict ${task}`, done: `Evicted ${task}: ${why}` };
-    }
-    case 'DeletePod': {
-      const task = `pod ${action.pod.name}`;
-      return { reason: 'PodDeleted', task: `delete ${task}`, done: `Deleted ${task}: ${why}` };
-    }
-    case 'RecoverQuorum': {
-      const task = `${action.slot} the only voter of the new cluster ${action.clusterId}`;
-      return {
-        type: 'Warning',
-        reason: 'QuorumRecovered',
-        task: `make ${task}`,
-        done: `Made ${task}: writes that only the lost members had are lost`,
-      };
-    }
     case 'DisposeVolume': {
       const task = `volume ${action.volume.name}`;
       return { reason: 'VolumeDeleted', task: `delete ${task}`, done: `Deleted ${task}: ${why}` };
     }
-    case 'LetStop': {
-      const task = `${action.slots.join(', ')} to stop without waiting for quorum`;
-      return { reason: 'MembersLetGo', task: `tell ${task}`, done: `Told ${task}` };
-    }
-    case 'LeaveServices': {
-      const task = `${action.slot} from the Services`;
-      return { reason: 'LeavingServices', task: `remove ${task}`, done: `Removed ${task}: ${why}` };
-    }
-    case 'AddFinalizer':
-      return {
-        reason: 'Guarded',
-        task: 'add the finalizer',
-        done:
-          'Added the finalizer: deletion waits until the volumes are retained or deleted according to ' +
-          'the reclaim policy',
-      };
-    case 'MarkCluster': {
-      const task = 'the RaftCluster as bootstrapped';
-      return { reason: 'ClusterMarked', task: `mark ${task}`, done: `Marked ${task}: ${why}` };
-    }
-    case 'StopCascade': {
-      const task = "the cascading deletion of the cluster's resources";
-      return { type: 'Warning', reason: 'DeletionHeldBack', task: `stop ${task}`, done: `Stopped ${task}: ${why}` };
-    }
-    case 'RemoveFinalizer':
-      return { reason: 'Finalized', task: 'finish the deletion', done: 'Finished the deletion' };
   }
 }
 
