@@ -8,7 +8,6 @@ import { pipeline } from 'node:stream/promises';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import * as z from 'zod';
 import { BackupError } from '../error.ts';
-import { splitAfter } from '../streams/split-after.ts';
 import { type ArchiveKeys, decrypt, encrypt, encryptionSchema, keyFor, newEncryption } from './encryption.ts';
 
 /** The newest object format. This build reads it and all earlier ones. */
@@ -123,4 +122,30 @@ async function* through(transform: Transform, content: AsyncIterable<Uint8Array>
 /** Whether zstd rejected the data. Other errors come from the source stream. */
 function isDamage(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && /^(?:ZSTD_error|Z_BUF_ERROR)/.test(String(error.code));
+}
+
+/**
+ * Splits a stream into its first `sizeBytes` bytes (fewer if the stream is shorter) and the rest. Closing `rest` also
+ * closes `pieces`, but only if iteration of `rest` has started.
+ */
+async function splitAfter(
+  sizeBytes: number,
+  pieces: AsyncIterator<Uint8Array>,
+): Promise<[first: Buffer, rest: AsyncGenerator<Uint8Array, void>]> {
+  let first = Buffer.alloc(0);
+  while (first.length < sizeBytes) {
+    const next = await pieces.next();
+    if (next.done === true) break;
+    first = Buffer.concat([first, next.value]);
+  }
+  return [first.subarray(0, sizeBytes), withFirst(first.subarray(sizeBytes), pieces)];
+}
+
+async function* withFirst(first: Buffer, pieces: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  try {
+    if (first.length > 0) yield first;
+    for (let next = await pieces.next(); next.done !== true; next = await pieces.next()) yield next.value;
+  } finally {
+    await pieces.return?.();
+  }
 }

@@ -1,7 +1,7 @@
 /** `kubectl quorate status` */
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/terminal/output.ts';
-import type { RaftCluster } from '../../operator/api/types.ts';
+import type { RaftCluster, Condition, RaftClusterStatus } from '../../operator/api/types.ts';
 import { queryMember } from '../../operator/observe/query-members.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
@@ -9,9 +9,8 @@ import { openMembers } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';
 import { chooseCluster, listClusters } from '../clusters.ts';
 import { type CommonOptions, warn } from '../common-options.ts';
-import { clusterJson } from '../status/cluster-json.ts';
 import { clusterLines, conditionOf, linesWithoutOperator } from '../status/cluster-lines.ts';
-import { memberTable, memberViews, outsideViews } from '../status/member-table.ts';
+import { memberTable, memberViews, outsideViews, type MemberView } from '../status/member-table.ts';
 import { clusterOverview, overviewTable } from '../status/overview.ts';
 
 type Options = CommonOptions & { allNamespaces?: true; output?: 'json' };
@@ -115,4 +114,34 @@ async function ask(
   } finally {
     await access.close();
   }
+}
+
+/**
+ * The output of `kubectl quorate status NAME -o json`: the summary lines and the member table in machine-readable form.
+ */
+type ClusterJson = {
+  readonly namespace: string;
+  readonly name: string;
+  readonly isReady: boolean;
+  /** Null if unknown. */
+  readonly operatorActs: boolean | null;
+  readonly plan: RaftClusterStatus['plan'] | null;
+  readonly conditions: readonly Condition[];
+  readonly members: readonly MemberView[];
+  /** Members that the operator did not create, for example in another region. */
+  readonly outside: readonly MemberView[];
+  /** Why members could not be queried. */
+  readonly obstacles: readonly string[];
+};
+
+type Found = Pick<ClusterJson, 'isReady' | 'members' | 'outside' | 'obstacles'> & {
+  readonly operator: OperatorPresence;
+};
+
+function clusterJson({ metadata, status }: RaftCluster, found: Found): ClusterJson {
+  const { isReady, operator, members, outside, obstacles } = found;
+  const { namespace, name } = metadata;
+  const { plan = null, conditions = [] } = status;
+  const operatorActs = operator.kind === 'Unknown' ? null : operator.kind === 'Acts';
+  return { namespace, name, isReady, operatorActs, plan, conditions, members, outside, obstacles };
 }

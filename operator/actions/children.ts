@@ -7,16 +7,20 @@
 import { annotations, labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import { statefulSetKind } from '../kube/kinds.ts';
+import { statefulSetKind, secretKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
-import { ownerUidOf } from '../observe/ownership.ts';
+import { ownerUidOf, isDetachedFrom } from '../observe/ownership.ts';
 import { detachedAnnotations } from '../resources/deletion-protection.ts';
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
 import type { Fence } from './fence.ts';
 import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
+import { isKubeError } from '../kube/errors.ts';
+import { childMeta } from '../resources/child-meta.ts';
+import { prunedKinds } from '../resources/child-objects.ts';
+import type { ActionContext } from './context.ts';
 
 export type ChildWrite = {
   /** `Change`: the desired state differs from the last applied one. `PutBack`: the object was changed externally. */
@@ -211,4 +215,30 @@ function withoutSize(kind: Kind<KubeObject>, object: KubeObject): KubeObject {
 
 function versionOf({ metadata: { uid, resourceVersion } }: Stored<KubeObject>): Preconditions {
   return { uid, resourceVersion };
+}
+
+/**
+ * Hands the objects that deletion protection has detached back to the garbage collector. Skips a kind that the API
+ * server rejects or does not serve, which must not block the deletion.
+ * @throws KubeError
+ */
+export async function attachChildren(cluster: RaftCluster, context: ActionContext): Promise<void> {
+  for (const kind of [statefulSetKind, secretKind, ...prunedKinds]) {
+    try {
+      await attachAll(kind, cluster, context);
+    } catch (error) {
+      if (!isKubeError(error, 'KindNotServed', 'Forbidden', 'Unauthorized', 'Invalid', 'BadRequest')) throw error;
+    }
+  }
+}
+
+async function attachAll(kind: Kind<KubeObject>, cluster: RaftCluster, { api, fence }: ActionContext): Promise<void> {
+  const { namespace } = cluster.metadata;
+  const { items } = await api.list(kind, { namespace, labelSelector: `${labels.cluster}=${cluster.metadata.name}` });
+  for (const { metadata } of items) {
+    if (!isDetachedFrom(cluster, metadata)) continue;
+    const { name, uid, resourceVersion } = metadata;
+    const patch = { metadata: { ownerReferences: childMeta(cluster, name).ownerReferences } };
+    await api.patch(kind, { namespace, name }, patch, { uid, resourceVersion, ...fence.options });
+  }
 }

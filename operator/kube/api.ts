@@ -8,27 +8,8 @@ import { lines } from './lines.ts';
 import { collectionPath, objectPath } from './paths.ts';
 import { type Ask, type RequestObserver, Requests } from './requests.ts';
 import { Transport } from './transport.ts';
-import type {
-  ApplyOptions,
-  Clock,
-  DeleteOptions,
-  Eviction,
-  EvictOptions,
-  Kind,
-  KubeApi,
-  KubeObject,
-  ListOptions,
-  ObjectList,
-  ObjectName,
-  PatchOptions,
-  Preconditions,
-  RequestOptions,
-  Scope,
-  Stored,
-  WatchEvent,
-  WatchOptions,
-} from './types.ts';
-import { watchEvents } from './watch-events.ts';
+import type { ApplyOptions, Clock, DeleteOptions, Eviction, EvictOptions, Kind, KubeApi, KubeObject, ListOptions, ObjectList, ObjectName, PatchOptions, Preconditions, RequestOptions, Scope, Stored, WatchEvent, WatchOptions } from './types.ts';
+import { errorFromStatusObject } from './status.ts';
 
 export interface HttpKubeApiOptions {
   readonly server: ApiServer;
@@ -250,4 +231,35 @@ function deletionOf({ uid, resourceVersion }: Preconditions) {
 function budgetOf({ causes, message }: KubeError): string | null {
   const cause = causes.find(({ reason }) => reason === 'DisruptionBudget');
   return cause === undefined ? null : cause.message || message;
+}
+
+/**
+ * Parses the lines of a watch into events. client-node's Watch would silently skip an invalid line.
+ * @throws KubeError for an ERROR event and for a line that is not an event
+ */
+async function* watchEvents<T extends KubeObject>(
+  { kind }: Kind<T>,
+  received: AsyncIterable<string>,
+): AsyncGenerator<WatchEvent<T>, void, undefined> {
+  for await (const line of received) {
+    if (line.trim() !== '') yield parseEvent(line, `watch ${kind}`);
+  }
+}
+
+function parseEvent<T extends KubeObject>(line: string, description: string): WatchEvent<T> {
+  let event: { readonly type?: unknown; readonly object?: Stored<T> };
+  try {
+    event = JSON.parse(line) as typeof event;
+  } catch (error) {
+    throw new KubeError('ServerError', `${description}: not JSON: ${line.slice(0, 100)}`, { cause: error });
+  }
+  const { type, object } = event;
+  const resourceVersion = object?.metadata?.resourceVersion;
+  if (type === 'ERROR') throw errorFromStatusObject(object, description);
+  if (typeof resourceVersion === 'string') {
+    if (type === 'BOOKMARK') return { type, resourceVersion };
+    if (object !== undefined && (type === 'ADDED' || type === 'MODIFIED' || type === 'DELETED'))
+      return { type, object };
+  }
+  throw new KubeError('ServerError', `${description}: not an event: ${line.slice(0, 100)}`);
 }

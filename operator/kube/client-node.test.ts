@@ -1,5 +1,5 @@
 /**
- * Shows why `transport.ts` and `watch-events.ts` adapt client-node: each test runs the plain library, and then
+ * Shows why `transport.ts` and `api.ts` adapt client-node: each test runs the plain library, and then
  * HttpKubeApi. If an upgrade of the library fails the first half of a test, that adaptation may be obsolete.
  */
 import assert from 'node:assert/strict';

@@ -1,9 +1,10 @@
 /** The settings shared by all containers that run `quorate`, whether as a member or for one command. */
-import type { RaftCluster } from '../api/types.ts';
+import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
-import { heapOptions } from './heap.ts';
 import { paths } from './member-arguments.ts';
 import { restrictedContainer } from './security-context.ts';
+import { heapMiB } from '../../node/process/heap-size.ts';
+import { quantityValue } from '../api/quantity.ts';
 
 export type Container = NonNullable<Pod['spec']>['containers'][number];
 export type Variables = NonNullable<Container['env']>;
@@ -39,4 +40,16 @@ export function clientTlsFiles({ spec }: RaftCluster): readonly { readonly name:
 /** The environment variables that point the CLI to these files. */
 export function clientTlsVariables(cluster: RaftCluster): Variables {
   return clientTlsFiles(cluster).map(({ name, file }) => ({ name, value: `${paths.clientTls}/${file}` }));
+}
+
+/**
+ * How much of the container's memory limit V8 may use for its heap; RocksDB, buffers and the Raft log need the rest.
+ * The heap size is set explicitly because Node's own default depends on the version of Node and
+ * stops growing at a few GiB, however large the limit is.
+ *
+ * @returns flags for NODE_OPTIONS; null if there is no memory limit, and the member's own default applies
+ */
+function heapOptions({ limits }: RaftClusterSpec['resources']): string | null {
+  const limit = quantityValue(String(limits?.['memory'] ?? ''));
+  return limit === null ? null : `--max-old-space-size=${heapMiB(limit)}`;
 }

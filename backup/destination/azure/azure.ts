@@ -7,8 +7,7 @@ import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
 import { resumableRead } from '../resumable-read.ts';
 import { storeRetrier } from '../store-retrier.ts';
-import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type RetryPolicy } from '../types.ts';
-import { toBackupError } from './errors.ts';
+import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type RetryPolicy, StoreUnavailable } from '../types.ts';
 import { IdleTimeout } from './idle-timeout.ts';
 
 export type AzureOptions = {
@@ -172,3 +171,20 @@ async function* bodyOf(
     throw toBackupError(error, address);
   }
 }
+
+/** Translates SDK errors, which do not name the blob and contain extra lines for Azure support. */
+function toBackupError(error: unknown, address: string): BackupError {
+  if (error instanceof BackupError) return error;
+  if (!(error instanceof Error)) return new BackupError(`${address}: ${String(error)}`);
+  const options = { cause: error };
+  const { code = error.name, statusCode: status } = error as { code?: string; statusCode?: number };
+  if (code === 'BlobAlreadyExists') return new ObjectExists(address, options);
+  if (code === 'BlobNotFound') return new ObjectMissing(address, options);
+  const [what] = error.message.split('\n');
+  const message = `${address}: ${what} (${/^Credential|Authentication/.test(error.name) ? HINT : code})`;
+  // No status means a network error.
+  const isRetryable = status === undefined || status === 408 || status === 429 || status >= 500;
+  return isRetryable ? new StoreUnavailable(message, options) : new BackupError(message, options);
+}
+
+const HINT = 'set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or configure a managed or workload identity';
