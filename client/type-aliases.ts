@@ -2,7 +2,22 @@
 
 import type { InitialMember } from './bootstrap.ts';
 import type { DeleteResponse, PutResponse, TxnResponse } from './transaction.ts';
-import type { ApiAddMemberResponse, ApiCompactResponse, ApiConfigResponse, ApiDeleteResponse, ApiInitialMember, ApiKeepAliveResponse, ApiLeaseResponse, ApiLeaseRevokeResponse, ApiLimitResponse, ApiPutResponse, ApiRangeResponse, ApiReplayResponse, ApiTransferResponse, ApiTxnResponse } from './types.ts';
+import type {
+  ApiAddMemberResponse,
+  ApiCompactResponse,
+  ApiConfigResponse,
+  ApiDeleteResponse,
+  ApiInitialMember,
+  ApiKeepAliveResponse,
+  ApiLeaseResponse,
+  ApiLeaseRevokeResponse,
+  ApiLimitResponse,
+  ApiPutResponse,
+  ApiRangeResponse,
+  ApiReplayResponse,
+  ApiTransferResponse,
+  ApiTxnResponse,
+} from './types.ts';
 
 /** @deprecated Use `InitialMember`. */
 export type Founder = InitialMember;

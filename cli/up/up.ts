@@ -1,12 +1,12 @@
 /** Runs a whole cluster on this machine until Ctrl-C. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
 import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
-import { decidePlan, plannedMembers, recordOf, HOST, OTHER_PORTS_REMEDY, type PlannedMember } from './plan.ts';
-import { createServer } from 'node:net';
+import { decidePlan, HOST, OTHER_PORTS_REMEDY, type PlannedMember, plannedMembers, recordOf } from './plan.ts';
 
 export type UpOptions = { readonly members?: number; readonly port?: number; readonly dataDir: string };
 

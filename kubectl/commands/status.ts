@@ -1,7 +1,7 @@
 /** `kubectl quorate status` */
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/terminal/output.ts';
-import type { RaftCluster, Condition, RaftClusterStatus } from '../../operator/api/types.ts';
+import type { Condition, RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import { queryMember } from '../../operator/observe/query-members.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
@@ -10,7 +10,7 @@ import { type OperatorPresence, operatorPresence } from '../access/operator-pres
 import { chooseCluster, listClusters } from '../clusters.ts';
 import { type CommonOptions, warn } from '../common-options.ts';
 import { clusterLines, conditionOf, linesWithoutOperator } from '../status/cluster-lines.ts';
-import { memberTable, memberViews, outsideViews, type MemberView } from '../status/member-table.ts';
+import { type MemberView, memberTable, memberViews, outsideViews } from '../status/member-table.ts';
 import { clusterOverview, overviewTable } from '../status/overview.ts';
 
 type Options = CommonOptions & { allNamespaces?: true; output?: 'json' };

@@ -7,20 +7,20 @@
 import { annotations, labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import { statefulSetKind, secretKind } from '../kube/kinds.ts';
+import { isKubeError } from '../kube/errors.ts';
+import { secretKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
-import { ownerUidOf, isDetachedFrom } from '../observe/ownership.ts';
+import { isDetachedFrom, ownerUidOf } from '../observe/ownership.ts';
+import { childMeta } from '../resources/child-meta.ts';
+import { prunedKinds } from '../resources/child-objects.ts';
 import { detachedAnnotations } from '../resources/deletion-protection.ts';
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
+import type { ActionContext } from './context.ts';
 import type { Fence } from './fence.ts';
 import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
-import { isKubeError } from '../kube/errors.ts';
-import { childMeta } from '../resources/child-meta.ts';
-import { prunedKinds } from '../resources/child-objects.ts';
-import type { ActionContext } from './context.ts';
 
 export type ChildWrite = {
   /** `Change`: the desired state differs from the last applied one. `PutBack`: the object was changed externally. */

@@ -13,6 +13,7 @@ import { podKind, statefulSetKind } from '../kube/kinds.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import { bootstrappedMark } from '../observe/origin.ts';
 import type { Observed } from '../observe/types.ts';
+import { attachChildren } from './children.ts';
 import type { ActionContext, Outcome } from './context.ts';
 import { reachableMembers } from './reachable-members.ts';
 import {
@@ -20,11 +21,10 @@ import {
   disposeVolume,
   expandVolume,
   markVolume,
-  releaseVolume,
   protectFromPruning,
   protectWhereAllowed,
+  releaseVolume,
 } from './volumes.ts';
-import { attachChildren } from './children.ts';
 
 /** Every action except `Record`, which the reconciler writes as part of the status. */
 export type ExternalAction = Exclude<Action, { kind: 'Record' }>;

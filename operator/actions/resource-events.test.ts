@@ -75,7 +75,13 @@ test('the leader EndpointSlice update after an election produces no extra event'
 
 test('the event for a refused write gives the object, the reason and advice', () => {
   const errorMessage = 'admission webhook "limits" denied the request: too many';
-  const note = refusedWriteEvent({ kind: 'PodMonitor', name: 'db', task: 'create', errorMessage, advice: 'Find the policy.' });
+  const note = refusedWriteEvent({
+    kind: 'PodMonitor',
+    name: 'db',
+    task: 'create',
+    errorMessage,
+    advice: 'Find the policy.',
+  });
   assert.equal(note.type, 'Warning');
   assert.equal(note.message, `Could not create PodMonitor db: ${errorMessage}. Find the policy.`);
 });

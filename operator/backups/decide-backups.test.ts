@@ -163,7 +163,9 @@ test('a verified backup reports its contents, and the cluster reports its restor
 
 test('a failure reports the termination message until a later backup succeeds', () => {
   const errorMessage = 's3://no-such-bucket/: The specified bucket does not exist (NoSuchBucket)';
-  const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: errorMessage }) });
+  const failed = runOf('failed', {
+    job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: errorMessage }),
+  });
   const before = runOf('before', verified(nowMs - 1000));
   const { steps, summary } = decide([before, failed]);
   assert.ok(steps[0]?.kind === 'UpdateStatus');

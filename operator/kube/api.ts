@@ -7,9 +7,28 @@ import { podKind } from './kinds.ts';
 import { lines } from './lines.ts';
 import { collectionPath, objectPath } from './paths.ts';
 import { type Ask, type RequestObserver, Requests } from './requests.ts';
-import { Transport } from './transport.ts';
-import type { ApplyOptions, Clock, DeleteOptions, Eviction, EvictOptions, Kind, KubeApi, KubeObject, ListOptions, ObjectList, ObjectName, PatchOptions, Preconditions, RequestOptions, Scope, Stored, WatchEvent, WatchOptions } from './types.ts';
 import { errorFromStatusObject } from './status.ts';
+import { Transport } from './transport.ts';
+import type {
+  ApplyOptions,
+  Clock,
+  DeleteOptions,
+  Eviction,
+  EvictOptions,
+  Kind,
+  KubeApi,
+  KubeObject,
+  ListOptions,
+  ObjectList,
+  ObjectName,
+  PatchOptions,
+  Preconditions,
+  RequestOptions,
+  Scope,
+  Stored,
+  WatchEvent,
+  WatchOptions,
+} from './types.ts';
 
 export interface HttpKubeApiOptions {
   readonly server: ApiServer;

@@ -20,7 +20,8 @@ function refuse(
   nowMs: number,
   errorMessage = 'no',
 ): string | undefined {
-  return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', errorMessage))!, nowMs)?.errorMessage;
+  const refusal = refusalOf(resourceWrite, new KubeError('Forbidden', errorMessage))!;
+  return refusals.note(resourceWrite, refusal, nowMs)?.errorMessage;
 }
 
 test('refused writes are retried with a backoff of at most one minute', () => {

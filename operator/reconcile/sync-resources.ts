@@ -49,7 +49,8 @@ export async function syncResources(
       const { kind, name } = objectOf(one);
       const { verb } = one;
       if (slow !== null) {
-        const untried = { ...objectOf(one), errorMessage: `not attempted after ${slow.errorMessage}`, advice: slow.advice };
+        const errorMessage = `not attempted after ${slow.errorMessage}`;
+        const untried = { ...objectOf(one), errorMessage, advice: slow.advice };
         isRefused = refusals.note(one, untried, clock.nowMs())?.errorMessage !== untried.errorMessage || isRefused;
         continue;
       }

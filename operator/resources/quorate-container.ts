@@ -1,10 +1,10 @@
 /** The settings shared by all containers that run `quorate`, whether as a member or for one command. */
+import { heapMiB } from '../../node/process/heap-size.ts';
+import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { paths } from './member-arguments.ts';
 import { restrictedContainer } from './security-context.ts';
-import { heapMiB } from '../../node/process/heap-size.ts';
-import { quantityValue } from '../api/quantity.ts';
 
 export type Container = NonNullable<Pod['spec']>['containers'][number];
 export type Variables = NonNullable<Container['env']>;

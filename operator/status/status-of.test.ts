@@ -350,7 +350,9 @@ test('a cluster that waits for both its turn and manual restarts is not stuck', 
 });
 
 test('a refused object never makes a cluster with up-to-date members unready', () => {
-  const refused = [{ kind: 'PodMonitor', name: 'db', task: 'create', errorMessage: 'no', advice: 'Allow it.' }] as const;
+  const refused = [
+    { kind: 'PodMonitor', name: 'db', task: 'create', errorMessage: 'no', advice: 'Allow it.' },
+  ] as const;
   const text = 'could not create PodMonitor db: no';
   const after = (seconds: number, change: Partial<Observed>, blockers: string[], reason = blockers[0]!) => {
     const decision = decisionOf({ action: 'Wait', reason, blockers });
@@ -527,7 +529,9 @@ test('one or two voters have no budget, and the condition explains the consequen
 
 test("a refused write is reported with the API server's message and advice", () => {
   const errorMessage = 'admission webhook "limits" denied the request: too many';
-  const refused = [{ kind: 'PodDisruptionBudget', name: 'db', task: 'change', errorMessage, advice: 'Find it.' }] as const;
+  const refused = [
+    { kind: 'PodDisruptionBudget', name: 'db', task: 'change', errorMessage, advice: 'Find it.' },
+  ] as const;
   const status = statusAfterHealth({ refused });
   const { reason, message } = conditionIn(status, 'Degraded');
   assert.equal(reason, 'WriteRefused');

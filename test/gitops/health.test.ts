@@ -73,14 +73,14 @@ function seenLater(observed: Observed, minutes: number): RaftCluster {
 const cases: Readonly<
   Record<
     string,
-    { readonly see: () => object; readonly kstatus: string; readonly argo: string; readonly expectedMessage: RegExp }
+    { readonly see: () => object; readonly kstatus: string; readonly argo: string; readonly regex: RegExp }
   >
 > = {
   'not looked at yet': {
     see: () => ({ ...settledOf({}, {}).cluster, status: { observedGeneration: -1 } }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    expectedMessage: /has not observed/,
+    regex: /has not observed/,
   },
   forming: {
     see: () =>
@@ -89,26 +89,26 @@ const cases: Readonly<
       ),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    expectedMessage: /The cluster is bootstrapping/,
+    regex: /The cluster is bootstrapping/,
   },
-  ready: { see: () => seen(settledOf({}, {})), kstatus: 'Current', argo: 'Healthy', expectedMessage: /3 of 3 voters are ready/ },
+  ready: { see: () => seen(settledOf({}, {})), kstatus: 'Current', argo: 'Healthy', regex: /3 of 3 voters are ready/ },
   scaling: {
     see: () => seen(settledOf({ replicas: 5 }, {}, { configuration: configurationOf(3) })),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    expectedMessage: /3 of 5 voters have joined/,
+    regex: /3 of 5 voters have joined/,
   },
   rolling: {
     see: () => seen(settledOf({}, {}, { templateHashes: { Voters: 'next', Readers: 'next' } })),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    expectedMessage: /db-0/,
+    regex: /db-0/,
   },
   'a member that is away for long': {
     see: () => seenLater(settledOf({}, {}, { slots: withUnavailable(2) }), 5),
     kstatus: 'InProgress',
     argo: 'Degraded',
-    expectedMessage: /db-2 \(PodMissing\) is not participating/,
+    regex: /db-2 \(PodMissing\) is not participating/,
   },
   'a change that does not come through': {
     see: () => {
@@ -123,7 +123,7 @@ const cases: Readonly<
     },
     kstatus: 'Failed',
     argo: 'Degraded',
-    expectedMessage: /db-2/,
+    regex: /db-2/,
   },
   'a quorum that is lost for good': {
     see: () => {
@@ -144,7 +144,7 @@ const cases: Readonly<
     },
     kstatus: 'Failed',
     argo: 'Degraded',
-    expectedMessage: /Quorum is lost.*acknowledge to abc/,
+    regex: /Quorum is lost.*acknowledge to abc/,
   },
   'an object that is refused': {
     see: () => {
@@ -159,9 +159,9 @@ const cases: Readonly<
     },
     kstatus: 'Current',
     argo: 'Degraded',
-    expectedMessage: /PodMonitor db: a policy/,
+    regex: /PodMonitor db: a policy/,
   },
-  paused: { see: () => seen(settledOf({ paused: true }, {})), kstatus: 'Current', argo: 'Suspended', expectedMessage: /paused/i },
+  paused: { see: () => seen(settledOf({ paused: true }, {})), kstatus: 'Current', argo: 'Suspended', regex: /paused/i },
   hibernating: {
     see: () => {
       const hibernation = { replicas: 3, readReplicas: 0 };
@@ -172,7 +172,7 @@ const cases: Readonly<
     },
     kstatus: 'InProgress',
     argo: 'Suspended',
-    expectedMessage: /replicas is 0/,
+    regex: /replicas is 0/,
   },
   deleting: {
     see: () => {
@@ -182,15 +182,15 @@ const cases: Readonly<
     },
     kstatus: 'Terminating',
     argo: 'Progressing',
-    expectedMessage: /being deleted/,
+    regex: /being deleted/,
   },
 };
 
-for (const [name, { see, kstatus, argo, expectedMessage }] of Object.entries(cases)) {
+for (const [name, { see, kstatus, argo, regex }] of Object.entries(cases)) {
   test(`${name}: ${kstatus} in Flux, ${argo} in Argo CD`, () => {
     const verdict = verdictOn(see());
     assert.deepEqual([verdict.kstatus, verdict.argo], [kstatus, argo], JSON.stringify(verdict));
-    assert.match(verdict.argoMessage, expectedMessage);
+    assert.match(verdict.argoMessage, regex);
   });
 }
 

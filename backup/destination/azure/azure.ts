@@ -7,7 +7,14 @@ import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
 import { resumableRead } from '../resumable-read.ts';
 import { storeRetrier } from '../store-retrier.ts';
-import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type RetryPolicy, StoreUnavailable } from '../types.ts';
+import {
+  type Destination,
+  IDLE_TIMEOUT_MS,
+  ObjectExists,
+  ObjectMissing,
+  type RetryPolicy,
+  StoreUnavailable,
+} from '../types.ts';
 import { IdleTimeout } from './idle-timeout.ts';
 
 export type AzureOptions = {

@@ -9,7 +9,7 @@ import { importState } from '../lifecycle/import-etcd.ts';
 import { bootstrapRecordOf, type ClusterView, type Instance, reportOfLeader } from '../view/cluster-view.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { isKeptFromRunning, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
-import { eventsOfSet, whyUnresponsive, fileRestoreBlocker, nodeFencingAdvice } from '../view/pod-diagnosis.ts';
+import { eventsOfSet, fileRestoreBlocker, nodeFencingAdvice, whyUnresponsive } from '../view/pod-diagnosis.ts';
 
 /** The kubelet's warnings about a claim's own disk. Those about Secrets and other volumes name `MountVolume.SetUp`. */
 const mountFailure = /AttachVolume|Multi-Attach|MountVolume\.(?:MountDevice|WaitForAttach|NewMounter)/;

@@ -1,7 +1,7 @@
 /** Transfers leadership to another voter before the leader restarts or is removed. */
 
 import { action, note, type Outcome } from '../rule.ts';
-import { type ClusterView, type Instance, reportOfLeader, canBeUpdated } from '../view/cluster-view.ts';
+import { type ClusterView, canBeUpdated, type Instance, reportOfLeader } from '../view/cluster-view.ts';
 
 /** @param reason the reason why the leader must step down */
 export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {

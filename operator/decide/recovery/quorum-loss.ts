@@ -19,7 +19,7 @@ import {
 import { digest } from '../view/digest.ts';
 import { holdsVoterData } from '../view/last-copy.ts';
 import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
-import { problemsOf, fileRestoreBlocker } from '../view/pod-diagnosis.ts';
+import { fileRestoreBlocker, problemsOf } from '../view/pod-diagnosis.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
 import { startMembersWithData } from './start-members-with-data.ts';
 

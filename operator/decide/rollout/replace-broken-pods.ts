@@ -4,7 +4,7 @@
  */
 
 import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
-import { type ClusterView, type Instance, isEmpty, ref, canBeUpdated } from '../view/cluster-view.ts';
+import { type ClusterView, canBeUpdated, type Instance, isEmpty, ref } from '../view/cluster-view.ts';
 import { isLeftByRevert } from '../view/failed-template.ts';
 import { fileRestoreBlocker } from '../view/pod-diagnosis.ts';
 

@@ -17,7 +17,14 @@ import {
   SOON_MS,
   skip,
 } from '../rule.ts';
-import { type ClusterView, type ConfiguredView, endOfMembers, type Instance, ref, canBeUpdated } from '../view/cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  canBeUpdated,
+  endOfMembers,
+  type Instance,
+  ref,
+} from '../view/cluster-view.ts';
 import { problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';

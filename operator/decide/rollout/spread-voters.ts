@@ -4,7 +4,6 @@
  * node. The operator then does not try the same candidate nodes again for a day.
  */
 
-import { restart } from './rolling-update.ts';
 import { type Outcome, type Rule, record, skip } from '../rule.ts';
 import {
   type ClusterView,
@@ -14,6 +13,7 @@ import {
   instancesOf,
   isoTime,
 } from '../view/cluster-view.ts';
+import { restart } from './rolling-update.ts';
 
 /** How long all voters must have been ready before one is moved, because a node-by-node drain may be in progress. */
 const STABLE_MS = 60_000;

@@ -7,7 +7,7 @@
 import { isImagePullFailure } from '../../api/image-pull.ts';
 import { memberContainer } from '../../api/names.ts';
 import { listed } from '../../api/sentence.ts';
-import type { PodView, VolumeView, NodeView } from '../../observe/types.ts';
+import type { NodeView, PodView, VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
