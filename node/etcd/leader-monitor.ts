@@ -22,11 +22,11 @@ export class LeaderMonitor {
   /** Monitors a streaming call until it ends. */
   watch(call: Call): void {
     this.#calls.add(call);
-    this.#timer ??= setInterval(() => this.#look(), this.#electionTimeoutMs).unref();
+    this.#timer ??= setInterval(() => this.#checkLeader(), this.#electionTimeoutMs).unref();
     call.onAbort(() => this.#leave(call));
   }
 
-  #look(): void {
+  #checkLeader(): void {
     try {
       this.#member.assertHasLeader();
     } catch {

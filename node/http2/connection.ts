@@ -12,7 +12,6 @@ import { Transfer } from '../admission/transfer.ts';
 import { UNRESERVED_BODY_BYTES } from '../admission/upload.ts';
 import { AbuseLimits } from './abuse-limits.ts';
 import { ConnectionError, StreamError } from './errors.ts';
-import type { FlushScheduler } from './flush-scheduler.ts';
 import {
   type Frame,
   FrameReader,
@@ -27,7 +26,7 @@ import { HpackError } from './hpack/hpack-error.ts';
 import { DEFAULT_HEADER_TABLE_BYTES, DEFAULT_WINDOW_BYTES, ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
 import { ReceiveWindow } from './receive-window.ts';
 import { HeaderBlock, RequestHeads } from './request-head.ts';
-import { Sender } from './sender.ts';
+import { type FlushScheduler, Sender } from './sender.ts';
 import { encodeSettings, parseSettings } from './settings.ts';
 import { type Receiver, Stream, type StreamOwner } from './stream.ts';
 import { StreamTable } from './stream-table.ts';

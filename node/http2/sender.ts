@@ -4,7 +4,6 @@
  */
 import type { Socket } from 'node:net';
 import { LARGE_RESPONSE_BYTES, type Transfer } from '../admission/transfer.ts';
-import type { FlushScheduler } from './flush-scheduler.ts';
 import { TABLE_SIZE_ZERO } from './hpack/encode.ts';
 import { Output } from './output.ts';
 import {
@@ -246,4 +245,26 @@ export class Sender {
     this.#dataChunks += Math.max(1, Math.ceil(chunk.length / CHUNK_BYTES));
     this.output.frame(FrameType.Data, Flag.None, stream.id, chunk);
   }
+}
+
+type Flushable = { flush(): void };
+
+/**
+ * Flushes each connection once per event loop iteration, after all input is processed, to make one system call per
+ * connection.
+ */
+export class FlushScheduler {
+  #waiting: Flushable[] = [];
+
+  /** Calls `flush` at the end of this iteration. Call it at most once per iteration for each connection. */
+  schedule(one: Flushable): void {
+    this.#waiting.push(one);
+    if (this.#waiting.length === 1) setImmediate(this.#end);
+  }
+
+  readonly #end = (): void => {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const one of waiting) one.flush();
+  };
 }

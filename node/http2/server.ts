@@ -9,12 +9,12 @@ import type { Socket } from 'node:net';
 import type { Admission } from '../admission/admission.ts';
 import { Connection } from './connection.ts';
 import { StreamError } from './errors.ts';
-import { FlushScheduler } from './flush-scheduler.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import { Http1Bridge, type Http1Server } from './http1-bridge.ts';
 import type { Http2Acceptor } from './port-sharing.ts';
 import { ErrorCode } from './protocol.ts';
 import type { RequestHead } from './request-head.ts';
+import { FlushScheduler } from './sender.ts';
 import type { Receiver, Stream } from './stream.ts';
 
 export type Http2Limits = {

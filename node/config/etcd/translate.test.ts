@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getCiphers } from 'node:tls';
 import type { Config } from '../config.ts';
-import { parseArguments } from './arguments.ts';
 import { Flags } from './given-flags.ts';
+import { parseArguments, readVariables } from './invocation.ts';
 import { type Machine, type Translation, translate } from './translate.ts';
-import { readVariables } from './variables.ts';
 
 type Setting = Partial<Machine> & { readonly env?: Record<string, string> };
 

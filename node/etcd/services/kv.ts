@@ -10,9 +10,8 @@ import { decodedTxnBytes } from '../../store/txn-size.ts';
 import type { Command, RangeResult, TxnResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode, etcdError } from '../errors.ts';
-import type { Call } from '../grpc/call.ts';
+import { type Call, untilAborted } from '../grpc/call.ts';
 import { type Methods, serverStream, unary } from '../grpc/method.ts';
-import { untilAborted } from '../grpc/until-aborted.ts';
 import { encodeHeader, type Header } from '../proto/header.ts';
 import {
   type CompactionRequest,

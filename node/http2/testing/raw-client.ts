@@ -4,10 +4,10 @@ import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { Connection, type ConnectionOptions } from '../connection.ts';
-import { FlushScheduler } from '../flush-scheduler.ts';
 import { FrameReader } from '../frame-reader.ts';
 import { encodeHeaders } from '../hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../protocol.ts';
+import { FlushScheduler } from '../sender.ts';
 import type { Receiver, Stream } from '../stream.ts';
 
 export type SeenFrame = {

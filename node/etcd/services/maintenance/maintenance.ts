@@ -3,10 +3,9 @@
 import { etcdMemberId, hasEtcdIds } from '../../../store/etcd-ids.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
-import type { Call } from '../../grpc/call.ts';
+import { type Call, untilAborted } from '../../grpc/call.ts';
 import { type Methods, serverStream, unary } from '../../grpc/method.ts';
 import { Code, GrpcError } from '../../grpc/status.ts';
-import { untilAborted } from '../../grpc/until-aborted.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { alarm, alarmRequest, alarmResponse } from './alarms.ts';
