@@ -2,8 +2,8 @@
 
 import { type FileHandle, mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises';
 import { diskSizeOf } from '../process/disk-size.ts';
+import { syncFile, syncFileData } from '../process/sync-file.ts';
 import type { Disk, DiskFile } from './disk.ts';
-import { syncFile, syncFileData } from './sync-file.ts';
 import { SyncThread } from './sync-thread.ts';
 
 const SPARSE_READ_BYTES = 8 << 20;
@@ -134,4 +134,13 @@ function withoutFirst(chunks: readonly Uint8Array[], bytes: number): readonly Ui
   while (first < chunks.length && chunks[first]!.length <= left) left -= chunks[first++]!.length;
   if (left === 0) return chunks.slice(first);
   return [chunks[first]!.subarray(left), ...chunks.slice(first + 1)];
+}
+
+export async function withReadOnlyFile<T>(path: string, use: (file: DiskFile) => Promise<T>): Promise<T> {
+  const file = await systemDisk.open(path, 'read');
+  try {
+    return await use(file);
+  } finally {
+    await file.close();
+  }
 }

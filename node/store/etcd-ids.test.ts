@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { IDENTITY_FORMAT } from '../formats/data-formats.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm, ownMemberId } from './etcd-ids.ts';
-import { IDENTITY_FORMAT } from './formats.ts';
 import { recoveryOperations, restoredRows } from './initial-state.ts';
 import { putCluster, readMeta } from './layout/meta.ts';
 import { applyMembershipChange } from './membership.ts';

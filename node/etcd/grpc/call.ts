@@ -61,12 +61,6 @@ export class Call {
     return typeof value === 'object' ? value.join(',') : value;
   }
 
-  /** Returns a `-bin` metadata value, which is sent as base64 with optional padding. */
-  binaryMetadata(name: `${string}-bin`): Buffer | undefined {
-    const value = this.metadata(name);
-    return value === undefined ? undefined : Buffer.from(value, 'base64');
-  }
-
   /** The compression of request messages. The server has already rejected unsupported encodings. */
   get encoding(): Encoding {
     return this.#headers['grpc-encoding'] === 'gzip' ? 'gzip' : 'identity';
@@ -167,3 +161,17 @@ export class Call {
  * trace is useless.
  */
 const GONE = new GrpcError(Code.Canceled, 'context canceled');
+
+/** Waits for an operation that cannot be canceled. Rejects with the abort reason if the call is aborted first. */
+export async function untilAborted<T>(waiting: Promise<T>, call: Call): Promise<T> {
+  const { signal } = call;
+  const aborted = Promise.withResolvers<never>();
+  const onAbort = (): void => aborted.reject(signal.reason as Error);
+  if (signal.aborted) onAbort();
+  else signal.addEventListener('abort', onAbort, { once: true });
+  try {
+    return await Promise.race([waiting, aborted.promise]);
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
+}

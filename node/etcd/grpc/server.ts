@@ -11,12 +11,12 @@ import { type Chunk, isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { Transfer } from '../../admission/transfer.ts';
+import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { Call } from './call.ts';
-import { HttpRefusal } from './http-refusal.ts';
 import { MessageReader } from './message-reader.ts';
 import type { Method, Methods } from './method.ts';
 import { type PipelinedRequestHandler, PipelinedRequests } from './pipelined-requests.ts';
@@ -58,6 +58,13 @@ const ENCODINGS: ReadonlySet<string> = new Set(['', 'identity', 'gzip']);
 
 /** The memory of a call's stream, promises and closures. */
 const CALL_BYTES = 2048;
+const POST_REQUIRED_TEXT = Buffer.from('gRPC requires the POST method.\n');
+const POST_REQUIRED_HEADERS = encodeHeaders([
+  [':status', '405'],
+  ['content-type', 'text/plain'],
+  ['content-length', String(POST_REQUIRED_TEXT.length)],
+  ['allow', 'POST'],
+]);
 
 type Unary = Method & { readonly kind: 'Unary' };
 type ServerStream = Method & { readonly kind: 'ServerStream' };
@@ -265,4 +272,23 @@ function refuseEncoding(stream: Stream, encoding: string): null {
   const message = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
   replyFailure(stream, new GrpcError(Code.Unimplemented, message), [['grpc-accept-encoding', 'identity,gzip']]);
   return null;
+}
+
+/** Rejects a non-POST request with HTTP 405, once the request has been received. */
+class HttpRefusal implements Receiver {
+  readonly #stream: Stream;
+
+  constructor(stream: Stream) {
+    this.#stream = stream;
+  }
+
+  data(): void {}
+
+  end(): void {
+    this.#stream.sendHeaders(POST_REQUIRED_HEADERS);
+    void this.#stream.send(POST_REQUIRED_TEXT);
+    this.#stream.finish();
+  }
+
+  closed(): void {}
 }

@@ -171,7 +171,7 @@ export function httpStatusOf(code: ApiErrorCode): number {
 }
 
 /** Transient errors. Their responses carry `Retry-After`. */
-const passing: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
+const transientCodes: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
   'overloaded',
   'too_many_idempotency_keys',
   'rate_limited',
@@ -181,7 +181,7 @@ const passing: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
 ]);
 
 export function isTransientError(code: ApiErrorCode): boolean {
-  return passing.has(code);
+  return transientCodes.has(code);
 }
 
 export function errorBody(code: ApiErrorCode, message: string, detail: RequestError['detail']): ApiErrorBody {
@@ -193,13 +193,8 @@ export function invalid(message: string): RequestError {
   return new RequestError('invalid_request', message);
 }
 
-/** The documentation's table of error codes, in Markdown. */
-export function errorTableMarkdown(): string {
-  const rows = Object.entries(errorTable).map(
-    ([code, { status, meaning }]) => `| ${status} | \`${code}\` | ${meaning} |`,
-  );
-  return ['| status | code | meaning |', '|---|---|---|', ...rows].join('\n');
-}
-
 /** Thrown when the client disconnects before it has sent the whole request, so no response is needed. */
 export class ClientGone extends Error {}
+
+/** Writes named events to the member's log. */
+export type ApiLogger = { error(fields: object, event: string): void };

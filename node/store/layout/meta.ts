@@ -2,13 +2,14 @@
  * The store's metadata rows (RocksDB key-value pairs): one with the cluster's identity, and one with the applied index
  * and counters. The applied-index row is written atomically with the data of every batch.
  */
+
+import { IDENTITY_FORMAT } from '../../formats/data-formats.ts';
 import type { AuthState } from '../auth/state.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
-import { IDENTITY_FORMAT } from '../formats.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { putAlarm, readAlarms } from './alarms.ts';

@@ -7,7 +7,7 @@
 import { isImagePullFailure } from '../../api/image-pull.ts';
 import { memberContainer } from '../../api/names.ts';
 import { listed } from '../../api/sentence.ts';
-import type { PodView, VolumeView } from '../../observe/types.ts';
+import type { NodeView, PodView, VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
@@ -80,18 +80,35 @@ export function lacksCapacity({ unschedulable }: PodView): boolean {
   return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
 }
 
-const deciding: readonly (readonly [words: RegExp, field: string])[] = [
+const deciding: readonly (readonly [pattern: RegExp, field: string])[] = [
   [/Insufficient (cpu|memory|ephemeral-storage)/, 'spec.resources'],
   [/Pod's node affinity|anti-affinity|topology spread/, 'spec.scheduling'],
   [/PersistentVolumeClaim|persistent volumes to bind/, 'spec.storage'],
 ];
 
-function fieldsIn(words: string): string {
-  const fields = deciding.flatMap(([pattern, field]) => (pattern.test(words) ? [field] : []));
+function fieldsIn(schedulerMessage: string): string {
+  const fields = deciding.flatMap(([pattern, field]) => (pattern.test(schedulerMessage) ? [field] : []));
   return fields.length === 0 ? '' : ` (check ${listed(fields)})`;
 }
 
 /** @param pod the pod name, which ends in its ordinal */
 export function eventsOfSet(pod: string): string {
   return `if this persists, check the events of StatefulSet ${pod.slice(0, pod.lastIndexOf('-'))}`;
+}
+
+/**
+ * Why a pod must be left alone; null if it need not be. If a volume's member has never responded to this RaftCluster, an
+ * added init container may be restoring its files. A new pod would start on incomplete data.
+ */
+export function fileRestoreBlocker({ cluster }: ClusterView, { pod, volume }: Instance): string | null {
+  if (pod?.foreignInitContainer === undefined || volume === null) return null;
+  if (volume.clusterId === null || volume.ownerUid === cluster.metadata.uid) return null;
+  return `init container ${pod.foreignInitContainer} may be restoring the files of ${pod.name}; if not, delete the pod`;
+}
+
+/** Advises how to fence a node that is not ready, to guarantee that nothing runs on it. */
+export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
+  return exists && !isOutOfService
+    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`
+    : `Kubernetes will remove the pod soon because node ${name} is gone`;
 }
