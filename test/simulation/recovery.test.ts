@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
-import { nextOf } from '../../node/store/testing/watch-batches.ts';
+import { nextBatch } from '../../node/store/watch/next-batch.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
@@ -56,7 +56,7 @@ test('a watch created while a recovery replaces the state is rejected cleanly', 
     while (!isRecovered) {
       const asked = await scene.ask(survivor, async (member) => {
         const watch = await member.watch({ ...KEYS, startRevision: 2, returnPrevious: false });
-        return nextOf(watch);
+        return nextBatch(watch);
       });
       if ('code' in asked) codes.add(asked.code);
       await scene.sleep(0.5);

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import test from 'node:test';
 import type { ApiWatchEvents } from '../../../client/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import { nextOf } from '../../store/testing/watch-batches.ts';
+import { nextBatch } from '../../store/watch/next-batch.ts';
 import { readEvents } from '../testing/read-events.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
@@ -106,7 +106,7 @@ test('a revision that spans several batches is one event, and is resent after a 
     let isWithinEvent = false;
     const poll = async () => {
       if (isWithinEvent) await rest.promise;
-      const batch = await nextOf(unpatched);
+      const batch = await nextBatch(unpatched);
       isWithinEvent = batch?.isContinued === true;
       if (isWithinEvent) begun.shift()?.resolve();
       return batch;

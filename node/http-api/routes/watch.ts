@@ -1,4 +1,5 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
+import { nextBatch } from '../../store/watch/next-batch.ts';
 import { apiHeaders } from '../../../client/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { WatchBatch } from '../../server/types.ts';
@@ -39,7 +40,8 @@ export async function watch(exchange: Exchange): Promise<void> {
   let stream: EventStream;
   try {
     // This read fails. Before the headers are sent, its error becomes an HTTP status instead of an event.
-    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision) await source.poll(() => {});
+    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision)
+      await nextBatch(source);
     const listener: StreamListener = {
       needsLeader: true,
       ended: () => {

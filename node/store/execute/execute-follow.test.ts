@@ -7,7 +7,7 @@ import { deletionOf } from '../key-event.ts';
 import { sourceOf } from '../replication/state.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, pull, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
-import { nextOf } from '../testing/watch-batches.ts';
+import { nextBatch } from '../watch/next-batch.ts';
 import type { Follow, KeyEvent, Replay, Result } from '../types.ts';
 
 const SOURCE = 'c2';
@@ -172,7 +172,7 @@ test('promotion resets every lease to its full TTL, and reuses no revision if so
   assert.equal(subject.store.lease(7n)?.remainingSeconds, 60);
   assert.equal(subject.store.compactedRevision, REVISION_GAP + 2);
   const watch = subject.store.watch({ key: Buffer.from('a'), rangeEnd: null, startRevision: 4, returnPrevious: false });
-  await assert.rejects(async () => nextOf(watch), { code: 'compacted' });
+  await assert.rejects(async () => nextBatch(watch), { code: 'compacted' });
   assert.deepEqual(await subject.apply(put('a', 'y')), { kind: 'Put', revision: REVISION_GAP + 3, previous: null });
 });
 

@@ -15,7 +15,8 @@ import {
   STORE_OPTIONS,
   StoreUnderTest,
 } from '../testing/store-under-test.ts';
-import { batchesOf, nextOf } from '../testing/watch-batches.ts';
+import { batchesOf } from '../testing/watch-batches.ts';
+import { nextBatch } from '../watch/next-batch.ts';
 import type { Command } from '../types.ts';
 
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
@@ -90,7 +91,7 @@ test('a lease with many contiguous keys ends as cheaply as a small one, and its 
   assert.deepEqual((await store.reads.leaseKeys(7n)).map(String), ['k01000']);
   assert.equal(store.isSettled, false);
   await store.settle();
-  const batch = await nextOf(watch);
+  const batch = await nextBatch(watch);
   assert.deepEqual(
     batch!.events.map(({ item }) => `${item.key}`),
     ['k00998', 'k00999', 'k01000'],

@@ -3,7 +3,8 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { StoreOptions } from '../store.ts';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
-import { batchesOf, nextOf } from '../testing/watch-batches.ts';
+import { batchesOf } from '../testing/watch-batches.ts';
+import { nextBatch } from './next-batch.ts';
 import type { Watch, WatchBatch } from '../types.ts';
 
 /** Reopens the store to empty its recent events, and counts the engine reads from then on. */
@@ -111,7 +112,7 @@ test('a watch that joins just as the last one leaves is still served', async () 
   await putMany(subject, 3000);
   await subject.reopen({ maxQueuedBytesPerWatch: 2000 });
   // Its queue fills long before the first slice has been delivered.
-  await nextOf(watchFrom(subject, 2, 'k', 'l'));
+  await nextBatch(watchFrom(subject, 2, 'k', 'l'));
   const batches = await pull(watchFrom(subject, 2500, 'k7'), { through: 3001 });
   assert.deepEqual(eventsOf(batches), ['2509:k7']);
 });

@@ -10,7 +10,7 @@ import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { del, pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
-import { nextOf } from '../testing/watch-batches.ts';
+import { nextBatch } from './next-batch.ts';
 import type { Command, Watch, WatchOptions } from '../types.ts';
 
 /** Retries without delay. */
@@ -108,7 +108,7 @@ test("fan-out to one client's watches is deferred, while another client's watch 
   assert.equal((await other.poll(() => {}))?.events.length, 100);
   let delivered = 0;
   const counts = many.slice(0, 300).map(async (watch) => {
-    const batch = await nextOf(watch);
+    const batch = await nextBatch(watch);
     delivered += 1;
     return batch?.events.length;
   });
@@ -122,7 +122,7 @@ test("a watch does not wait for another client's long scan of history", async ()
   await subject.applyAll(Array.from({ length: 20_000 }, () => put('k', 'v')));
   await subject.reopen();
   const long = pull(streamOf(subject, admission)({ startRevision: 2, skipPuts: true }), { through: 20_001 });
-  await nextOf(streamOf(subject, admission)({ startRevision: 19_990 }));
+  await nextBatch(streamOf(subject, admission)({ startRevision: 19_990 }));
   assert.ok(subject.store.laggingWatches(1)[0]!.revisionsBehind > 5000);
   await long;
 });
@@ -163,7 +163,7 @@ test('refusals and evictions at any moment lose and repeat no event', async () =
       seen: [] as string[],
     }));
     const read = async ({ watch, seen }: (typeof readers)[number]): Promise<void> => {
-      for (let batch = await watch.poll(() => {}); batch; batch = batch.isContinued ? await nextOf(watch) : null) {
+      for (let batch = await watch.poll(() => {}); batch; batch = batch.isContinued ? await nextBatch(watch) : null) {
         seen.push(
           ...batch.events.map(({ item, previous }) => `${item.key}@${item.modRevision}<${previous?.modRevision}`),
         );

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
-import { batchesOf, nextOf } from '../testing/watch-batches.ts';
+import { batchesOf } from '../testing/watch-batches.ts';
+import { nextBatch } from './next-batch.ts';
 import type { WatchBatch, WatchOptions } from '../types.ts';
 
 function watching(
@@ -234,10 +235,10 @@ test('a watch does not read the closed engine that a snapshot replaces', async (
   await behind.applyAll(commands.slice(1, 2));
   behind.store.holdWatches();
   await behind.store.writeBack();
-  const [first, wanted] = [nextOf(slow!), nextOf(fast)];
+  const [first, wanted] = [nextBatch(slow!), nextBatch(fast)];
   await behind.engine.close();
-  const second = nextOf(made!);
-  const late = nextOf(behind.store.watch(watching('a', null, 3)));
+  const second = nextBatch(made!);
+  const late = nextBatch(behind.store.watch(watching('a', null, 3)));
   await setImmediate();
   await ahead.applyAll(commands);
   ahead.store.adoptWatches(behind.store);
@@ -260,7 +261,7 @@ test('a held watch ends when it is closed', async () => {
   );
   await subject.apply(put('a', '2'));
   subject.store.holdWatches();
-  const ends = watches.map(async (watch) => nextOf(watch));
+  const ends = watches.map(async (watch) => nextBatch(watch));
   subject.store.close();
   for (const end of await Promise.all(ends)) assert.ok(end === null);
 });
@@ -301,27 +302,27 @@ test("all watches on a key share an event's batch, and only those that asked get
   );
   const skipping = subject.store.watch(watching('a', null, 0, { skipPuts: true }));
   await subject.apply(put('a', '2'));
-  const [first, second, third, fourth] = await Promise.all(all.map(async (watch) => nextOf(watch)));
+  const [first, second, third, fourth] = await Promise.all(all.map(async (watch) => nextBatch(watch)));
   assert.deepEqual(described([first!, third!]), ['3:Put a=2', '3:Put a=2 was 1']);
   assert.equal(first!.events, second!.events);
   assert.equal(third!.events, fourth!.events);
   await subject.apply(del('a'));
-  assert.deepEqual(described([(await nextOf(skipping))!]), ['4:Delete a=']);
+  assert.deepEqual(described([(await nextBatch(skipping))!]), ['4:Delete a=']);
 });
 
 test('a watch returns a ready batch synchronously, waits otherwise, and reports the end', async () => {
   const subject = await StoreUnderTest.create();
   const watch = subject.store.watch(watching('a', null, 0));
-  const waiting = nextOf(watch);
+  const waiting = nextBatch(watch);
   assert.ok(waiting instanceof Promise);
   await subject.apply(put('a', '1'));
   await subject.apply(put('a', '2'));
   assert.deepEqual(described([(await waiting)!]), ['2:Put a=1']);
-  const atHand = nextOf(watch);
+  const atHand = nextBatch(watch);
   assert.ok(atHand !== null && !(atHand instanceof Promise));
   assert.deepEqual(described([atHand]), ['3:Put a=2']);
-  const last = nextOf(watch);
+  const last = nextBatch(watch);
   watch.close();
   assert.equal(await last, null);
-  assert.equal(nextOf(watch), null);
+  assert.equal(nextBatch(watch), null);
 });

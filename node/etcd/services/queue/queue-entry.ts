@@ -4,7 +4,7 @@
  */
 
 import { RequestError } from '../../../runtime/request-error.ts';
-import type { Watch } from '../../../server/types.ts';
+import { nextBatch } from '../../../store/watch/next-batch.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Keys, KeyValue, LeaseId, Range, RangeResult, Txn, TxnResult } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -141,7 +141,9 @@ async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, 
   signal.addEventListener('abort', stop, { once: true });
   try {
     signal.throwIfAborted();
-    if (await hasEvent(watch)) return;
+    for (let batch = await nextBatch(watch); batch !== null; batch = await nextBatch(watch)) {
+      if (batch.events.length > 0) return;
+    }
     signal.throwIfAborted();
     throw etcdError('stopped');
   } catch (error) {
@@ -150,15 +152,5 @@ async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, 
   } finally {
     signal.removeEventListener('abort', stop);
     watch.close();
-  }
-}
-
-/** Waits for an event. Returns false if the watch is closed first. */
-async function hasEvent(watch: Watch): Promise<boolean> {
-  for (;;) {
-    const ready = Promise.withResolvers<void>();
-    const batch = await watch.poll(ready.resolve);
-    if (batch === undefined) await ready.promise;
-    else if (batch === null || batch.events.length > 0) return batch !== null;
   }
 }
