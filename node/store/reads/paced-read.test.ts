@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import type { Range, RangeResult, Txn } from '../types.ts';
 import { chunksOf, type EncodeItems, type ReadContext, totalBytes } from './encoded-pages.ts';
+import { pacedRead, TooLargeToHold, type WrapReader } from './paced-read.ts';
 
 const MIB = 1 << 20;
 const KEYS = Array.from({ length: 3000 }, (_, n) => `k${1000 + n}`);
@@ -110,4 +112,24 @@ test('a result that can never fit fails with an error that names the limit', asy
     refusal,
   );
   assert.equal((await run(admission, list({ limit: 500 }))).count, KEYS.length);
+});
+
+test('the error that abandons a read keeps none of its result in memory', async () => {
+  const admission = testAdmission();
+  const request = admission.begin(testClient(admission), 'read');
+  let abandoned: WeakRef<object> | undefined;
+  const read = async (wrap: WrapReader) => {
+    const result = {
+      add() {
+        wrap(subject.engine).retain!(2, 'result');
+      },
+    };
+    abandoned = new WeakRef(result);
+    result.add();
+  };
+  const error = await pacedRead(request, read, () => 0, THRESHOLDS.sliceRows, 1).catch((error) => error);
+  await setImmediate();
+  collectGarbage();
+  assert.equal(abandoned!.deref(), undefined);
+  assert.ok(error instanceof TooLargeToHold);
 });

@@ -46,13 +46,22 @@ export function tryHoldResult(pacer: Pacer | undefined, bytes: number): boolean 
   return bytes <= LARGE_RESPONSE_BYTES || pacer === undefined || pacer.tryHold(bytes);
 }
 
-export class TooLargeToHold extends Error {}
+/** Ends an attempt whose memory is then no longer charged, while the next attempt may wait for a long time. */
+class Abandoned extends Error {
+  constructor() {
+    super();
+    // V8's captured frames reference their receivers, which hold the attempt's rows and encoded pages.
+    this.stack = '';
+  }
+}
 
-class MemoryUnavailable extends Error {
+export class TooLargeToHold extends Abandoned {}
+
+class MemoryUnavailable extends Abandoned {
   readonly bytes: number;
 
   constructor(bytes: number) {
-    super(`the read must wait for ${bytes} bytes of memory`);
+    super();
     this.bytes = bytes;
   }
 }
