@@ -1,9 +1,10 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
-import { nextBatch } from '../../store/watch/next-batch.ts';
+
 import { apiHeaders } from '../../../client/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { WatchBatch } from '../../server/types.ts';
 import { DeliveryLoop } from '../../store/watch/delivery-loop.ts';
+import { nextBatch } from '../../store/watch/next-batch.ts';
 import { watchBatchToJson } from '../json/json.ts';
 import { invalid } from '../server/errors.ts';
 import { EventStream, eventFrame, type StreamListener } from '../server/event-stream.ts';
@@ -40,8 +41,7 @@ export async function watch(exchange: Exchange): Promise<void> {
   let stream: EventStream;
   try {
     // This read fails. Before the headers are sent, its error becomes an HTTP status instead of an event.
-    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision)
-      await nextBatch(source);
+    if (startRevision > 0 && startRevision < exchange.api.member.position().compactedRevision) await nextBatch(source);
     const listener: StreamListener = {
       needsLeader: true,
       ended: () => {

@@ -25,6 +25,8 @@ const HAS_USER = 4;
 const HAS_PRESCAN = 8;
 const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER | HAS_PRESCAN;
 const FINGERPRINT_BYTES = 32;
+/** The usual size of a transaction's operation or comparison, without its keys and value. */
+const OPERATION_BYTES = 24;
 
 /** Encoded proposals get their own slab, because they stay in memory for as long as the log holds them. */
 const proposals = new Slab();
@@ -111,5 +113,7 @@ export function stampTime(data: Uint8Array, timeMs: number): void {
 
 /** A cheap size estimate. A put's payload size is known immediately, but a transaction's is not. */
 function expectedBytes(command: Command): number {
-  return command.kind === 'Put' ? payloadBytes(command) : 256;
+  if (command.kind !== 'Txn') return payloadBytes(command) + (command.kind === 'Put' ? 0 : 256);
+  const { compares, success, failure } = command;
+  return payloadBytes(command) + OPERATION_BYTES * (compares.length + success.length + failure.length);
 }

@@ -7,8 +7,8 @@ import { deletionOf } from '../key-event.ts';
 import { sourceOf } from '../replication/state.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, pull, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
-import { nextBatch } from '../watch/next-batch.ts';
 import type { Follow, KeyEvent, Replay, Result } from '../types.ts';
+import { nextBatch } from '../watch/next-batch.ts';
 
 const SOURCE = 'c2';
 

@@ -16,8 +16,8 @@ import {
   StoreUnderTest,
 } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
-import { nextBatch } from '../watch/next-batch.ts';
 import type { Command } from '../types.ts';
+import { nextBatch } from '../watch/next-batch.ts';
 
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
 const REVOKE: Command = { kind: 'LeaseRevoke', id: 7n };

@@ -4,8 +4,8 @@ import { setImmediate } from 'node:timers/promises';
 import type { StoreOptions } from '../store.ts';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
-import { nextBatch } from './next-batch.ts';
 import type { Watch, WatchBatch } from '../types.ts';
+import { nextBatch } from './next-batch.ts';
 
 /** Reopens the store to empty its recent events, and counts the engine reads from then on. */
 async function reopened(

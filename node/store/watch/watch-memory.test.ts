@@ -10,8 +10,8 @@ import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { del, pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
-import { nextBatch } from './next-batch.ts';
 import type { Command, Watch, WatchOptions } from '../types.ts';
+import { nextBatch } from './next-batch.ts';
 
 /** Retries without delay. */
 const fastClock: Clock = {

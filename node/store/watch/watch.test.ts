@@ -3,8 +3,8 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
-import { nextBatch } from './next-batch.ts';
 import type { WatchBatch, WatchOptions } from '../types.ts';
+import { nextBatch } from './next-batch.ts';
 
 function watching(
   key: string,

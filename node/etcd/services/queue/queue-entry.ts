@@ -4,9 +4,9 @@
  */
 
 import { RequestError } from '../../../runtime/request-error.ts';
-import { nextBatch } from '../../../store/watch/next-batch.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Keys, KeyValue, LeaseId, Range, RangeResult, Txn, TxnResult } from '../../../store/types.ts';
+import { nextBatch } from '../../../store/watch/next-batch.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
