@@ -2,7 +2,7 @@
  * Imports etcd's data directory at the first start of `quorate etcd`, and fences etcd. Every later start verifies that
  * etcd has not run on that directory since.
  *
- * The import takes effect atomically, when the bootstrap or join record is written (etcd-import/importer.ts). If it is
+ * The import takes effect atomically, when the bootstrap or join record is written (import/importer.ts). If it is
  * interrupted earlier, the next start repeats it. Afterward, a marker file is written next to etcd's files. If the
  * member's directory is later lost, the marker prevents a second import of etcd's outdated files.
  */
