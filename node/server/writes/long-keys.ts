@@ -7,7 +7,6 @@
 import { overloaded } from '../../admission/limit-error.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { Command } from '../../store/types.ts';
-import type { Submitter } from './write-cost.ts';
 
 const LONG_KEY_BYTES = 512;
 /** Writes reach an index only when they are flushed, and a compaction holds the old and the new index. */
@@ -20,25 +19,12 @@ export function putsLongKey(command: Command): boolean {
   return command.kind === 'Put' && command.key.length > LONG_KEY_BYTES;
 }
 
-/** Checks the limit when a write is submitted, because the writes that were queued ahead of it may have reached it. */
-export function withIndexLimit(writes: Submitter, currentEngine: () => Engine | null, budgetBytes: number): Submitter {
-  return {
-    pendingCount: writes.pendingCount,
-    submit: async (command, options) => {
-      const engine = currentEngine();
-      // A snapshot can replace the engine during the calls.
-      const sizes = await Promise.all([engine?.indexBytes?.(), engine?.sizeBytes()]).catch(() => []);
-      const [indexBytes = 0, storeBytes = 0] = sizes;
-      assertIndexesFit(
-        indexBytes,
-        Math.floor(Math.min(budgetBytes, budgetBytes * BUDGET_SHARE + storeBytes * STORE_SHARE)),
-      );
-      return writes.submit(command, options);
-    },
-  };
-}
-
-function assertIndexesFit(indexBytes: number, limitBytes: number): void {
+/** @throws LimitError */
+export async function assertIndexesFit(engine: Engine | null, budgetBytes: number): Promise<void> {
+  // A snapshot can replace the engine during the calls.
+  const sizes = await Promise.all([engine?.indexBytes?.(), engine?.sizeBytes()]).catch(() => []);
+  const [indexBytes = 0, storeBytes = 0] = sizes;
+  const limitBytes = Math.floor(Math.min(budgetBytes, budgetBytes * BUDGET_SHARE + storeBytes * STORE_SHARE));
   if (indexBytes <= limitBytes) return;
   throw overloaded(
     'key_indexes',

@@ -3,6 +3,8 @@ import test, { type TestContext } from 'node:test';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { ENABLED_AT_FORMAT, FORMAT, PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import type { Engine } from '../../store/engine.ts';
+import { MemoryEngine } from '../../store/testing/memory-engine.ts';
 import { del, put } from '../../store/testing/store-under-test.ts';
 import type { Command, Txn } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
@@ -77,4 +79,14 @@ test('an accepted request raises the data format, and the log names it as the ca
       { format: PRESCAN_FORMAT, cause: 'DeleteRange with a long scan', request: 'the method', user: 'ann' },
     ],
   ]);
+});
+
+test('a write above the limit on key indexes keeps the data format', async (t) => {
+  const prototype: Engine = MemoryEngine.prototype;
+  prototype.indexBytes = async () => 2 ** 40;
+  t.after(() => delete prototype.indexBytes);
+  const { format, codeOf } = await start(t);
+  const txn = putsOf(200);
+  await assert.rejects(codeOf({ ...txn, failure: [put('k'.repeat(600), 'value')] }), { code: 'overloaded' });
+  assert.equal(format(), FORMAT);
 });

@@ -13,10 +13,10 @@ import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
 import { BackendQuota } from './backend-quota.ts';
 import { withDefaults } from './command-defaults.ts';
 import { LeaseLimit } from './lease-limit.ts';
-import { putsLongKey, withIndexLimit } from './long-keys.ts';
+import { assertIndexesFit, putsLongKey } from './long-keys.ts';
 import { prescanWrite } from './prescan-write.ts';
 import { QuotaGuard } from './quota-guard.ts';
-import { submitInTurn, withStoreCost } from './write-cost.ts';
+import { type Submitter, submitInTurn, withStoreCost } from './write-cost.ts';
 
 type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock' | 'random' | 'observer'> & {
   /** @throws RequestError if the member does not serve requests */
@@ -94,6 +94,7 @@ export class WriteAdmission {
   async raiseFormatFor(command: Command, format: number, options: ProposalOptions): Promise<Failed | null> {
     const replica = this.#deps.serving();
     await replica.reads.barrier(options);
+    if (putsLongKey(command)) await this.#assertIndexesFit();
     const refusal = await this.#deps.readStore(replica, options, (store) =>
       store.predictRefusal(command, format, options),
     );
@@ -141,8 +142,8 @@ export class WriteAdmission {
 
   #submitInTurn(command: Command, options: ProposalOptions): Promise<Result> {
     const { writes, state, backpressure } = this.#deps.serving();
-    const { memory, writes: queue } = this.#member.admission;
-    const submitter = putsLongKey(command) ? withIndexLimit(writes, this.#deps.engine, memory.limitBytes) : writes;
+    const queue = this.#member.admission.writes;
+    const submitter = putsLongKey(command) ? this.#withIndexLimit(writes) : writes;
     return submitInTurn(
       queue,
       submitter,
@@ -150,6 +151,18 @@ export class WriteAdmission {
       withStoreCost(options, command, state.store),
       backpressure.delayTurn,
     );
+  }
+
+  /** Checks the limit when a write is submitted, because the writes that were queued ahead of it may have reached it. */
+  #withIndexLimit(writes: Submitter): Submitter {
+    return {
+      pendingCount: writes.pendingCount,
+      submit: (command, options) => this.#assertIndexesFit().then(() => writes.submit(command, options)),
+    };
+  }
+
+  #assertIndexesFit(): Promise<void> {
+    return assertIndexesFit(this.#deps.engine(), this.#member.admission.memory.limitBytes);
   }
 }
 
