@@ -203,3 +203,34 @@ test('refusals and evictions at any moment lose and repeat no event', async () =
   });
   await fc.assert(property, { numRuns: 40 });
 });
+
+test('a failed watch that is not read does not keep a replaced store in memory', async () => {
+  const subject = await StoreUnderTest.create();
+  await subject.applyAll([put('k', '1'), put('k', '2'), { kind: 'Compact', revision: 3 }]);
+  const watch = streamOf(subject, testAdmission())({ startRevision: 2 });
+  assert.equal(
+    watch.poll(() => {}),
+    undefined,
+  );
+  const replaced = new WeakRef(subject.store);
+  await subject.reopen();
+  subject.store.adoptWatches(replaced.deref()!);
+  await setImmediate();
+  collectGarbage();
+  assert.ok(replaced.deref() === undefined, 'the replaced store is still in memory');
+  await assert.rejects(async () => nextBatch(watch), { code: 'compacted' });
+});
+
+for (const returnPrevious of [false, true]) {
+  test(`a refused batch ${returnPrevious ? 'with' : 'without'} previous values is withheld and freed`, async () => {
+    const [subject, admission] = [await StoreUnderTest.create(), testAdmission()];
+    await subject.applyAll([put('k', '1'), put('k', '2')]);
+    // A new store must look up the previous value.
+    await subject.reopen();
+    const beforeBatch = (): void => assert.fail('revoked');
+    const watch = streamOf(subject, admission)({ startRevision: 3, returnPrevious, beforeBatch });
+    await assert.rejects(async () => nextBatch(watch), /revoked/);
+    watch.close();
+    assert.deepEqual([admission.memory.usedBytes, admission.watches.open.used], [0, 0]);
+  });
+}

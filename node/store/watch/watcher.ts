@@ -206,6 +206,8 @@ export class Watcher implements Watch, AccountedWatch {
   /** Moves the watch to another store of the same log. Queued batches remain valid. */
   moveTo(store: WatchedStore): void {
     this.#store = store;
+    // V8's captured frames reference the replaced store, until the stack is overwritten with its text.
+    if (this.#failure !== null) this.#failure.stack = String(this.#failure.stack);
     this.leave();
   }
 

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { collectGarbage } from '../../../../test/harness/collect-garbage.ts';
 import { testAdmission, testClient } from '../../../admission/testing/test-admission.ts';
 import type { WatchedEvent } from '../../../store/types.ts';
-import { JoinedEvents } from './joined-events.ts';
+import { JoinedEvents, RevisionTooLarge } from './joined-events.ts';
 
 const item = {
   key: Buffer.from('k'),
@@ -32,4 +34,21 @@ test('events are not joined while the memory budget is spent', () => {
   admission.memory.reserve(client, 'request').add(150_000);
   const joined = new JoinedEvents(7, admission.memory.reserve(client, 'response'), 2500);
   assert.throws(() => joined.add(events), { code: 'overloaded' });
+});
+
+test('the error that ends a watch keeps none of its released events in memory', async () => {
+  const admission = testAdmission();
+  const failAndRelease = (): [error: unknown, chunk: WeakRef<Buffer>] => {
+    const joined = new JoinedEvents(7, admission.memory.reserve(testClient(admission), 'response'), 2500);
+    try {
+      for (;;) joined.add(events);
+    } catch (error) {
+      return [error, new WeakRef(joined.take()[0]!)];
+    }
+  };
+  const [error, chunk] = failAndRelease();
+  await setImmediate();
+  collectGarbage();
+  assert.ok(chunk.deref() === undefined, 'the events are still in memory');
+  assert.ok(error instanceof RevisionTooLarge);
 });

@@ -43,6 +43,7 @@ export class JoinedEvents {
   /** Returns the events and releases them from the budget. The sender then accounts for them. */
   take(): readonly Buffer[] {
     this.#memory.release();
-    return this.#chunks;
+    // The stack of an error from `add` references this object, and can outlive the reservation.
+    return this.#chunks.splice(0);
   }
 }
