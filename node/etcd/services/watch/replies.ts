@@ -1,7 +1,8 @@
 /**
  * Sends the responses of a watch stream. etcd's Go client reassembles only consecutive fragments: if another watch's
  * response comes between them, the client loses either that response or the earlier fragments. Other watches therefore
- * wait until the last fragment is sent.
+ * wait until the last fragment is sent. Their responses keep their order, because a client applies a progress response
+ * to every watch whose cancellation it has not seen.
  */
 import type { Send } from '../../grpc/method.ts';
 import type { WatchResponse } from '../../proto/watch-codec.ts';
@@ -11,7 +12,8 @@ export class WatchReplies {
   highestRevision = 0;
   readonly #send: Send<WatchResponse>;
   /** The watch that is in the middle of sending fragments. */
-  #fragmented: { readonly watchId: number; readonly end: PromiseWithResolvers<void> } | null = null;
+  #fragmentedId: number | null = null;
+  readonly #waiting: (() => void)[] = [];
 
   constructor(send: Send<WatchResponse>) {
     this.#send = send;
@@ -20,23 +22,19 @@ export class WatchReplies {
   /** Under backpressure, returns a promise that resolves when more can be sent. */
   readonly send: Send<WatchResponse> = (response, more) => {
     this.highestRevision = Math.max(this.highestRevision, response.header.revision);
-    if (this.#mustWait(response)) return this.#sendLater(response, more);
-    const isContinued = response.fragment === true;
-    if (isContinued) {
-      this.#fragmented ??= { watchId: response.watchId, end: Promise.withResolvers() };
-    } else {
-      this.#fragmented?.end.resolve();
-      this.#fragmented = null;
+    if ((this.#fragmentedId ?? response.watchId) !== response.watchId) return this.#sendLater(response, more);
+    this.#fragmentedId = response.fragment === true ? response.watchId : null;
+    try {
+      return this.#send(response, more);
+    } finally {
+      if (this.#fragmentedId === null && this.#waiting.length > 0) for (const send of this.#waiting.splice(0)) send();
     }
-    return this.#send(response, more);
   };
 
-  async #sendLater(response: WatchResponse, more?: readonly Buffer[]): Promise<void> {
-    while (this.#mustWait(response)) await this.#fragmented!.end.promise;
-    await this.send(response, more);
-  }
-
-  #mustWait({ watchId }: WatchResponse): boolean {
-    return this.#fragmented !== null && this.#fragmented.watchId !== watchId;
+  #sendLater(response: WatchResponse, more?: readonly Buffer[]): Promise<void> {
+    return new Promise((resolve) => {
+      // The inner promise turns an exception into a rejection of this response alone.
+      this.#waiting.push(() => resolve(new Promise<void>((sent) => sent(this.send(response, more)))));
+    });
   }
 }
