@@ -41,6 +41,25 @@ test('a member of a large store needs no snapshot when writes during its restart
     assert.equal(scene.cluster.world.counts.get('snapshot Installed'), undefined);
   }));
 
+test('an idle leader learns that a follower has its snapshot, although the confirmation was lost', () =>
+  scenario({ founders: 3, machines: 3, maxLogBytes: MAX_LOG_BYTES }, async (scene) => {
+    const leader = scene.leader()!;
+    const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
+    const stateOf = (machine: typeof leader) => machine.member!.replica!.state;
+    behind.kill();
+    await writerOf(scene)(2 * MAX_LOG_BYTES);
+    // The leader's last entry records the time of these writes.
+    await scene.sleep(11_000);
+    behind.start();
+    await scene.until('the snapshot is being installed', () => behind.mirror.isInstalling);
+    scene.cut(leader, behind);
+    scene.cluster.network.reset(leader.address, behind.address);
+    await scene.until('it is installed', () => stateOf(behind).appliedIndex === stateOf(leader).appliedIndex);
+    await scene.sleep(1_000);
+    scene.heal();
+    await scene.until('the leader knows', () => scene.isSettled());
+  }));
+
 /** Returns a function that writes the given number of bytes through the leader. */
 function writerOf(scene: Scenario): (bytes: number) => Promise<void> {
   const leader = scene.leader()!;

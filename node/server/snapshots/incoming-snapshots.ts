@@ -4,16 +4,15 @@
  */
 
 import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
-import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
+import type { MemberId } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { configurationOf } from '../../store/membership.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import type { Observer } from '../observer.ts';
 import type { StagedSnapshot } from '../state/applied-state.ts';
 
 export type SnapshotInstaller = {
   /** Offers the complete snapshot to the core. Returns false if it is no longer needed. */
-  offerToCore(from: MemberId, term: number, snapshot: SnapshotMetadata): boolean;
+  offerToCore(from: MemberId, offer: SnapshotOffer): boolean;
 };
 
 export class IncomingSnapshots {
@@ -94,12 +93,11 @@ export class IncomingSnapshots {
   }
 
   async #install(from: MemberId, offer: SnapshotOffer, snapshot: IncomingSnapshot): Promise<void> {
-    const { index, term, membership } = offer.header;
+    const { index } = offer.header;
     const installed = new Promise<void>((resolve, reject) => {
       this.#staged = { snapshot, index, installed: resolve, failed: reject };
     });
-    if (this.#installer.offerToCore(from, offer.term, { index, term, configuration: configurationOf(membership) }))
-      return installed;
+    if (this.#installer.offerToCore(from, offer)) return installed;
     this.#staged = null;
     await snapshot.discard();
   }

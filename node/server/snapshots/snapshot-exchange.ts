@@ -7,6 +7,7 @@ import type { DataDirectory } from '../../data-directory/types.ts';
 import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { configurationOf } from '../../store/membership.ts';
 import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import { FormatTooNew } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
@@ -42,9 +43,9 @@ export class SnapshotExchange {
     this.#deps = dependencies;
     const { self, raft, state, directory, network, clock, observer, iterate, schedule } = dependencies;
     this.#incoming = new IncomingSnapshots(directory, clock, observer, {
-      offerToCore: (from, term, snapshot) => {
+      offerToCore: (from, offer) => {
         this.#isAccepted = false;
-        raft.step({ kind: 'InstallSnapshot', from, to: self, term, snapshot });
+        this.#offerToCore(from, offer);
         iterate();
         return this.#isAccepted;
       },
@@ -86,8 +87,19 @@ export class SnapshotExchange {
       fatal(new FormatTooNew(offer.header.format));
       return null;
     }
-    const isOfUse = offer.term >= raft.term && offer.header.index > state.appliedIndex;
-    return isOfUse && !this.#isStopped ? this.#incoming.offered(from, offer) : null;
+    if (this.#isStopped || offer.term < raft.term) return null;
+    if (offer.header.index > state.appliedIndex) return this.#incoming.offered(from, offer);
+    // The core acknowledges a snapshot that it already has. Otherwise the leader would offer it again until it commits
+    // another entry, which may need this member.
+    this.#offerToCore(from, offer);
+    this.#deps.schedule();
+    return null;
+  }
+
+  #offerToCore(from: MemberId, { term, header }: SnapshotOffer): void {
+    const { self, raft } = this.#deps;
+    const snapshot = { index: header.index, term: header.term, configuration: configurationOf(header.membership) };
+    raft.step({ kind: 'InstallSnapshot', from, to: self, term, snapshot });
   }
 
   /** Records that the core accepted the offered snapshot. The log writer calls `take` when it reaches the snapshot. */
