@@ -243,7 +243,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       engineStall: engineStalls.chance(0.3) ? engineStalls.between(500, 3_000) : null,
       diskFull: often(0.2, 1_000, 5_000),
       syncError: often(0.2, 1_000, 5_000),
-      bitFlip: often(0.25, 2_000, 6_000),
+      bitFlip: often(0.25, 500, 3_000),
       damagedBlock: random.fork('damagedBlock').pick([null, null, null, 1_500]),
       wipe: often(0.25, 2_000, 6_000),
       membership: often(0.5, 200, 2_000),

@@ -1,5 +1,6 @@
 /** Injects faults during a run, each kind at its own rate, until stopped. */
 
+import { SEGMENT_HEADER_BYTES } from '../../../node/data-directory/log/segment-header.ts';
 import type { Message } from '../../../node/raft/types.ts';
 import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import type { Cluster } from '../cluster.ts';
@@ -258,7 +259,11 @@ export class Faults {
       ([path, file]) => path.startsWith(DATA_DIRECTORY) && !path.endsWith('.kept') && file.tailPosition > 0,
     );
     if (files.length === 0) return;
-    const [path, file] = random.pick(files);
+    // Half of the flips hit the newest segment, the only file in which damage can be mistaken for a torn write.
+    const newest = files
+      .filter(([path, file]) => path.endsWith('.segment') && file.tailPosition > SEGMENT_HEADER_BYTES)
+      .sort(([a], [b]) => (a < b ? 1 : -1))[0];
+    const [path, file] = random.pick([...files, ...files.map((other) => newest ?? other)]);
     const position = random.below(file.tailPosition);
     this.#losses.lose(machine.lastMemberId!);
     machine.isDamaged = true;

@@ -43,7 +43,7 @@ export const bugs: readonly Bug[] = [
     find: 'vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,',
     replace: 'vote: NO_MEMBER,',
     seeds: 400,
-    lastFoundBy: 3,
+    lastFoundBy: 96,
   },
   {
     name: "commits an old term's entry directly",
@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 3,
+    lastFoundBy: 14,
   },
   {
     name: 'counts a learner',
@@ -62,7 +62,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 33,
+    lastFoundBy: 3,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -98,7 +98,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (tornEnd > end) {',
     replace: 'if (tornEnd < end) {',
     seeds: 400,
-    lastFoundBy: 119,
+    lastFoundBy: 95,
   },
   {
     name: 'reads the truncation index after the flush',
@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 38,
+    lastFoundBy: 3,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,
-    lastFoundBy: 86,
+    lastFoundBy: 24,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -189,7 +189,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
-    lastFoundBy: 1,
+    lastFoundBy: 3,
   },
   {
     name: 'retries a write whose outcome is unknown',
@@ -370,7 +370,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 8,
+    lastFoundBy: 14,
   },
   {
     name: 'puts a key into a range that is still being deleted',
@@ -379,7 +379,7 @@ export const bugs: readonly Bug[] = [
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
     seeds: 50,
-    lastFoundBy: 6,
+    lastFoundBy: 5,
   },
   {
     name: 'numbers the events of a large delete in processing order instead of key order',
@@ -388,7 +388,7 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 6,
+    lastFoundBy: 5,
   },
   {
     name: 'keeps serving after a recovery has replaced its cluster',
@@ -476,7 +476,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 30,
+    lastFoundBy: 54,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -494,7 +494,7 @@ export const bugs: readonly Bug[] = [
     find: '      else this.#checkUntilEnd(invocation.name, check);\n',
     replace: '',
     seeds: 200,
-    lastFoundBy: 23,
+    lastFoundBy: 33,
   },
   {
     name: 'leaves a new watch out of a pending progress request',
