@@ -45,6 +45,9 @@ const verbsOf: Readonly<Record<string, readonly string[]>> = {
 const written: readonly (readonly [Kind<KubeObject>, string])[] = [
   ...prunedKinds.flatMap((kind) => ['get', 'create', 'apply', 'patch', 'delete'].map((call) => [kind, call] as const)),
   ...['get', 'create', 'apply', 'patch'].map((call) => [kinds.statefulSetKind as Kind<KubeObject>, call] as const),
+  ...[podMonitorKind, prometheusRuleKind, grafanaDashboardKind].map(
+    (kind) => [kind as Kind<KubeObject>, 'start'] as const,
+  ),
 ];
 
 describe('the roles', () => {
