@@ -1,6 +1,6 @@
 /** Every command that logs in reports a wrong password as an error message, without a stack trace. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { Command } from 'commander';
 import { quorateProgram } from '../../cli/program.ts';
@@ -61,6 +61,7 @@ function sampleOf(argument: string): string {
 for (const { name, command } of commands) {
   test(`quorate ${name}`, async () => {
     if (name === 'import') await writeFile(sampleOf('FILE'), '{"key":"a","value":"b"}');
+    else await rm(sampleOf('FILE'), { force: true });
     const required = command.registeredArguments
       .filter((one) => one.required)
       .map((one) => one.argChoices?.[0] ?? sampleOf(one.name()));
