@@ -77,6 +77,10 @@ async function live(cluster: LocalCluster, newMember: Member, prometheus: Promet
   await client.get('key/1');
   const range = { method: 'POST', body: JSON.stringify({ key: Buffer.from('key/1').toString('base64') }) };
   for (const { url } of initialMembers) await fetch(`${url}/v3/kv/range`, range);
+  // `increase` misses an event that precedes the first scrape.
+  await until('a scrape of every member', () =>
+    dataOf(prometheus, `count by (namespace) (up{pod!="web"} == 1) == ${cluster.members.length}`),
+  );
   // Retry the leadership transfer, because it fails if the target gets no CPU for an election timeout.
   await until('the hand-over', () =>
     client.transferLeader().then(
