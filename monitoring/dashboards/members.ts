@@ -437,7 +437,7 @@ export const membersDashboard: Dashboard = {
           'Requests refused for lack of memory, connections closed at the connection limit, and refusals by limit.',
           query(`requests ${MEMBER}`, rate('quorate_memory_budget_refusals_total')),
           query(`connections ${MEMBER}`, rate('quorate_client_connections_evicted_total')),
-          query('limit {{limit}}', `sum by (limit) (${rate('quorate_limit_refusals_total')})`),
+          query('limit {{limit}}', `sum by (${CLUSTER_LABELS}, limit) (${rate('quorate_limit_refusals_total')})`),
         ),
         graph(
           'Connections and file descriptors',
