@@ -114,22 +114,29 @@ test('a result that can never fit fails with an error that names the limit', asy
   assert.equal((await run(admission, list({ limit: 500 }))).count, KEYS.length);
 });
 
-test('the error that abandons a read keeps none of its result in memory', async () => {
-  const admission = testAdmission();
-  const request = admission.begin(testClient(admission), 'read');
-  let abandoned: WeakRef<object> | undefined;
-  const read = async (wrap: WrapReader) => {
-    const result = {
-      add() {
-        wrap(subject.engine).retain!(2, 'result');
-      },
+for (const { cause, maxHeldBytes, expected } of [
+  { cause: 'its size', maxHeldBytes: 1, expected: TooLargeToHold },
+  { cause: 'any other failure', maxHeldBytes: 2, expected: RangeError },
+]) {
+  test(`the error of a read that ends because of ${cause} keeps none of its result in memory`, async () => {
+    const admission = testAdmission();
+    const request = admission.begin(testClient(admission), 'read');
+    let abandoned: WeakRef<object> | undefined;
+    const read = async (wrap: WrapReader) => {
+      const result = {
+        add() {
+          wrap(subject.engine).retain!(2, 'result');
+          throw new RangeError('the engine is closed');
+        },
+      };
+      abandoned = new WeakRef(result);
+      result.add();
     };
-    abandoned = new WeakRef(result);
-    result.add();
-  };
-  const error = await pacedRead(request, read, () => 0, THRESHOLDS.sliceRows, 1).catch((error) => error);
-  await setImmediate();
-  collectGarbage();
-  assert.equal(abandoned!.deref(), undefined);
-  assert.ok(error instanceof TooLargeToHold);
-});
+    const error = await pacedRead(request, read, () => 0, THRESHOLDS.sliceRows, maxHeldBytes).catch((error) => error);
+    await setImmediate();
+    collectGarbage();
+    assert.equal(abandoned!.deref(), undefined);
+    assert.ok(error instanceof expected);
+    assert.match(error.stack!, /Object\.add/);
+  });
+}

@@ -7,6 +7,7 @@
  * that thousands of waiting reads hold neither rows nor snapshots.
  */
 import type { Pacer } from '../../admission/pacer.ts';
+import { releaseStack } from '../../admission/release-stack.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import type { EngineReader, Row } from '../engine.ts';
 import { THRESHOLDS } from '../thresholds.ts';
@@ -46,18 +47,9 @@ export function tryHoldResult(pacer: Pacer | undefined, bytes: number): boolean 
   return bytes <= LARGE_RESPONSE_BYTES || pacer === undefined || pacer.tryHold(bytes);
 }
 
-/** Ends an attempt whose memory is then no longer charged, while the next attempt may wait for a long time. */
-class Abandoned extends Error {
-  constructor() {
-    super();
-    // V8's captured frames reference their receivers, which hold the attempt's rows and encoded pages.
-    this.stack = '';
-  }
-}
+export class TooLargeToHold extends Error {}
 
-export class TooLargeToHold extends Abandoned {}
-
-class MemoryUnavailable extends Abandoned {
+class MemoryUnavailable extends Error {
   readonly bytes: number;
 
   constructor(bytes: number) {
@@ -100,6 +92,10 @@ class Attempt {
       if (!this.#tryReserve(resultBytes)) await this.#awaitTurn(resultBytes);
       keptBytes = resultBytes;
       return result;
+    } catch (error) {
+      // The caller may hold the error while it waits to read again.
+      releaseStack(error);
+      throw error;
     } finally {
       this.#isOver = true;
       this.#pacer.endTurn();

@@ -5,6 +5,7 @@
  * never lost or duplicated, and a slow consumer blocks no other watch.
  */
 import { Client, Host } from '../../admission/client.ts';
+import { releaseStack } from '../../admission/release-stack.ts';
 import type { AccountedWatch, WatchAccount } from '../../admission/watch-account.ts';
 import type { Position, StoredEvent } from '../layout/row-values.ts';
 import type { Thresholds } from '../thresholds.ts';
@@ -206,8 +207,8 @@ export class Watcher implements Watch, AccountedWatch {
   /** Moves the watch to another store of the same log. Queued batches remain valid. */
   moveTo(store: WatchedStore): void {
     this.#store = store;
-    // V8's captured frames reference the replaced store, until the stack is overwritten with its text.
-    if (this.#failure !== null) this.#failure.stack = String(this.#failure.stack);
+    // Otherwise the failure would keep the replaced store in memory.
+    releaseStack(this.#failure);
     this.leave();
   }
 
