@@ -1,6 +1,6 @@
 /**
  * Simulates the part of the members' API that the operator uses. All members share one socket, and the request's host
- * name selects the member. The members serve bootstrap, status and configuration requests, and have no log or data.
+ * name selects the member. The members serve bootstrap, status and configuration requests, and have no log, data or users.
  */
 import { createServer, type Server } from 'node:http';
 import { networkInterfaces } from 'node:os';
@@ -17,15 +17,13 @@ export class SimulatedMembers {
   /** The bootstrap request (cluster ID and initial members) that each member has accepted, by `NAMESPACE/POD`. */
   readonly #accepted = new Map<string, ApiBootstrap>();
 
-  static async start(): Promise<SimulatedMembers> {
-    const address = Object.values(networkInterfaces())
-      .flatMap((addresses) => addresses ?? [])
-      .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
-    if (address === undefined)
-      throw new Error('the simulated members require a non-loopback IPv4 address, and this machine has none');
+  static async start(
+    address: string = findNonLoopbackAddress(),
+    port: number = ports.client,
+  ): Promise<SimulatedMembers> {
     const members = new SimulatedMembers(address);
     await new Promise<void>((resolve, reject) => {
-      members.#server.once('error', reject).listen(ports.client, address, resolve);
+      members.#server.once('error', reject).listen(port, address, resolve);
     });
     return members;
   }
@@ -73,6 +71,12 @@ export class SimulatedMembers {
         this.#accepted.set(`${namespace}/${pod}`, accepted);
         return accepted;
       }
+      case 'POST /v3/auth/status':
+      case 'POST /v3/auth/user/list':
+      case 'POST /v3/auth/role/list':
+        return {};
+      case 'GET /v1/limits':
+        return { limits: [] };
       default:
         throw new Error(`${call}: not implemented by the simulated members`);
     }
@@ -105,6 +109,15 @@ export class SimulatedMembers {
   #hasBootstrapped(namespace: string, record: ApiBootstrap | undefined): boolean {
     return record?.founders.every(({ name }) => this.#accepted.has(`${namespace}/${name}`)) ?? false;
   }
+}
+
+function findNonLoopbackAddress(): string {
+  const address = Object.values(networkInterfaces())
+    .flatMap((addresses) => addresses ?? [])
+    .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
+  if (address === undefined)
+    throw new Error('the simulated members require a non-loopback IPv4 address, and this machine has none');
+  return address;
 }
 
 function parked(namespace: string, pod: string): ApiStatus {
