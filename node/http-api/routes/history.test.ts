@@ -10,8 +10,10 @@ import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 const OPTIONS = { ...PATIENT, proposer: BY_MEMBER };
 
 test('key history is paginated and includes the user and time of each change', async (t) => {
-  const { request, member } = await startTestApi(t);
   const wallMs = Date.UTC(2026, 11, 24, 14, 5);
+  // The leader records the time too, on any tick.
+  t.mock.method(Date, 'now', () => wallMs);
+  const { request, member } = await startTestApi(t);
   await member.raiseFormat(AUTHORS_FORMAT, OPTIONS);
   await member.propose({ kind: 'NoteTime', timeMs: member.store.timeMs, wallMs }, OPTIONS);
   await member.propose(put('a', 'first'), { ...OPTIONS, user: 'ann' });
