@@ -2,6 +2,7 @@
 import { checkArgument, checkOptions, wholeNumber } from './arguments.ts';
 import { type Caller, type CallOptions, callOptions } from './caller.ts';
 import { QuorateError } from './errors.ts';
+import { readReadiness } from './readiness.ts';
 import { read } from './requests.ts';
 import type {
   ApiAddMember,
@@ -38,11 +39,12 @@ export async function readiness(
   options: CallOptions,
 ): Promise<ApiReadiness> {
   checkOptions(options, callOptions);
-  const response = await fetch(`${onlyEndpoint(caller, 'readiness')}/readyz?verbose`, {
+  const endpoint = onlyEndpoint(caller, 'readiness');
+  const response = await fetch(`${endpoint}/readyz?verbose`, {
     headers: { accept: 'application/json' },
     signal: options.signal ?? null,
   });
-  return (await response.json()) as ApiReadiness;
+  return readReadiness(response, endpoint);
 }
 
 export function membership(caller: Caller, options: CallOptions): Promise<ApiCluster> {
