@@ -21,13 +21,11 @@ export type MemoryLimit = {
  */
 export function memoryLimit(givenBytes: number | null = null, root = '/'): MemoryLimit {
   if (givenBytes !== null) return { bytes: givenBytes, origin: '--memory-limit', socketBytes: 0 };
-  const cgroups = readOptionalFile(join(root, 'proc/self/cgroup'));
-  const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(cgroups)?.[1];
-  const path = v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1] ?? '';
+  const { version, directories } = findCgroups('memory', root);
   // On v1, `memory.stat` includes the parents that the mount hides. gVisor does not have that file.
-  const files = v1 === undefined ? ['memory.max'] : ['memory.limit_in_bytes', 'memory.stat'];
+  const files = version === 2 ? ['memory.max'] : ['memory.limit_in_bytes', 'memory.stat'];
   let lowest: MemoryLimit = { bytes: totalmem(), origin: 'machine', socketBytes: 0 };
-  for (const directory of visibleCgroups(join(root, 'sys/fs/cgroup', v1 === undefined ? '' : 'memory'), path)) {
+  for (const directory of directories) {
     for (const origin of files.map((file) => join(directory, file))) {
       const bytes = numberIn(origin, /^(?:hierarchical_memory_limit )?(\d+)$/m);
       if (bytes === null || bytes >= lowest.bytes) continue;
@@ -40,6 +38,15 @@ export function memoryLimit(givenBytes: number | null = null, root = '/'): Memor
 /** Whether an error means that the process or the system has no free file descriptor. */
 export function isOutOfFiles(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE');
+}
+
+/** The directories of this process's cgroup and of its parents, for one controller. */
+export function findCgroups(controller: 'memory' | 'cpu', root: string): { version: 1 | 2; directories: string[] } {
+  const cgroups = readOptionalFile(join(root, 'proc/self/cgroup'));
+  const v1 = new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, 'm').exec(cgroups)?.[1];
+  const mount = join(root, 'sys/fs/cgroup');
+  if (v1 !== undefined) return { version: 1, directories: visibleCgroups(join(mount, controller), v1) };
+  return { version: 2, directories: visibleCgroups(mount, /^0::(.*)$/m.exec(cgroups)?.[1] ?? '') };
 }
 
 /** The directories from the mount down to a cgroup. A container's mount starts at its own cgroup, partway down `path`. */
@@ -55,7 +62,7 @@ function numberIn(path: string, pattern: RegExp): number | null {
 }
 
 /** Returns an empty text if the file does not exist, as on systems other than Linux. */
-function readOptionalFile(path: string): string {
+export function readOptionalFile(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

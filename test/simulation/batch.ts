@@ -1,7 +1,7 @@
 /** Runs many seeds on several processes, for the tests and the command line. */
 import { type ChildProcess, fork } from 'node:child_process';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { countWorkers, readCapacity } from '../../tools/machine-capacity.ts';
 import type { Outcome } from './serve-seeds.ts';
 
 /** The worker script for each subject, relative to the repository root. */
@@ -18,6 +18,7 @@ export type Subject = keyof typeof workers;
  * with other workers save a quarter of the CPU time per seed.
  */
 const WORKER_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=128', '--single-threaded-gc'];
+const GIB_PER_WORKER = 1;
 
 export type BatchOptions = {
   readonly subject?: Subject;
@@ -63,7 +64,9 @@ export async function runBatch(options: BatchOptions): Promise<Outcome[]> {
       worker.kill();
     }
   };
-  const count = Math.min(options.processes ?? availableParallelism(), seeds.length);
+  const capacity = readCapacity();
+  const processes = options.processes ?? Math.min(capacity.cores, countWorkers(capacity, GIB_PER_WORKER));
+  const count = Math.min(processes, seeds.length);
   await Promise.all(Array.from({ length: count }, work));
   return outcomes;
 }
