@@ -1,8 +1,12 @@
 /** Defines and runs the static checks. A failed check prints its output and does not stop the others. */
 import { spawn } from 'node:child_process';
 import path from 'node:path';
+import { countWorkers, readCapacity } from './machine-capacity.ts';
 
 export type Check = { readonly name: string; readonly args: readonly string[]; readonly fixCommand?: string };
+
+/** The compiler and the type-aware linter each hold the types of the whole tree. */
+const GIB_PER_CHECK = 2;
 
 const bin = (file: string): string => path.join('node_modules', file);
 
@@ -23,7 +27,6 @@ export const checks: readonly Check[] = [
   },
   { name: 'dead code', args: [bin('knip/bin/knip.js'), '--no-progress', '--no-config-hints'] },
   { name: 'import rules', args: ['tools/check-imports.ts'] },
-  { name: 'test suites', args: ['tools/check-suites.ts'] },
   { name: 'generated docs', args: ['tools/generate-docs.ts', '--check'], fixCommand: 'npm run docs' },
   { name: 'CRD', args: ['tools/crds.ts', '--check'], fixCommand: 'npm run crds' },
   { name: 'alerts and dashboards', args: ['tools/monitoring.ts', '--check'], fixCommand: 'npm run monitoring' },
@@ -36,15 +39,30 @@ export const shortSimulation: Check = {
   args: ['test/simulation/main.ts', '--seeds', '20'],
 };
 
-/** Runs the checks and returns whether all passed. */
-export async function runChecks(list: readonly Check[]): Promise<boolean> {
-  const outcomes = await Promise.all(list.map(runCheck));
-  return outcomes.every(Boolean);
+/** Runs the checks and returns those that failed. */
+export async function runChecks(list: readonly Check[]): Promise<Check[]> {
+  const capacity = readCapacity();
+  const workers = countWorkers(capacity, GIB_PER_CHECK);
+  const env = {
+    ...process.env,
+    // Otherwise knip allocates a buffer of 6 GiB, which Linux refuses on a machine with less memory.
+    KNIP_DISABLE_RAW_TRANSFER: '1',
+    // The linter starts one type checker for each thread, and each has its own copy of the types.
+    GOMAXPROCS: String(Math.min(capacity.cores, workers + 1)),
+    GOMEMLIMIT: `${Math.floor((0.75 * capacity.memoryBytes) / workers)}B`,
+  };
+  const queue = list.values();
+  const failed: Check[] = [];
+  const work = async (): Promise<void> => {
+    for (const check of queue) if (!(await runCheck(check, env))) failed.push(check);
+  };
+  await Promise.all(Array.from({ length: workers }, work));
+  return failed;
 }
 
-async function runCheck({ name, args, fixCommand }: Check): Promise<boolean> {
+async function runCheck({ name, args, fixCommand }: Check, env: NodeJS.ProcessEnv): Promise<boolean> {
   const began = performance.now();
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => {
     output += chunk.toString();

@@ -1,40 +1,41 @@
+// @test {"needs": ["git-history"], "alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 
 type Outcome = { readonly status: number | null; readonly lines: readonly string[]; readonly last: string };
 
-/** Returns the output of `npm test -- node` in a tree that contains these test files. */
-function runTestsOf(
-  files: Record<string, string>,
-  env: Record<string, string> = {},
-  args: readonly string[] = ['node'],
-): Outcome {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-tests-'));
-  try {
-    for (const [file, content] of Object.entries(files)) {
-      mkdirSync(path.join(directory, path.dirname(file)), { recursive: true });
-      writeFileSync(path.join(directory, file), `import { test, describe } from 'node:test';\n${content}`);
-    }
-    // Remove NODE_TEST_CONTEXT, which would make the inner run act as part of this one.
-    const { NODE_TEST_CONTEXT: _, CI: __, ...outer } = process.env;
-    const { status, stdout, stderr } = spawnSync(
-      process.execPath,
-      [path.join(import.meta.dirname, 'test.ts'), ...args],
-      {
-        cwd: directory,
-        encoding: 'utf8',
-        env: { ...outer, ...env },
-      },
-    );
-    const lines = `${stdout}${stderr}`.trimEnd().split('\n');
-    return { status, lines, last: lines.at(-1)! };
-  } finally {
-    rmSync(directory, { recursive: true });
+/** Creates a tree that contains these files. */
+function makeTree(files: Record<string, string>) {
+  const tree = mkdtempDisposableSync(path.join(os.tmpdir(), 'quorate-tests-'));
+  for (const [file, content] of Object.entries(files)) {
+    mkdirSync(path.join(tree.path, path.dirname(file)), { recursive: true });
+    const imports = file.endsWith('.ts') ? `import { test, describe } from 'node:test';\n` : '';
+    writeFileSync(path.join(tree.path, file), imports + content);
   }
+  return tree;
+}
+
+function runIn(cwd: string, env: Record<string, string>, args: readonly string[]): Outcome {
+  // Remove NODE_TEST_CONTEXT, which would make the inner run act as part of this one.
+  const { NODE_TEST_CONTEXT: _, CI: __, ...outer } = process.env;
+  const { status, stdout, stderr } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'test.ts'), ...args], {
+    cwd,
+    encoding: 'utf8',
+    env: { ...outer, ...env },
+  });
+  const lines = `${stdout}${stderr}`.trimEnd().split('\n');
+  return { status, lines, last: lines.at(-1)! };
+}
+
+/** Returns the output of `npm test -- node` in a tree that contains these files. */
+function runTestsOf(files: Record<string, string>, env: Record<string, string> = {}, args = ['node']): Outcome {
+  using tree = makeTree(files);
+  return runIn(tree.path, env, args);
 }
 
 test('passed tests of all files are totaled in one plain line', () => {
@@ -100,7 +101,12 @@ test('a skip is listed with its reason, and fails the run on Linux', () => {
 });
 
 test('a missing prerequisite fails the run before any test, with its install command', () => {
-  const files = { 'test/cli/a.test.ts': `test('one', () => {});`, 'test/ui/b.test.ts': `test('two', () => {});` };
+  const files = {
+    'test/tests.json': '{ "suite": "integration" }',
+    'test/ui/tests.json': '{ "needs": ["chromium"] }',
+    'test/cli/a.test.ts': `test('one', () => {});`,
+    'test/ui/b.test.ts': `test('two', () => {});`,
+  };
   const { status, lines } = runTestsOf(files, { QUORATE_CHROMIUM: '/missing/chromium' }, ['--suite', 'integration']);
   assert.match(
     lines.join('\n'),
@@ -112,6 +118,7 @@ test('a missing prerequisite fails the run before any test, with its install com
 test('--no-e2e excludes only the Kubernetes tests', () => {
   const files = {
     'test/cli/a.test.ts': `test('one', () => {});`,
+    'test/e2e/tests.json': '{ "suite": "e2e" }',
     'test/e2e/b.test.ts': `test('two', () => {});`,
     'test/e2e/drain.test.ts': `test('three', () => {});`,
   };
@@ -132,6 +139,72 @@ test('a file is compiled in advance, runs once, and loads no system CAs', () => 
     { NODE_USE_SYSTEM_CA: '1' },
   );
   assert.equal(last, '2 passed, 0 failed, 0 skipped', lines.join('\n'));
+});
+
+test('a failed static check fails the run, and the tests still run', () => {
+  const { status, lines, last } = runTestsOf({ 'node/a.test.ts': `test('one', () => {});` }, {}, []);
+  assert.ok(lines.includes('FAILED check: types'));
+  assert.match(last, /^1 passed, [1-9]\d* failed/);
+  assert.equal(status, 1);
+});
+
+test("a file's declaration overrides its directory's, and a mistyped one is named", () => {
+  const files = {
+    'a/tests.json': '{ "suite": "compat" }',
+    'a/b/c.test.ts': '',
+    'a/b/d.test.ts': '// @test {"suite": "core"}\r\n',
+  };
+  assert.deepEqual(runTestsOf(files, {}, ['--list']).lines, ['a/b/d.test.ts']);
+  const { status, last } = runTestsOf({ 'node/a.test.ts': '// @test {"need": []}' });
+  assert.match(last, /invalid test declaration in node\/a\.test\.ts.*"need"/);
+  assert.equal(status, 1);
+});
+
+test('--resume continues a killed run, but only on the same commit and with the same seed', () => {
+  using cache = makeTree({});
+  using tree = makeTree({
+    'node/tests.json': '{ "runsAlone": true }',
+    'node/a.test.ts': `test('passes', () => {});`,
+    'node/b.test.ts': `test('fails', () => { if (process.env.FAULT) throw new Error('no'); });`,
+    'node/c.test.ts': `test('kills', () => { if (process.env.FAULT) process.kill(process.ppid, 'SIGKILL'); });`,
+  });
+  const git = (...args: string[]) => assert.equal(spawnSync('git', args, { cwd: tree.path }).status, 0);
+  const commit = () => {
+    git('add', '.');
+    git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--no-gpg-sign', '-m', 'a');
+  };
+  const resume = (env = {}) => runIn(tree.path, { XDG_CACHE_HOME: cache.path, ...env }, ['node', '--resume']);
+  git('init');
+  commit();
+  assert.equal(resume({ FAULT: '1' }).status, null);
+
+  const { lines, last } = resume();
+  assert.deepEqual(
+    lines.flatMap((line) => /^node\/(\w)/.exec(line)?.[1] ?? []),
+    ['b', 'c'],
+  );
+  assert.equal(last, '3 passed, 0 failed, 0 skipped');
+
+  assert.match(resume({ QUORATE_SEED: 'another' }).lines[0]!, /^0 of 3 files/);
+  writeFileSync(path.join(tree.path, 'new.txt'), '');
+  assert.match(resume().last, /needs a Git checkout without changes/);
+  commit();
+  assert.match(resume().lines[0]!, /^0 of 3 files/);
+});
+
+test('--record replaces only the durations of passed files, and drops deleted files', () => {
+  const [passed, failed, deleted] = ['node/a.test.ts', 'node/b.test.ts', 'node/c.test.ts'] as const;
+  using tree = makeTree({
+    [passed]: `test('passes', () => {});`,
+    [failed]: `throw new Error('no');`,
+    'test/durations.json': JSON.stringify({ [passed]: 'expensive', [failed]: 'expensive', [deleted]: 'expensive' }),
+  });
+  runIn(tree.path, {}, ['node', '--record']);
+  const durations = JSON.parse(readFileSync(path.join(tree.path, 'test/durations.json'), 'utf8'));
+  assert.deepEqual(
+    Object.keys(durations).filter((file) => durations[file] === 'expensive'),
+    [failed],
+  );
 });
 
 test('a run that finds no tests fails', () => {

@@ -1,16 +1,19 @@
 /** The test runner behind `npm test` and the named suites. `npm test -- --help` lists its options. */
-import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
 import { memberNodeFlags } from '../cli/memory-flags.ts';
 import { checks, runChecks, shortSimulation } from './checks.ts';
+import { countWorkers, readCapacity } from './machine-capacity.ts';
+import { recordDurations } from './test-runner/durations.ts';
 import { findTests } from './test-runner/find-tests.ts';
 import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts';
 import { precompile } from './test-runner/precompile.ts';
 import { programDirectories } from './test-runner/prerequisites.ts';
-import { describeTime, runTests, type Totals, withSetup } from './test-runner/run-files.ts';
+import { ResultLog } from './test-runner/result-log.ts';
+import { describeTime, type FileResult, hasPassed, runFile, type Totals, withSetup } from './test-runner/run-files.ts';
 import { type Schedule, schedule } from './test-runner/schedule.ts';
 import { type Selection, select, USAGE } from './test-runner/selection.ts';
+import type { TestFile } from './test-runner/suites.ts';
 
 /** Installs the operator before the first end-to-end test and removes it after the last. */
 const OPERATOR_SETUP = 'test/e2e/operator.ts';
@@ -18,8 +21,9 @@ const MEMBER_MODULES = ['cli/main.ts', 'cli/program.ts', 'cli/commands/node.ts',
 const SLOWEST_FILES_LISTED = 20;
 /** More RaftClusters at once would starve the three-node test cluster. */
 const SHARED_CLUSTER_WORKERS = 3;
-/** One more than there are cores, because tests with real processes spend time waiting. */
-const LOCAL_WORKERS = availableParallelism() + 1;
+/** Enough for a test file with three real members. */
+const GIB_PER_WORKER = 1;
+const LOCAL_WORKERS = countWorkers(readCapacity(), GIB_PER_WORKER);
 
 // Each file runs in its own process and most load the same modules: a shared compile cache halves their startup time.
 process.env['NODE_COMPILE_CACHE'] ??= compileCacheDirectory;
@@ -28,20 +32,34 @@ process.env['NODE_COMPILE_CACHE_PORTABLE'] ??= '1';
 process.env['PATH'] = [...programDirectories, process.env['PATH']].join(path.delimiter);
 
 const selection = readSelection(process.argv.slice(2));
-const missing = findMissingPrerequisites(selection.files, selection.shouldInstall);
+if (selection.shouldList) {
+  await new Promise((resolve) =>
+    process.stdout.write(selection.files.map((file) => `${file.path}\n`).join(''), resolve),
+  );
+  process.exit(0);
+}
+
+const resultLog = ResultLog.open();
+const results = selection.shouldResume ? readPassedResults() : [];
+const remaining = selection.files.filter((file) => !results.some((result) => result.file === file.path));
+const missing = findMissingPrerequisites(remaining, selection.shouldInstall);
 if (missing.length > 0) fail(`${missing.join('\n')}\nNo test was run. Add --install to run the install commands.`);
 
-const paths = selection.files.map((file) => file.path);
+const paths = remaining.map((file) => file.path);
 if (paths.length > 1) precompile(paths);
 // Node keeps a separate cache for each set of V8 flags. Members that start together would each fill theirs.
 if (paths.some((file) => file.startsWith('test/processes/'))) precompile(MEMBER_MODULES, memberNodeFlags);
 
 const checksToRun = { None: [], Static: checks, StaticAndSimulation: [...checks, shortSimulation] }[selection.checks];
-if (!(await runChecks(checksToRun))) process.exit(1);
+/** The failures outside test files: static checks, and the setup of the end-to-end tests. */
+const otherTotals: Totals = { passed: 0, failed: [], skipped: [] };
+for (const { name } of await runChecks(checksToRun)) {
+  otherTotals.failed.push({ file: 'check', name, errorText: 'Its output is above, before the first test.' });
+}
 
-const totals: Totals = { passed: 0, times: [], failed: [], skipped: [] };
-await runSchedule(schedule(paths));
-const isSuccess = report(totals);
+await runSchedule(schedule(remaining));
+if (selection.shouldRecord) recordDurations(results.filter(hasPassed));
+const isSuccess = report();
 // Exit explicitly. A killed test file may leave a process behind that keeps pipes open, and Node would wait for them.
 process.stdout.write('', () => process.exit(isSuccess ? 0 : 1));
 
@@ -57,6 +75,23 @@ function readSelection(args: readonly string[]): Selection {
   }
 }
 
+function readPassedResults(): FileResult[] {
+  if (resultLog === null)
+    fail('--resume needs a Git checkout without changes, because results are recorded by commit.');
+  const passed = selection.files.flatMap((file) => resultLog.read(file.path) ?? []).filter(hasPassed);
+  console.log(`${passed.length} of ${selection.files.length} files have already passed on this commit.`);
+  return passed;
+}
+
+/** Runs files from the queue one at a time until it is empty. Several workers may share the queue. */
+async function runQueue(queue: TestFile[]): Promise<void> {
+  for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
+    const result = await runFile(file);
+    results.push(result);
+    resultLog?.write(result);
+  }
+}
+
 function fail(message: string): never {
   console.error(message);
   process.exit(1);
@@ -68,15 +103,15 @@ function fail(message: string): never {
  * of files, and a third starts after the end-to-end tests.
  */
 async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Schedule): Promise<void> {
-  const runWorkers = async (queue: string[], count: number): Promise<void> => {
-    await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
+  const runWorkers = async (queue: TestFile[], count: number): Promise<void> => {
+    await Promise.all(Array.from({ length: count }, () => runQueue(queue)));
   };
   await runWorkers(alone, 1);
   const sharedQueueDrained = Promise.withResolvers<void>();
   const runEndToEnd = async (): Promise<void> => {
     if (sharedCluster.length + exclusiveCluster.length === 0) return;
-    await withSetup(OPERATOR_SETUP, totals, async () => {
-      const runShared = (): Promise<void> => runTests(sharedCluster, totals).then(sharedQueueDrained.resolve);
+    await withSetup(OPERATOR_SETUP, otherTotals, async () => {
+      const runShared = (): Promise<void> => runQueue(sharedCluster).then(sharedQueueDrained.resolve);
       await Promise.all(Array.from({ length: SHARED_CLUSTER_WORKERS }, runShared));
       await runWorkers(exclusiveCluster, 1);
     });
@@ -84,14 +119,18 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Sc
   const endToEnd = runEndToEnd().finally(sharedQueueDrained.resolve);
   await Promise.all([
     runWorkers(local, Math.max(0, LOCAL_WORKERS - 3)),
-    sharedQueueDrained.promise.then(() => runWorkers(local, 2)),
+    sharedQueueDrained.promise.then(() => runWorkers(local, Math.min(2, LOCAL_WORKERS - 1))),
     endToEnd.then(() => runWorkers(local, 1)),
   ]);
 }
 
 /** Prints the summary and returns whether the run passed. */
-function report({ passed, times, failed, skipped }: Totals): boolean {
-  const slowest = times.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
+function report(): boolean {
+  const all = [...results, otherTotals];
+  const passed = all.reduce((sum, totals) => sum + totals.passed, 0);
+  const failed = all.flatMap((totals) => totals.failed);
+  const skipped = all.flatMap((totals) => totals.skipped);
+  const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
   if (slowest.length > 1) {
     console.log(`Slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
   }
@@ -101,10 +140,7 @@ function report({ passed, times, failed, skipped }: Totals): boolean {
     console.log(`FAILED ${file}: ${name}`);
     if (errorText !== '') console.log(errorText.replaceAll(/^/gm, '  '));
   }
-  // On Linux every test must run. Other systems may skip the tests that need Linux.
-  const hasForbiddenSkip = skipped.length > 0 && process.platform === 'linux';
-  if (hasForbiddenSkip)
-    console.log('A skip fails the run: declare a prerequisite in tools/test-runner/suites.ts instead.');
+  if (skipped.length > 0) console.log('On Linux, a skip fails the run: declare a prerequisite instead.');
   console.log(`${passed} passed, ${failed.length} failed, ${skipped.length} skipped`);
-  return failed.length === 0 && !hasForbiddenSkip && passed > 0;
+  return hasPassed({ passed, failed, skipped });
 }

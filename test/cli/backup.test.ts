@@ -1,3 +1,5 @@
+// @test {"needs": ["python"]}
+
 /** `quorate backup` with a real cluster and a directory. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

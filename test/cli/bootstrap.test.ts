@@ -1,3 +1,5 @@
+// @test {"needs": ["ipv6"]}
+
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';

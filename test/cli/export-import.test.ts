@@ -1,3 +1,5 @@
+// @test {"needs": ["zsh"]}
+
 /** `quorate export`, `import` and `ls`, and the habits of etcdctl's users, against a real member. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

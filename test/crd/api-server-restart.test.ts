@@ -1,3 +1,5 @@
+// @test {"suite": "compat", "needs": ["etcd", "kube-apiserver", "go"]}
+
 /**
  * Tests the operator's caches against a real API server that is killed, restarts with a different history, or stops
  * responding. The test runs its own API server and etcd. Custom resources are stored there as JSON, so the test can

@@ -1,3 +1,5 @@
+// @test {"suite": "compat", "needs": ["etcd", "kube-apiserver", "go"]}
+
 /** Applies the cert-manager example to an API server that has the cert-manager CRDs. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';

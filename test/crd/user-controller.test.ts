@@ -1,3 +1,5 @@
+// @test {"suite": "compat", "needs": ["etcd", "kube-apiserver", "go"]}
+
 /** The user controller with a real API server, which validates and prunes its writes, and a real member, which checks passwords. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"needs": ["prometheus"]}
+
 /** Tests examples/monitoring/compose.yaml without Docker. Members and Prometheus run as processes; Grafana does not run. */
 import assert from 'node:assert/strict';
 import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs';

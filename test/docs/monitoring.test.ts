@@ -1,3 +1,5 @@
+// @test {"needs": ["curl", "prometheus"]}
+
 /** Runs the commands of docs/guides/monitoring.md against one member, and queries the resulting Prometheus. */
 import assert from 'node:assert/strict';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';

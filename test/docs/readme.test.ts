@@ -1,3 +1,5 @@
+// @test {"suite": "core", "needs": []}
+
 /** Runs the README's local tour without a shell, and checks its Kubernetes quick start against the tested tutorial. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

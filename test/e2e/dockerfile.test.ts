@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder"]}
+
 /** The other tests run the release's image. This one covers the Dockerfile, which the tutorial builds. */
 import assert from 'node:assert/strict';
 import path from 'node:path';

@@ -1,3 +1,5 @@
+// @test {"runsAlone": true}
+
 /**
  * Tests drains that overlap with other operations. Only this test's pods are evicted, but it must run alone: while a
  * node is cordoned, two voters of another test's cluster would share a node, and the operator would later move one.

@@ -1,3 +1,5 @@
+// @test {"runsAlone": true}
+
 /** Tests that any single node can be drained without losing quorum. */
 import { test } from 'node:test';
 import { drain } from './drain.ts';

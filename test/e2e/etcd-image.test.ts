@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "binutils"]}
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadEtcdImage } from './etcd-image.ts';

@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "binutils", "etcd"]}
+
 /** Stops a real etcd StatefulSet under write load, migrates it by each route, and rolls it back. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

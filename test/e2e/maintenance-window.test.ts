@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true}
+
 /** Tests that a cluster defers a new operator's image to its maintenance window, but still replaces members. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "node-faults"], "runsAlone": true}
+
 /** Tests a node that loses power or network. These tests run only if a node fault command is configured. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "prometheus"]}
+
 /**
  * Tests that every query of the operator's dashboard returns data from a Prometheus that scrapes the installed operator
  * after some activity.

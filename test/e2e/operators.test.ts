@@ -1,3 +1,5 @@
+// @test {"runsAlone": true}
+
 /**
  * Tests two operator replicas. If the leader is killed at any point, the other takes over. A paused leader that resumes
  * makes no more changes.

@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "git-history"], "alwaysRunsInCi": true}
+
 /** Builds the release images, which upgrade-from-release.test.ts needs later. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests clusters that are bootstrapped from a backup at a URL or on a volume. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

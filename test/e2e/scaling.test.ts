@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests scaling up and down, reversing a scaling operation, and hibernation, under write load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

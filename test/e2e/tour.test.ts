@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true}
+
 /**
  * Runs docs/getting-started/kubernetes.md line by line. The docker and kind commands are skipped, because the test
  * cluster already exists and has the images. Two CRDs replace kube-prometheus-stack, so the Grafana commands are skipped too.

@@ -1,3 +1,5 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "git-history"], "alwaysRunsInCi": true, "runsAlone": true}
+
 /**
  * Upgrades from each release to this version with a new chart. The new operator rolls out its image, one cluster at a
  * time, to clusters that specify no image. A cluster pinned to the release's image keeps it, and the new operator still

@@ -1,3 +1,5 @@
+// @test {"runsAlone": true}
+
 /** Installs the operator from the manifest in deploy/, without Helm. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"needs": ["etcd", "kube-apiserver", "kubectl", "go"]}
+
 /**
  * Migrates a Kubernetes control plane from etcd to Quorate while clients write to its API server and `kubectl get
  * --watch` runs.

@@ -1,3 +1,5 @@
+// @test {"needs": ["ipv6"]}
+
 /** Tests members whose client and peer listeners are IPv6-only. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

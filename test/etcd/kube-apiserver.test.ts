@@ -1,3 +1,5 @@
+// @test {"needs": ["kube-apiserver", "kubectl"]}
+
 /** Tests a Kubernetes API server backed by three real members whose leader is killed. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';

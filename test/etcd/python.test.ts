@@ -1,3 +1,5 @@
+// @test {"needs": ["python"]}
+
 /** Tests the Python package `aetcd` with three real members: its scenarios are in `python/scenarios.py`. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @test {"needs": ["python"]}
+
 /** Starts the launcher under the name `etcd`, as a unit with `Type=notify` does. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';

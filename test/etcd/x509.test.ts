@@ -1,3 +1,5 @@
+// @test {"needs": ["go"]}
+
 /**
  * Compares the certificate verifier of `quorate etcd` with Go's crypto/x509 and with OpenSSL, on generated chains.
  * QUORATE_X509_SEEDS sets the number of random chains, and QUORATE_SEED the first seed.

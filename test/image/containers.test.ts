@@ -1,3 +1,5 @@
+// @test {"needs": ["debian-12", "binutils", "go", "etcd", "openssl", "iproute2", "mount"]}
+
 /** Runs both images for this platform, with the settings of deployments that were written for etcd's or Bitnami's image. */
 import assert from 'node:assert/strict';
 import { chownSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';

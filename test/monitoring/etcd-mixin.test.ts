@@ -1,3 +1,5 @@
+// @test {"needs": ["prometheus", "go"]}
+
 /** Runs the alerts and the dashboard of etcd's monitoring mixin in a Prometheus that scrapes real members. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,3 +1,6 @@
+// @test {"runsAlone": true}
+// `npm pack` rewrites the package.json that other tests load and copy.
+
 /** Tests the npm packages as users get them: installed in an empty directory and run with the user's own Node. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** The short crash test of `npm test`. kill.test.ts repeats these faults and adds others. */
 import { test } from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';

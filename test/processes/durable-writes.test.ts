@@ -1,3 +1,5 @@
+// @test {"needs": ["cc"], "alwaysRunsInCi": true}
+
 /** Observes the real system calls of a durable write. The simulation replaces the disk, and `kill -9` loses no data. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @test {"needs": ["cc"]}
+
 /** Tests a fast disk that suddenly stops responding. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @test {"needs": ["mount"]}
+
 /** Tests data directories that are wiped, damaged or on a full disk. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests leases across leader changes. */
 
 import assert from 'node:assert/strict';

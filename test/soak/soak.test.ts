@@ -1,3 +1,6 @@
+// @test {"runsAlone": true}
+// A single request timeout fails this test.
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @test {"needs": ["git-history", "mmdebstrap"]}
+
 /** Runs the README's commands as an ordinary user, on a Debian system that has only the README's prerequisites. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"needs": ["git-history", "etcd", "go"]}
+
 /** The fence of an imported etcd directory across an upgrade from 0.3.0, and a rollback to it. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

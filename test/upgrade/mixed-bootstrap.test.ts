@@ -1,3 +1,5 @@
+// @test {"needs": ["git-history", "etcd", "go"]}
+
 /** Starts the initial members of a `quorate etcd` cluster partly on an earlier release, and partly on this tree. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,3 +1,6 @@
+// @test {"runsAlone": true}
+// The releases' own tests allow one second for some commands.
+
 /**
  * Runs a release's own tests of its client, examples and commands against members of this version. Everything except
  * the members comes from the release's tree.

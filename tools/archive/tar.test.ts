@@ -1,3 +1,5 @@
+// @test {"suite": "packaging", "needs": ["debian-12"]}
+
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';

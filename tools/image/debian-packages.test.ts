@@ -1,3 +1,5 @@
+// @test {"suite": "packaging", "needs": ["debian-12"]}
+
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

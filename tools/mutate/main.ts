@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { classify } from '../test-runner/suites.ts';
+import { readDeclaration } from '../test-runner/declarations.ts';
 import { type Mutant, mutantsOf, sample } from './mutants.ts';
 import { importersIn, nearestTests } from './nearest-tests.ts';
 import { Sandbox } from './sandbox.ts';
@@ -124,7 +124,7 @@ function isUnder(name: string, prefix: string): boolean {
 /** Unit tests and simulations. Real processes are too slow, and a test of injected bugs fails if the source text changes. */
 function canJudge(test: string): boolean {
   const isInProcess = !test.startsWith('test/') || /^test\/(simulation|operator|standby|backups)\//.test(test);
-  return isInProcess && !test.includes('bugs') && classify(test)?.needs.length === 0;
+  return isInProcess && !test.includes('bugs') && (readDeclaration(test).needs ?? []).length === 0;
 }
 
 function excerpt(code: string): string {

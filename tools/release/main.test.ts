@@ -1,3 +1,5 @@
+// @test {"suite": "packaging", "needs": ["git-history"]}
+
 /** Tests the errors that the command prints when a release cannot be built yet. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

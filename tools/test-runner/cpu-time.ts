@@ -6,10 +6,10 @@ const TICKS_PER_SECOND = 100;
 
 /**
  * The CPU time of all exited children, including the descendants that they waited for. The value comes from /proc, so
- * it is null on systems other than Linux.
+ * it is 0 on systems other than Linux.
  */
-export function cpuSecondsOfChildren(): number | null {
-  if (process.platform !== 'linux') return null;
+export function cpuSecondsOfChildren(): number {
+  if (process.platform !== 'linux') return 0;
   const stat = readFileSync('/proc/self/stat', 'utf8');
   // Field 2 is the program name, which may contain spaces and parentheses. Fields 16 and 17 are the times.
   const afterName = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

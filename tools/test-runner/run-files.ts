@@ -5,18 +5,13 @@ import { spec } from 'node:test/reporters';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { cpuSecondsOfChildren } from './cpu-time.ts';
-import { classify } from './suites.ts';
+import type { Duration } from './durations.ts';
+import type { TestFile } from './suites.ts';
 
-type FileTime = {
-  readonly file: string;
-  readonly seconds: number;
-  /** The CPU time of the file's process and of the descendants that it waited for, or null if unknown. */
-  readonly cpuSeconds: number | null;
-};
+export type FileResult = Totals & Duration & { readonly file: string };
 
 export type Totals = {
   passed: number;
-  readonly times: FileTime[];
   readonly failed: { readonly name: string; readonly file: string; readonly errorText: string }[];
   readonly skipped: { readonly name: string; readonly file: string; readonly reason: string }[];
 };
@@ -24,10 +19,9 @@ export type Totals = {
 /** The limits on a failed test's printed error: enough for a seed and the expected and actual values. */
 const MAX_ERROR_LINES = 40;
 const MAX_ERROR_CHARACTERS = 4_000;
-/** Node applies this limit to each test. A file that never exits is stopped only by the limit for the whole run. */
 const TEST_TIMEOUT_MS = 15 * 60_000;
-const WHOLE_RUN_TIMEOUT_MS = 180 * 60_000;
-const deadline = AbortSignal.timeout(WHOLE_RUN_TIMEOUT_MS);
+/** Stops a file whose process never exits. */
+const FILE_TIMEOUT_MS = 60 * 60_000;
 
 type Setup = { globalSetup(): Promise<void>; globalTeardown(): Promise<void> };
 
@@ -48,17 +42,16 @@ type Event = {
   };
 };
 
-/** Runs files from the queue one at a time until it is empty. Several workers may share the queue. */
-export async function runTests(queue: string[], totals: Totals): Promise<void> {
-  for (let file = queue.shift(); file !== undefined; file = queue.shift()) await runFile(file, totals);
-}
-
 /** Runs one file. Its output is printed in one piece, because other files run concurrently. */
-async function runFile(file: string, totals: Totals): Promise<void> {
+export async function runFile({ path: file, needs }: TestFile): Promise<FileResult> {
+  const totals: Totals = { passed: 0, failed: [], skipped: [] };
   const beganMs = performance.now();
   // Take a baseline, so that the CPU time of the static checks does not count toward the first file.
   countedCpuSeconds ??= cpuSecondsOfChildren();
-  const stream = run({ files: [file], env: environmentOf(file), timeout: TEST_TIMEOUT_MS, signal: deadline });
+  // A file without prerequisites downloads nothing, so its processes need not parse the machine's CA certificates.
+  const env =
+    needs.length > 0 ? process.env : { ...process.env, NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
+  const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal: AbortSignal.timeout(FILE_TIMEOUT_MS) });
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));
@@ -67,30 +60,28 @@ async function runFile(file: string, totals: Totals): Promise<void> {
   let report = '';
   for await (const text of stream.compose(withoutSummaries).compose(new spec())) report += text as string;
   const seconds = (performance.now() - beganMs) / 1000;
-  const time = { file, seconds, cpuSeconds: countCpuSeconds() };
-  totals.times.push(time);
-  process.stdout.write(`${describeTime(time)}\n${report}`);
+  const result = { file, seconds, cpuSeconds: countCpuSeconds(), ...totals };
+  process.stdout.write(`${describeTime(result)}\n${report}`);
+  return result;
 }
 
-/** A file without prerequisites downloads nothing, so its processes need not parse the machine's CA certificates. */
-function environmentOf(file: string): NodeJS.ProcessEnv {
-  if (classify(file)?.needs.length !== 0) return process.env;
-  return { ...process.env, NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
+export function hasPassed({ passed, failed, skipped }: Totals): boolean {
+  // On Linux every test must run. Other systems may skip the tests that need Linux.
+  return passed > 0 && failed.length === 0 && (skipped.length === 0 || process.platform !== 'linux');
 }
 
 let countedCpuSeconds: number | null = null;
 
 /** The CPU time of the child processes that exited since the last call. This is the time of the file that just ran. */
-function countCpuSeconds(): number | null {
+function countCpuSeconds(): number {
   const seconds = cpuSecondsOfChildren();
-  if (seconds === null) return null;
   const sinceLastCall = seconds - (countedCpuSeconds ?? 0);
   countedCpuSeconds = seconds;
   return sinceLastCall;
 }
 
-export function describeTime({ file, seconds, cpuSeconds }: FileTime): string {
-  const work = cpuSeconds === null ? '' : `, ${cpuSeconds.toFixed(1)} s of CPU time`;
+export function describeTime({ file, seconds, cpuSeconds }: FileResult): string {
+  const work = cpuSeconds === 0 ? '' : `, ${cpuSeconds.toFixed(1)} s of CPU time`;
   return `${file}: ${seconds.toFixed(1)} s${work}`;
 }
 

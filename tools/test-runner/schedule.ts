@@ -1,66 +1,40 @@
-/** Decides the order of test files, and which of them may run concurrently. */
+/** Decides the order of test files, which of them may run concurrently, and how they divide into shards. */
+import type { TestFile } from './suites.ts';
 
 export type Schedule = {
   /** Files that need no operator. Each uses its own ports and directories. */
-  readonly local: string[];
+  readonly local: TestFile[];
   /** End-to-end files that share one operator. They spend most of their time waiting for Kubernetes. */
-  readonly sharedCluster: string[];
+  readonly sharedCluster: TestFile[];
   /** End-to-end files that cordon or stop nodes, or replace the operator, and therefore run one at a time. */
-  readonly exclusiveCluster: string[];
+  readonly exclusiveCluster: TestFile[];
   /** Files that have fixed time limits or modify the source tree. They run first, one at a time. */
-  readonly alone: string[];
+  readonly alone: TestFile[];
 };
 
-const END_TO_END = 'test/e2e/';
-/**
- * etcd's suite allows ten seconds for most steps, and the releases' own tests allow one second for some commands. The
- * soak test fails on a single request timeout. The package test runs `npm pack`, which rewrites the package.json that
- * other tests load and copy.
- */
-const ALONE = /^test\/(?:etcd\/suite\/|package\/package\.test\.ts$|soak\/soak\.test\.ts$|upgrade\/programs\.test\.ts$)/;
-/** The image builds start last, so that they compete for CPU time with as few RaftClusters as possible. */
-const LAST_SHARED = 'test/e2e/released-image.test.ts';
-const EXCLUSIVE =
-  /^test\/e2e\/(?:drain|drain-in-progress|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
+export function schedule(files: readonly TestFile[]): Schedule {
+  const {
+    local = [],
+    sharedCluster = [],
+    exclusiveCluster = [],
+    alone = [],
+  } = Object.groupBy(sortSlowestFirst(files), chooseQueue);
+  // Image builds start last, so that they compete for CPU time with as few RaftClusters as possible.
+  sharedCluster.sort((a, b) => Number(a.needs.includes('image-builder')) - Number(b.needs.includes('image-builder')));
+  return { local, sharedCluster, exclusiveCluster, alone };
+}
 
-/** These files start first, so that none of them is left running alone at the end. */
-const SLOWEST_FIRST: readonly string[] = [
-  'test/toolchain/bare-debian.test.ts',
-  'test/image/image.test.ts',
-  'test/etcd/robustness/robustness.test.ts',
-  'test/simulation/bugs/bugs.test.ts',
-  'test/simulation/event-coverage.test.ts',
-  'test/operator/simulation/injected-bugs.test.ts',
-  'test/simulation/simulation.test.ts',
-  'test/operator/simulation/simulation.test.ts',
-  'test/etcd/kube-apiserver.test.ts',
-  'test/etcd/deployments/kubeadm.test.ts',
-  'test/kubectl/commands.test.ts',
-  'test/processes/kill.test.ts',
-  'test/processes/crash-recovery.test.ts',
-  'test/docs/local-tutorial.test.ts',
-  'test/e2e/drill.test.ts',
-  'test/e2e/measured.test.ts',
-  'test/e2e/namespace-restore.test.ts',
-  'test/e2e/lifecycle.test.ts',
-  'test/e2e/drain-in-progress.test.ts',
-  'test/e2e/healing.test.ts',
-  'test/e2e/scaling.test.ts',
-  'test/e2e/rolling.test.ts',
-];
+/** Deals the files out by duration, so that the shards take similar times. `number` starts at 1. */
+export function takeShard(files: readonly TestFile[], number: number, count: number): TestFile[] {
+  return sortSlowestFirst(files).filter((_, index) => index % count === number - 1);
+}
 
-export function schedule(files: readonly string[]): Schedule {
-  const slowest = SLOWEST_FIRST.filter((file) => files.includes(file));
-  // Unit tests are short, so they come last and keep all workers busy until the end.
-  const ordered = [...new Set([...slowest, ...files.filter((file) => file.startsWith('test/')), ...files])];
-  const endToEnd = ordered.filter((file) => file.startsWith(END_TO_END));
-  return {
-    local: ordered.filter((file) => !file.startsWith(END_TO_END) && !ALONE.test(file)),
-    sharedCluster: [
-      ...endToEnd.filter((file) => !EXCLUSIVE.test(file) && file !== LAST_SHARED),
-      ...endToEnd.filter((file) => file === LAST_SHARED),
-    ],
-    exclusiveCluster: endToEnd.filter((file) => EXCLUSIVE.test(file)),
-    alone: ordered.filter((file) => ALONE.test(file)),
-  };
+function chooseQueue({ path, runsAlone }: TestFile): keyof Schedule {
+  if (path.startsWith('test/e2e/')) return runsAlone ? 'exclusiveCluster' : 'sharedCluster';
+  return runsAlone ? 'alone' : 'local';
+}
+
+/** A slow file that started late would be left running alone at the end. */
+function sortSlowestFirst(files: readonly TestFile[]): TestFile[] {
+  return files.toSorted((a, b) => b.seconds - a.seconds || (a.path < b.path ? -1 : 1));
 }

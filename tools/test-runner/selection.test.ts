@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { select } from './selection.ts';
+import { classify } from './suites.ts';
 
 const unit = 'node/raft/log.test.ts';
 const simulation = 'test/simulation/smoke.test.ts';
 const injectedBugs = 'test/simulation/bugs/bugs.test.ts';
 const endToEnd = 'test/e2e/drain.test.ts';
-const all = [unit, simulation, injectedBugs, endToEnd];
+const all = [
+  classify(unit, {}, { seconds: 9, cpuSeconds: 1 }),
+  classify(simulation, {}, { seconds: 8, cpuSeconds: 1 }),
+  classify(injectedBugs, {}, { seconds: 7, cpuSeconds: 14 }),
+  classify(endToEnd, { suite: 'e2e' }, undefined),
+];
 
 function selected(...args: readonly string[]) {
   const { checks, files } = select(args, all);
@@ -24,12 +30,19 @@ test('--quick replaces the tests under test/ with a short simulation', () => {
 
 test('a named suite runs its own files, and all runs everything', () => {
   assert.deepEqual(selected('--suite', 'integration'), ['None', injectedBugs]);
-  assert.deepEqual(selected('--suite', 'all'), ['Static', ...all]);
+  assert.deepEqual(selected('--suite', 'all'), ['Static', unit, simulation, injectedBugs, endToEnd]);
   assert.deepEqual(selected('--suite', 'all', '--no-e2e'), ['Static', unit, simulation, injectedBugs]);
 });
 
 test('paths select files from any suite, each once', () => {
   assert.deepEqual(selected('./test/simulation/', simulation), ['None', simulation, injectedBugs]);
+});
+
+test('shards divide the files by duration, and the checks run once', () => {
+  assert.deepEqual(selected('--suite', 'all', '--shard', '1/2'), ['Static', unit, injectedBugs]);
+  assert.deepEqual(selected('--suite', 'all', '--shard', '2/2'), ['None', simulation, endToEnd]);
+  for (const shard of ['0/2', '3/2', '2', '1/0']) assert.throws(() => selected('--shard', shard), /invalid --shard/);
+  assert.throws(() => selected('--shard', '3/3'), /select no test file/);
 });
 
 test('a mistyped suite, option or path is an error even if other paths match', () => {

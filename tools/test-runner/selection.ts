@@ -1,25 +1,34 @@
 /** Turns the runner's command line into the checks and test files to run. */
 import { parseArgs } from 'node:util';
-import { classify, suites, type TestFile } from './suites.ts';
+import { SUITES } from './declarations.ts';
+import { takeShard } from './schedule.ts';
+import { selectForCi, type TestFile } from './suites.ts';
 
 export const USAGE = `Usage: npm test -- [OPTION]... [PATH]...
 
 Without arguments, runs the static checks and the core suite.
 
   PATH          run only the test files under this path, from any suite, without the checks
-  --suite NAME  run a suite: ${Object.keys(suites).join(', ')}, or all
+  --suite NAME  run a suite: ${SUITES.join(', ')}, all, or ci (what .ci/run adds to core)
   --quick       run the checks, the unit tests and 20 seeds of the simulation
   --no-e2e      leave out the tests that need a Kubernetes cluster
-  --install     install missing prerequisites instead of failing`;
+  --install     install missing prerequisites instead of failing
+  --resume      skip the files that have already passed on this commit
+  --shard I/N   run part I of N; only part 1 runs the checks
+  --record      write the durations of the passed files to test/durations.json
+  --list        print the selected files, and run nothing`;
 
 export type Selection = {
   readonly files: readonly TestFile[];
   readonly checks: 'None' | 'Static' | 'StaticAndSimulation';
   readonly shouldInstall: boolean;
+  readonly shouldResume: boolean;
+  readonly shouldRecord: boolean;
+  readonly shouldList: boolean;
 };
 
 /** @throws {Error} with a message for the user if the arguments are invalid or select nothing */
-export function select(args: readonly string[], allPaths: readonly string[]): Selection {
+export function select(args: readonly string[], all: readonly TestFile[]): Selection {
   const { values, positionals } = parseArgs({
     args,
     allowPositionals: true,
@@ -28,23 +37,40 @@ export function select(args: readonly string[], allPaths: readonly string[]): Se
       quick: { type: 'boolean', default: false },
       'no-e2e': { type: 'boolean', default: false },
       install: { type: 'boolean', default: false },
+      resume: { type: 'boolean', default: false },
+      record: { type: 'boolean', default: false },
+      list: { type: 'boolean', default: false },
+      shard: { type: 'string', default: '1/1' },
     },
   });
-  const { suite, quick: isQuick, install: shouldInstall } = values;
-  if (suite !== 'all' && !Object.hasOwn(suites, suite)) throw new Error(`unknown suite '${suite}'`);
+  if (![...SUITES, 'all', 'ci'].includes(values.suite)) throw new Error(`unknown suite '${values.suite}'`);
+  const [shard = 0, shardCount = 0] = /^(\d+)\/(\d+)$/.exec(values.shard)?.slice(1).map(Number) ?? [];
+  if (shard < 1 || shard > shardCount) throw new Error(`invalid --shard '${values.shard}': use I/N, such as 1/4`);
 
-  const all = allPaths.map(classify).filter((file) => file !== null);
-  const isIncluded = (file: TestFile): boolean => !(values['no-e2e'] && file.suite === 'e2e');
-  if (positionals.length > 0) {
-    const named = new Set(positionals.flatMap((path) => filesUnder(path, all)));
-    return { files: [...named].filter(isIncluded), checks: 'None', shouldInstall };
-  }
-  const files = all.filter((file) => (suite === 'all' || file.suite === suite) && isIncluded(file));
-  if (isQuick) {
-    const unitTests = files.filter(({ path }) => !path.startsWith('test/'));
-    return { files: unitTests, checks: 'StaticAndSimulation', shouldInstall };
-  }
-  return { files, checks: suite === 'core' || suite === 'all' ? 'Static' : 'None', shouldInstall };
+  const scope = positionals.length > 0 ? selectPaths(positionals, all) : selectSuite(values.suite, values.quick, all);
+  const included = scope.files.filter(({ suite }) => !(values['no-e2e'] && suite === 'e2e'));
+  const files = takeShard(included, shard, shardCount);
+  if (files.length === 0) throw new Error('these options select no test file');
+  return {
+    files,
+    checks: shard === 1 ? scope.checks : 'None',
+    shouldInstall: values.install,
+    shouldResume: values.resume,
+    shouldRecord: values.record,
+    shouldList: values.list,
+  };
+}
+
+type Scope = Pick<Selection, 'files' | 'checks'>;
+
+function selectPaths(paths: readonly string[], all: readonly TestFile[]): Scope {
+  return { files: [...new Set(paths.flatMap((path) => filesUnder(path, all)))], checks: 'None' };
+}
+
+function selectSuite(suite: string, isQuick: boolean, all: readonly TestFile[]): Scope {
+  const files = suite === 'ci' ? selectForCi(all) : all.filter((file) => suite === 'all' || file.suite === suite);
+  if (isQuick) return { files: files.filter(({ path }) => !path.startsWith('test/')), checks: 'StaticAndSimulation' };
+  return { files, checks: suite === 'core' || suite === 'all' ? 'Static' : 'None' };
 }
 
 function filesUnder(typedPath: string, all: readonly TestFile[]): TestFile[] {

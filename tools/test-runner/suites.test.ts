@@ -1,18 +1,40 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findTests } from './find-tests.ts';
-import { classify, findSuiteProblems } from './suites.ts';
+import { classify, selectForCi } from './suites.ts';
 
-test('the longest matching prefix decides the suite and the prerequisites', () => {
-  assert.equal(classify('test/processes/crash-recovery.test.ts')?.suite, 'core');
-  assert.equal(classify('test/processes/restore.test.ts')?.suite, 'integration');
-  assert.deepEqual(classify('test/etcd/python.test.ts')?.needs, ['python']);
+const taking = (seconds: number) => ({ seconds, cpuSeconds: seconds });
+
+test('a file is in the core suite unless it is slow, has prerequisites or declares another suite', () => {
+  assert.equal(classify('a', {}, undefined).suite, 'core');
+  assert.equal(classify('a', {}, taking(30)).suite, 'integration');
+  assert.equal(classify('a', {}, 'expensive').suite, 'integration');
+  assert.equal(classify('a', { needs: ['go'] }, undefined).suite, 'integration');
+  assert.equal(classify('a', { suite: 'core' }, taking(30)).suite, 'core');
+  assert.throws(() => classify('a', { suite: 'core', needs: ['go'] }, undefined), /may need only Node\.js/);
 });
 
-test('a test file outside all suites and a prefix without files are reported', () => {
-  const paths = [...findTests().filter((path) => !path.startsWith('test/ui/')), 'examples/lock.test.ts'];
-  assert.deepEqual(findSuiteProblems(paths), [
-    'examples/lock.test.ts belongs to no suite',
-    'test/ui/ in suite integration matches no test file',
-  ]);
+test('CI runs required and new files at any cost, and then the cheapest that fit', () => {
+  const files = [
+    classify('core', {}, undefined),
+    classify('alone', { runsAlone: true }, taking(15)),
+    classify('slow', {}, taking(20)),
+    classify('cheap', {}, taking(10)),
+    classify('required', { alwaysRunsInCi: true }, taking(100)),
+    classify('new', { suite: 'e2e' }, undefined),
+  ];
+  const select = (budget: number) => selectForCi(files, budget).map(({ path }) => path);
+  assert.deepEqual(select(0), ['new', 'required']);
+  assert.deepEqual(select(130), ['new', 'required', 'cheap']);
+  assert.deepEqual(select(131), ['new', 'required', 'cheap', 'slow']);
+});
+
+test('CI runs every test of the charts, the CRDs, the dashboards, the CLI and the plugin', () => {
+  const all = findTests();
+  const selected = selectForCi(all);
+  const omitted = all.filter((file) => file.suite !== 'core' && !selected.includes(file));
+  assert.deepEqual(
+    omitted.filter(({ path }) => /^test\/(chart|crd|monitoring|cli|kubectl)\//.test(path)),
+    [],
+  );
 });

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { openDestination } from '../open.ts';

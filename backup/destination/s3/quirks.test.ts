@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** The documented quirks of S3-compatible stores and of special bucket configurations. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

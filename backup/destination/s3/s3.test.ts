@@ -1,3 +1,5 @@
+// @test {"needs": ["python"]}
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { pieces, testContract } from '../testing/contract.ts';

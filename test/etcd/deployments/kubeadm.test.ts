@@ -1,3 +1,5 @@
+// @test {"needs": ["etcd", "go", "iproute2", "namespaces", "kubeadm", "kube-apiserver", "kubectl"]}
+
 /** The static pods and certificates that kubeadm generates, with a real kube-apiserver on top. */
 import './enter-namespaces.ts';
 import assert from 'node:assert/strict';

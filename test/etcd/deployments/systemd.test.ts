@@ -1,3 +1,5 @@
+// @test {"needs": ["etcd", "go", "iproute2", "namespaces", "python"]}
+
 /**
  * Three members as the guides for Patroni set them up: a unit with `Type=notify` and `ExecStart=etcd`, and all settings
  * in an environment file. The test takes systemd's part, and makes Patroni's requests to the JSON gateway.

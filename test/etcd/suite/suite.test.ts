@@ -1,3 +1,6 @@
+// @test {"runsAlone": true}
+// etcd's tests allow ten seconds for most steps.
+
 /** Runs etcd's own end-to-end tests, which start the server with etcd's command line, against `quorate etcd`. */
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';

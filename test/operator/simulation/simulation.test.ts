@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /**
  * Tests the authorization of every gRPC method, gateway path and HTTP route with authentication enabled. A call that is
  * missing from the tables fails the test.

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /**
  * Sends every gRPC method and HTTP route to a member that does not know yet that the caller has lost its permission.
  * The member learns of it while the calls wait. No call may change the cluster, or reveal what was written since.

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import test from 'node:test';

@@ -1,0 +1,31 @@
+/** The recorded durations of test files. They are committed, so that every machine selects the same files. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+
+export type Duration = {
+  readonly seconds: number;
+  /** The CPU time of the file's process and of the descendants that it waited for. */
+  readonly cpuSeconds: number;
+};
+
+/** `expensive` stands for a file that is known to be too slow for CI, until a run records its duration. */
+export type Durations = Readonly<Record<string, Duration | 'expensive'>>;
+
+const FILE = 'test/durations.json';
+/** Most files are faster than this. Leaving them out keeps the record short. */
+const MIN_RECORDED_SECONDS = 3;
+
+export function readDurations(): Durations {
+  return existsSync(FILE) ? (JSON.parse(readFileSync(FILE, 'utf8')) as Durations) : {};
+}
+
+/** Replaces the durations of the measured files, and drops those of deleted files. */
+export function recordDurations(measured: readonly (Duration & { readonly file: string })[]): void {
+  const durations = { ...readDurations() };
+  for (const { file, seconds, cpuSeconds } of measured) {
+    if (seconds < MIN_RECORDED_SECONDS) delete durations[file];
+    else durations[file] = { seconds: Math.round(seconds), cpuSeconds: Math.round(cpuSeconds) };
+  }
+  const files = Object.keys(durations).filter(existsSync).sort();
+  const lines = files.map((file) => `  ${JSON.stringify(file)}: ${JSON.stringify(durations[file])}`);
+  writeFileSync(FILE, `{\n${lines.join(',\n')}\n}\n`);
+}
