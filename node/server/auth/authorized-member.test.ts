@@ -16,6 +16,7 @@ import { SimpleTokens } from './user-tokens.ts';
 
 const KEY = rangeOf({ key: Buffer.from('k'), rangeEnd: null });
 const LEARNER = { kind: 'AddLearner', name: 'm4', peerAddress: 'm4:2380', incarnation: '4'.repeat(32) } as const;
+const NEW_PASSWORD = { kind: 'ChangePassword', name: 'ann', passwordHash: 'new' } as const;
 const REVOKE_ROOT = { kind: 'RevokeRole', name: 'ann', role: 'root' } as const;
 
 function requestTo({ admission }: Member) {
@@ -205,3 +206,45 @@ test('a lagging member protects the membership even if the leader is too old to 
   await assert.rejects(changing, { code: 'unauthenticated' });
   assert.equal(mock.callCount(), 0);
 });
+
+async function startWithToken(t: TestContext) {
+  const cluster = await startWithUsers(t);
+  const { leader, follower } = cluster;
+  await changeAuth(leader, { kind: 'ChangePassword', name: 'ann', passwordHash: 'old' }, ENABLE);
+  await follower.member.readBarrier(PATIENT);
+  const tokens = new SimpleTokens();
+  const token = tokens.issue(leader.auth(), leader.auth().users[0]!, 0);
+  const credentials = { token: () => token, certificateName: () => null, nowMs: () => 0, tokens };
+  const request = requestTo(follower.member);
+  return { ...cluster, request, caller: new AuthorizedMember(follower.member, credentials, request) };
+}
+
+for (const [event, changes] of [
+  ['its password changed', [NEW_PASSWORD]],
+  ['its user was created again', [{ kind: 'DeleteUser', name: 'ann' }, ...rootUser('ann')]],
+  ['the signing key changed', [{ kind: 'Enable', tokenKey: Buffer.alloc(32, 8).toString('base64') }]],
+] as const) {
+  test(`a lagging member rejects a token once it learns that ${event}`, async (t) => {
+    const { leader, caller, lag, heal } = await startWithToken(t);
+    await lag();
+    await changeAuth(leader, ...changes);
+    const reading = caller.range(KEY, { ...PATIENT, consistency: 'linearizable' });
+    heal();
+    await assert.rejects(reading, { code: 'unauthenticated' });
+  });
+}
+
+for (const kind of ['watch', 'keep-alive']) {
+  test(`an established ${kind} stream outlives a password change`, async (t) => {
+    const { leader, follower, caller, request } = await startWithToken(t);
+    await proposeAsRoot(leader, { kind: 'LeaseGrant', id: 7n, ttlSeconds: 3600 });
+    request.isStream = true;
+    const watched = { key: KEY.key, rangeEnd: null, startRevision: 0, returnPrevious: false };
+    const use = async () => (kind === 'watch' ? (await caller.watch(watched)).close() : caller.keepAlive(7n, PATIENT));
+    await use();
+    await follower.member.readBarrier(PATIENT);
+    await changeAuth(leader, NEW_PASSWORD);
+    await follower.member.readBarrier(PATIENT);
+    await assert.doesNotReject(use);
+  });
+}

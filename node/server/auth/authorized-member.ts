@@ -39,6 +39,7 @@ type HandlerWork = keyof typeof HANDLER_NEEDS;
 
 /** A call to the leader is repeated if users or roles change between its check and its effect. */
 const MAX_LEADER_ATTEMPTS = 3;
+const CONFIRMATION: RequestOptions = { timeoutMs: 60_000 };
 
 class Caller {
   readonly #member: Member;
@@ -46,8 +47,13 @@ class Caller {
   /** Receives the caller's name and keys, for diagnostics. */
   readonly #request: ClientRequest;
   #watchCount = 0;
-  /** The authenticated user's name. It is cached, so that a stream continues after its token expires. */
-  #userName: string | null = null;
+  /** The user and the signing key at the last verification. It is cached, so that a request outlives its token's TTL. */
+  #verified: { readonly user: User; readonly tokenKey: string } | null = null;
+  /**
+   * A stream is established once its token has passed in a state that was current during the request. Only then does it
+   * outlive a password change, because a lagging member accepts tokens that were revoked before the request.
+   */
+  #stream: 'Unconfirmed' | 'Confirming' | 'Established' = 'Unconfirmed';
   #adminCheck: AdminCheck | null = null;
   /** The checks that `recheck` repeats. */
   #lasting: Map<string, () => void> | null = null;
@@ -100,6 +106,7 @@ class Caller {
   /** Repeats the checks that last for the whole request. Call before sending a response or a chunk. */
   recheck(): void {
     if (this.#lasting !== null) for (const check of this.#lasting.values()) check();
+    if (this.#request.isStream) this.#establishStream();
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
@@ -162,7 +169,10 @@ class Caller {
     if (isWatch && ++this.#watchCount > 1) this.#request.range = null;
     const needs = needsOf(invocation);
     this.#check(this.#member.auth(), needs);
-    const check = (): void => this.#check(this.#member.servingAuth(), needs);
+    const check = (): void => {
+      this.#check(this.#member.servingAuth(), needs);
+      this.#establishStream();
+    };
     const source = (await this.#run(invocation, isWatch ? { beforeBatch: check } : undefined)) as { close?(): unknown };
     try {
       // A refusal ends only one watch, and not the others of its stream.
@@ -175,6 +185,21 @@ class Caller {
     // The other streams are snapshots and the log, which only administrators may read.
     if (!isWatch) this.#request.client.isAdministrator = true;
     return source;
+  }
+
+  /** The stream does not wait for this, because it must work without a quorum. After a failure, its next check retries. */
+  #establishStream(): void {
+    if (this.#stream !== 'Unconfirmed' || this.#verified === null || this.#credentials.token() === undefined) return;
+    this.#stream = 'Confirming';
+    this.#member
+      .readBarrier(CONFIRMATION)
+      .then(() => {
+        this.#userIn(this.#member.servingAuth(), false);
+        this.#stream = 'Established';
+      })
+      .catch(() => {
+        this.#stream = 'Unconfirmed';
+      });
   }
 
   /** Not an async function, so that a write without authentication costs no extra promise. */
@@ -193,6 +218,7 @@ class Caller {
   async #callLeader(invocation: Invocation): Promise<unknown> {
     const needs = needsOf(invocation);
     this.#check(this.#member.auth(), needs);
+    if (this.#request.isStream) this.#establishStream();
     for (let attempt = 1; ; attempt += 1) {
       // A leader of release 0.3.0 or older ignores the proposer, so administration starts from the newest state.
       if (attempt > 1 || needs.rank === 'Root') await this.#member.readBarrier(optionsOf(invocation));
@@ -214,7 +240,7 @@ class Caller {
     const needs = needsOf(invocation);
     this.#check(state, needs);
     for (const lease of needs.leases) if (!this.#mayDoAll) await this.#checkLease(lease, optionsOf(invocation));
-    return this.#runAs(proposer, this.#userName, invocation);
+    return this.#runAs(proposer, this.#verified?.user.name ?? null, invocation);
   }
 
   #runAs(proposer: Proposer, user: string | null, invocation: Invocation): Promise<unknown> {
@@ -289,10 +315,12 @@ class Caller {
   }
 
   #userIn(state: AuthState, concernsKeys: boolean): User {
-    if (this.#userName !== null) {
-      const known = state.users.find(({ name }) => name === this.#userName);
+    if (this.#verified !== null) {
+      const { user, tokenKey } = this.#verified;
+      const known = state.users.find(({ name }) => name === user.name);
       if (known === undefined) throw unauthenticated('the user was deleted');
-      return known;
+      if (this.#stream === 'Established' || (known.changedAt === user.changedAt && state.tokenKey === tokenKey))
+        return known;
     }
     const { token: given, certificateName, nowMs, tokens } = this.#credentials;
     const token = given();
@@ -301,7 +329,7 @@ class Caller {
         ? state.users.find(({ name }) => name === certificateName())
         : tokens.userOf(state, token, nowMs(), concernsKeys);
     if (!user) throw unauthenticated('authentication is enabled: send a token from POST /v3/auth/authenticate');
-    this.#userName = user.name;
+    this.#verified = { user, tokenKey: state.tokenKey };
     this.#recordUser(user.name);
     return user;
   }

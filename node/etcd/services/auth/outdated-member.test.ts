@@ -39,6 +39,10 @@ const CONDITIONS = ['restarting', 'lagging', 'partitioned'] as const;
 const CALLERS: Record<string, { readonly change: AuthChange; readonly keeps: readonly Who[] }> = {
   'an anonymous client': { change: ENABLE, keeps: ['anyone'] },
   'a deleted user': { change: { kind: 'DeleteUser', name: 'ann' }, keeps: ['anyone'] },
+  'a user whose password was changed': {
+    change: { kind: 'ChangePassword', name: 'ann', passwordHash: 'another' },
+    keeps: ['anyone'],
+  },
   'a user who lost the root role': {
     change: { kind: 'RevokeRole', name: 'ann', role: 'root' },
     keeps: ['anyone', 'user'],
