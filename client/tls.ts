@@ -1,5 +1,6 @@
 /** `quorate/client/tls` (Node only): a `fetch` with a custom CA or client certificate, for members that use HTTPS. */
 import { Agent, buildConnector, fetch as undiciFetch } from 'undici';
+import { outgoingTlsOptions } from './tls-options.ts';
 
 export type ClientTls = {
   /** The CA certificates to trust instead of the default ones, in PEM format. */
@@ -16,7 +17,7 @@ export type ClientTls = {
  * renewed certificates take effect.
  */
 export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.fetch {
-  const dispatcher = new Agent({ connect: typeof tls === 'function' ? connectorOf(tls) : optionsOf(tls) });
+  const dispatcher = new Agent({ connect: typeof tls === 'function' ? connectorOf(tls) : outgoingTlsOptions(tls) });
   // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
   const withCertificates = (url: string, init: Parameters<typeof undiciFetch>[1]) =>
     undiciFetch(url, { ...init, dispatcher });
@@ -26,16 +27,10 @@ export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.
 function connectorOf(read: () => ClientTls): buildConnector.connector {
   return (options, callback) => {
     try {
-      buildConnector(optionsOf(read()))(options, callback);
+      buildConnector(outgoingTlsOptions(read()))(options, callback);
     } catch (error) {
       // During a renewal, a file can be missing or the key can belong to another certificate.
       callback(error as Error, null);
     }
   };
-}
-
-function optionsOf(tls: ClientTls): Partial<ClientTls> & { readonly allowPartialTrustChain: true } {
-  const given = Object.fromEntries(Object.entries(tls).filter(([, pem]) => pem !== undefined));
-  // Accept an intermediate CA as a trust anchor, even without its root.
-  return { ...given, allowPartialTrustChain: true };
 }

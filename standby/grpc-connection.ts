@@ -10,6 +10,7 @@ import {
 } from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { outgoingTlsOptions } from '../client/tls-options.ts';
 import { MessageReader } from '../node/etcd/grpc/message-reader.ts';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import { type ReflectedCodec, reflected } from '../node/etcd/proto/reflected.ts';
@@ -64,7 +65,7 @@ export class GrpcConnection {
     tls: SecureClientSessionOptions,
     { detectsSilence = true } = {},
   ): Promise<GrpcConnection> {
-    const session = connect(url, { ...tls, settings: { initialWindowSize: WINDOW_BYTES } });
+    const session = connect(url, { ...outgoingTlsOptions(tls), settings: { initialWindowSize: WINDOW_BYTES } });
     try {
       await once(session, 'connect', detectsSilence ? { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) } : {});
     } catch (error) {

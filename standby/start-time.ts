@@ -4,6 +4,7 @@ import { get as httpGet, type IncomingMessage } from 'node:http';
 import type { SecureClientSessionOptions } from 'node:http2';
 import { get as httpsGet, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { outgoingTlsOptions } from '../client/tls-options.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -16,7 +17,9 @@ export async function startTimeAt(endpoint: string, tls: SecureClientSessionOpti
   const options = { agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
   try {
     const request =
-      url.protocol === 'https:' ? httpsGet(url, { ...(tls as RequestOptions), ...options }) : httpGet(url, options);
+      url.protocol === 'https:'
+        ? httpsGet(url, { ...outgoingTlsOptions(tls as RequestOptions), ...options })
+        : httpGet(url, options);
     // After the response has begun, its stream reports the errors.
     request.on('error', () => undefined);
     const [response] = (await once(request, 'response')) as [IncomingMessage];

@@ -35,7 +35,13 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   'node/transport/': {
-    allowed: ['node/runtime/', 'node/raft/types.ts', 'node/data-directory/types.ts', 'node/text/'],
+    allowed: [
+      'node/runtime/',
+      'node/raft/types.ts',
+      'node/data-directory/types.ts',
+      'node/text/',
+      'client/tls-options.ts',
+    ],
   },
   'node/server/': {
     allowed: [
@@ -125,7 +131,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   // The rest of node/ assembles the parts.
   'node/': { allowed: ['node/', 'client/'] },
   'operator/api/': { allowed: [] },
-  'operator/kube/': { allowed: ['node/runtime/'] },
+  'operator/kube/': { allowed: ['node/runtime/', 'client/tls-options.ts'] },
   'operator/certificates/': { allowed: [] },
   'operator/resources/': {
     allowed: [

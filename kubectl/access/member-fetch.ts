@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { Agent, type buildConnector, fetch as undiciFetch } from 'undici';
+import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import type { ApiServer } from '../../operator/kube/api-server.ts';
 import { isKubeError, type KubeError } from '../../operator/kube/errors.ts';
 import type { Fetch, MemberTls } from '../../operator/members/connections.ts';
@@ -30,7 +31,7 @@ export function memberFetch(
     const [name = '', , namespace = ''] = options.hostname.split('.');
     const stream = await openPodStream(server, { namespace, name }, Number(options.port), connectTimeoutMs);
     if (options.protocol !== 'https:') return stream;
-    return secured(stream, options.hostname, tls ?? {});
+    return startTls(stream, options.hostname, tls ?? {});
   };
   const connect = (options: buildConnector.Options, callback: buildConnector.Callback): void => {
     open(options).then(
@@ -47,9 +48,9 @@ export function memberFetch(
   return { fetch: fetch as unknown as Fetch, refusal: () => refusal, close: () => dispatcher.destroy() };
 }
 
-function secured(stream: Duplex, servername: string, tls: Partial<MemberTls>): Promise<Duplex> {
+export function startTls(stream: Duplex, servername: string, tls: Partial<MemberTls>): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    const socket = connectTls({ ...tls, socket: stream, servername, ALPNProtocols: ['http/1.1'] });
+    const socket = connectTls({ ...outgoingTlsOptions(tls), socket: stream, servername, ALPNProtocols: ['http/1.1'] });
     socket.once('secureConnect', () => {
       socket.off('error', reject);
       resolve(socket);

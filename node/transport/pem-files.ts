@@ -5,6 +5,7 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, getCACertificates, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
 import { certificatesIn, joined, trusted } from './pem-certificates.ts';
 import { TrustedCas } from './x509/verify-chain.ts';
@@ -25,6 +26,7 @@ export type Material = { readonly cert: Buffer; readonly key: Buffer; readonly c
 
 export type LoadedFiles = {
   readonly material: Material;
+  /** For outgoing connections. */
   readonly context: SecureContext;
   /** The certificate and its intermediates. */
   readonly chain: readonly X509Certificate[];
@@ -75,7 +77,9 @@ export function readMaterial(paths: TlsPaths, options: SecureContextOptions = {}
     material,
     chain: chain.map(({ certificate }) => certificate),
     cas: () => (cas ??= trustedCasIn(ca ?? Buffer.from(getCACertificates().join('\n')))),
-    context: checked('cert', certPath, () => createSecureContext({ ...material, minVersion: 'TLSv1.2', ...options })),
+    context: checked('cert', certPath, () =>
+      createSecureContext({ ...outgoingTlsOptions(material), minVersion: 'TLSv1.2', ...options }),
+    ),
   };
 }
 

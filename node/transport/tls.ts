@@ -20,6 +20,7 @@ import {
   type TLSSocket,
   type TlsOptions,
 } from 'node:tls';
+import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import { dialedHostProblem } from './certificate-names.ts';
 import { type LoadedFiles, type Material, readMaterial, signatureOf, type TlsPaths } from './pem-files.ts';
 import {
@@ -82,7 +83,7 @@ export class ReloadingTls {
   /** Options for an HTTPS request to another member. */
   requestOptions(): ConnectionOptions {
     return {
-      ...this.material,
+      ...outgoingTlsOptions(this.material),
       ...this.#options,
       ...(this.#policy?.verifyServer === false && { rejectUnauthorized: false }),
     };

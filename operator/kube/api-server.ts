@@ -3,6 +3,7 @@ import type { RequestOptions } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
+import { outgoingTlsOptions } from '../../client/tls-options.ts';
 
 /** Options for `tls.connect`. */
 export interface Tls {
@@ -53,8 +54,7 @@ export function apiServerOf(
 }
 
 function verifyingLikeKubectl({ servername = '', ...tls }: Tls): Tls {
-  // Go accepts an intermediate CA as a trust anchor. By default, OpenSSL requires a self-signed root.
-  const trusting = tls.ca === undefined ? tls : { ...tls, allowPartialTrustChain: true };
+  const trusting = tls.ca === undefined ? tls : outgoingTlsOptions(tls);
   if (servername === '') return trusting;
   // `tls-server-name` may be an IP address. SNI cannot carry one, so it is used only for verification.
   return isIP(servername) === 0

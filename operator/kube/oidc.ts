@@ -8,6 +8,7 @@ import path from 'node:path';
 import * as openid from 'openid-client';
 import { Agent, fetch } from 'undici';
 import { parseDocument } from 'yaml';
+import { outgoingTlsOptions } from '../../client/tls-options.ts';
 
 type OidcConfig = Readonly<Record<string, string | undefined>>;
 type Tokens = { readonly 'id-token': string; readonly 'refresh-token': string };
@@ -54,7 +55,7 @@ async function refresh(config: OidcConfig, directory: string): Promise<Tokens> {
   }
   const { 'idp-certificate-authority': caFile, 'idp-certificate-authority-data': caData } = config;
   const ca = caData ? Buffer.from(caData, 'base64') : caFile && (await readFile(path.resolve(directory, caFile)));
-  const dispatcher = new Agent(ca ? { connect: { ca, allowPartialTrustChain: true } } : {});
+  const dispatcher = new Agent(ca ? { connect: outgoingTlsOptions({ ca }) } : {});
   const send = (url: string, options: object) => fetch(url, { ...options, dispatcher });
   const options = { [openid.customFetch]: send as unknown as openid.CustomFetch };
   const grant = async (method: openid.ClientAuth) =>

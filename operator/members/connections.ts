@@ -6,6 +6,7 @@ import { lookup as lookupByDns } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { Agent, fetch as undiciFetch } from 'undici';
+import { outgoingTlsOptions } from '../../client/tls-options.ts';
 
 export type Fetch = typeof globalThis.fetch;
 
@@ -65,7 +66,7 @@ export class MemberConnections {
 
   #agent(tls: Partial<MemberTls>): Agent {
     return new Agent({
-      connect: { ...tls, lookup: this.#lookup, timeout: CONNECT_TIMEOUT_MS },
+      connect: { ...outgoingTlsOptions(tls), lookup: this.#lookup, timeout: CONNECT_TIMEOUT_MS },
       keepAliveTimeout: KEEP_ALIVE_MS,
       keepAliveMaxTimeout: KEEP_ALIVE_MS,
     });
