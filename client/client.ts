@@ -1,30 +1,64 @@
-/** The public `Client` class and its API documentation. The `*-calls.ts` files build its requests, by topic. */
-import { checkOptions } from './arguments.ts';
-import type { Bytes } from './bytes.ts';
-import { type Caller, type CallOptions, callOptions } from './caller.ts';
-import * as cluster from './cluster-calls.ts';
+/** The public `Client` class, which maps each method to a request of the HTTP API. */
+import {
+  checkArgument,
+  checkOptions,
+  flag,
+  seconds as secondsKind,
+  text,
+  textOrBytes,
+  timeOfDay,
+  wholeNumber,
+} from './arguments.ts';
+import { type Bytes, keyPath, setParameter, toBytes } from './bytes.ts';
+import { type Caller, type CallOptions, callOptions, type Request } from './caller.ts';
 import { createCaller } from './create-caller.ts';
-import * as diagnostics from './diagnostic-calls.ts';
 import { QuorateError } from './errors.ts';
 import { type FollowOptions, follow } from './follow.ts';
-import type { HistoryOptions, KeyChange } from './history.ts';
-import type { KeyValue } from './key-value.ts';
-import * as kv from './kv-calls.ts';
+import { type HistoryOptions, historyOptions, type KeyChange, keyChange } from './history.ts';
+import { type KeyValue, readKeyValue } from './key-value.ts';
 import { HeldLease } from './lease.ts';
-import * as leases from './lease-calls.ts';
-import * as maintenance from './maintenance-calls.ts';
-import type {
-  ClientOptions,
-  DeleteOptions,
-  GetOptions,
-  PutOptions,
-  RangeOptions,
-  SnapshotOptions,
-  WriteOptions,
+import {
+  type ClientOptions,
+  type DeleteOptions,
+  deleteOptions,
+  type GetOptions,
+  getOptions,
+  type PutOptions,
+  putOptions,
+  type RangeOptions,
+  rangeOptions,
+  type SnapshotOptions,
+  snapshotOptions,
+  type TopOptions,
+  topOptions,
+  type WriteOptions,
+  writeOptions,
 } from './options.ts';
-import * as replication from './replication-calls.ts';
-import type { LogStream, Snapshot } from './streams.ts';
-import type { DeleteResponse, PutResponse, RangePage, TxnResponse } from './transaction.ts';
+import { readReadiness } from './readiness.ts';
+import {
+  conditions,
+  leasePath,
+  measure,
+  memberPath,
+  postRepeatable,
+  rangeQuery,
+  read,
+  readPages,
+  readRequest,
+  reconfigure,
+  setReadOptions,
+  write,
+} from './requests.ts';
+import { type LogStream, readLog, readSnapshot, type Snapshot } from './streams.ts';
+import {
+  type DeleteResponse,
+  deleteResponse,
+  type PutResponse,
+  putResponse,
+  type RangePage,
+  type TxnResponse,
+  txnResponse,
+} from './transaction.ts';
 import type {
   ApiAddMember,
   ApiAddMemberResponse,
@@ -32,15 +66,25 @@ import type {
   ApiCluster,
   ApiCompactResponse,
   ApiConfigResponse,
+  ApiDeleteResponse,
+  ApiDisconnected,
   ApiExpected,
   ApiFollow,
   ApiFollowed,
+  ApiHash,
+  ApiHistory,
   ApiJoin,
+  ApiKeepAliveResponse,
+  ApiLeaseResponse,
   ApiLeaseRevokeResponse,
   ApiLeaseStatus,
   ApiLeases,
   ApiLimitedPrefix,
+  ApiLimitedPrefixes,
+  ApiLimitResponse,
   ApiPrefixLimits,
+  ApiPutResponse,
+  ApiRangeResponse,
   ApiReadiness,
   ApiRecover,
   ApiReplaceVoters,
@@ -52,10 +96,13 @@ import type {
   ApiTransfer,
   ApiTransferResponse,
   ApiTxn,
+  ApiTxnResponse,
   ApiVersion,
 } from './types.ts';
 import { type Change, update } from './update.ts';
 import { Watch, type WatchOptions } from './watch.ts';
+
+const KEYS_HASH_TIMEOUT_MS = 900_000;
 
 /** The status of one member, or the error that prevented reading it. */
 export type EndpointStatus = { readonly endpoint: string } & (
@@ -108,8 +155,15 @@ export class Client {
    *
    * @throws {CompactedError} if `revision` has been compacted; {QuorateError} `future_revision`
    */
-  get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | null> {
-    return kv.get(this.#caller, key, options);
+  async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | null> {
+    const { path, query } = keyPath(key);
+    setReadOptions(query, options);
+    try {
+      return await this.#caller.call(readRequest(path, query), options, (response) => readKeyValue(key, response));
+    } catch (error) {
+      if (error instanceof QuorateError && error.code === 'key_not_found') return null;
+      throw error;
+    }
   }
 
   /**
@@ -118,8 +172,14 @@ export class Client {
    * @throws {QuorateError} `precondition_failed` if `ifRevision` or `ifAbsent` is not met, `lease_not_found`,
    *   `too_large`, `no_space`
    */
-  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResponse> {
-    return kv.put(this.#caller, key, value, options);
+  async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResponse> {
+    const { path, query } = keyPath(key);
+    checkArgument('value', value, textOrBytes);
+    if (options.lease !== undefined) query.set('lease', options.lease);
+    if (options.prev === true) query.set('prev', 'true');
+    const headers = conditions(options);
+    const request = { method: 'PUT', path, query, headers, body: toBytes(value), takes: putOptions } as const;
+    return putResponse(await write<ApiPutResponse>(this.#caller, request, options));
   }
 
   /**
@@ -127,8 +187,12 @@ export class Client {
    *
    * @throws {QuorateError} `precondition_failed` if `ifRevision` is not met
    */
-  delete(key: Bytes, options: DeleteOptions = {}): Promise<DeleteResponse> {
-    return kv.deleteKey(this.#caller, key, options);
+  async delete(key: Bytes, options: DeleteOptions = {}): Promise<DeleteResponse> {
+    const { path, query } = keyPath(key);
+    if (options.prev === true) query.set('prev', 'true');
+    const headers = conditions(options);
+    const request = { method: 'DELETE', path, query, headers, takes: deleteOptions } as const;
+    return deleteResponse(await write<ApiDeleteResponse>(this.#caller, request, options));
   }
 
   /**
@@ -145,21 +209,28 @@ export class Client {
   }
 
   /** Deletes all keys that start with `prefix` in one revision. The prefix must not be empty. */
-  deletePrefix(
+  async deletePrefix(
     prefix: Bytes,
     options: WriteOptions & { readonly prev?: boolean | undefined } = {},
   ): Promise<DeleteResponse> {
-    return kv.deletePrefix(this.#caller, prefix, options);
+    const query = new URLSearchParams();
+    setParameter(query, 'prefix', prefix);
+    if (options.prev === true) query.set('prev', 'true');
+    const request = { method: 'DELETE', path: '/v1/kv', query, takes: { ...writeOptions, prev: flag } } as const;
+    return deleteResponse(await write<ApiDeleteResponse>(this.#caller, request, options));
   }
 
   /** Deletes all keys in one revision. */
-  deleteAll(options: WriteOptions = {}): Promise<DeleteResponse> {
-    return kv.deleteAll(this.#caller, options);
+  async deleteAll(options: WriteOptions = {}): Promise<DeleteResponse> {
+    const query = new URLSearchParams({ all: 'true' });
+    return deleteResponse(
+      await write<ApiDeleteResponse>(this.#caller, { method: 'DELETE', path: '/v1/kv', query }, options),
+    );
   }
 
   /** Reads a range page by page, in key order. All pages are read at the revision of the first page. */
   pages(options: RangeOptions = {}): AsyncGenerator<RangePage, void, void> {
-    return kv.pages(this.#caller, options);
+    return readPages(this.#caller, options);
   }
 
   /** Like `pages`, but yields the items one at a time. */
@@ -168,8 +239,10 @@ export class Client {
   }
 
   /** Counts the keys in a range. */
-  count(options: RangeOptions = {}): Promise<number> {
-    return kv.count(this.#caller, options);
+  async count(options: RangeOptions = {}): Promise<number> {
+    const query = rangeQuery(options);
+    query.set('count_only', 'true');
+    return (await read<ApiRangeResponse>(this.#caller, '/v1/kv', query, options, rangeOptions)).count;
   }
 
   /**
@@ -177,8 +250,16 @@ export class Client {
    *
    *     for await (const { user, time, item } of client.history('config/color')) console.log(user, time, item.value);
    */
-  history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, void> {
-    return kv.history(this.#caller, key, options);
+  async *history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, void> {
+    const query = new URLSearchParams();
+    setParameter(query, 'key', key);
+    if (options.limit !== undefined) query.set('limit', String(options.limit));
+    for (;;) {
+      const { changes, cursor } = await read<ApiHistory>(this.#caller, '/v1/history', query, options, historyOptions);
+      for (const change of changes) yield keyChange(change);
+      if (cursor === undefined) return;
+      query.set('cursor', cursor);
+    }
   }
 
   /**
@@ -187,8 +268,10 @@ export class Client {
    * @param time a Date, or an RFC 3339 string such as `2026-12-18T14:05:00Z`
    * @throws {CompactedError} if the time is before the retained history; {QuorateError} `future_revision`
    */
-  revisionAt(time: Date | string, options: CallOptions = {}): Promise<ApiRevisionAt> {
-    return kv.revisionAt(this.#caller, time, options);
+  async revisionAt(time: Date | string, options: CallOptions = {}): Promise<ApiRevisionAt> {
+    checkArgument('the time', time, timeOfDay);
+    const at = typeof time === 'string' ? time : time.toISOString();
+    return read(this.#caller, '/v1/revision', new URLSearchParams({ at }), options);
   }
 
   /**
@@ -197,8 +280,10 @@ export class Client {
    *
    * @throws {QuorateError} `duplicate_key` if one branch writes a key twice
    */
-  txn(transaction: ApiTxn, options: WriteOptions = {}): Promise<TxnResponse> {
-    return kv.txn(this.#caller, transaction, options);
+  async txn(transaction: ApiTxn, options: WriteOptions = {}): Promise<TxnResponse> {
+    return txnResponse(
+      await write<ApiTxnResponse>(this.#caller, { method: 'POST', path: '/v1/txn', body: transaction }, options),
+    );
   }
 
   // Watches
@@ -232,31 +317,44 @@ export class Client {
    *
    * @throws {QuorateError} `lease_exists` if `id` is in use
    */
-  grantLease(
+  async grantLease(
     ttlSeconds: number,
     options: WriteOptions & { readonly id?: string | undefined } = {},
   ): Promise<{ id: string; ttlSeconds: number }> {
-    return leases.grant(this.#caller, ttlSeconds, options);
+    checkArgument('ttlSeconds', ttlSeconds, secondsKind);
+    const body = { ttl_seconds: ttlSeconds, ...(options.id === undefined ? {} : { id: String(options.id) }) };
+    const takes = { ...writeOptions, id: wholeNumber };
+    const response = await write<ApiLeaseResponse>(
+      this.#caller,
+      { method: 'POST', path: '/v1/leases', body, takes },
+      options,
+    );
+    return { id: response.id, ttlSeconds: response.ttl_seconds };
   }
 
   /** Renews a lease once. @throws {QuorateError} `lease_not_found` */
-  keepAlive(id: string, options: CallOptions = {}): Promise<{ ttlSeconds: number }> {
-    return leases.keepAlive(this.#caller, id, options);
+  async keepAlive(id: string, options: CallOptions = {}): Promise<{ ttlSeconds: number }> {
+    const request: Request = { method: 'POST', path: `${leasePath(id)}/keepalive`, isRepeatable: true, mayWait: true };
+    return { ttlSeconds: (await this.#caller.json<ApiKeepAliveResponse>(request, options)).ttl_seconds };
   }
 
   /** Revokes a lease and deletes its keys in one revision. @throws {QuorateError} `lease_not_found` */
-  revokeLease(id: string, options: WriteOptions = {}): Promise<ApiLeaseRevokeResponse> {
-    return leases.revoke(this.#caller, id, options);
+  async revokeLease(id: string, options: WriteOptions = {}): Promise<ApiLeaseRevokeResponse> {
+    return write(this.#caller, { method: 'DELETE', path: leasePath(id) }, options);
   }
 
   /** Returns the remaining TTL of a lease and, with `keys`, its keys. @throws {QuorateError} `lease_not_found` */
-  lease(id: string, options: CallOptions & { readonly keys?: boolean | undefined } = {}): Promise<ApiLeaseStatus> {
-    return leases.status(this.#caller, id, options);
+  async lease(
+    id: string,
+    options: CallOptions & { readonly keys?: boolean | undefined } = {},
+  ): Promise<ApiLeaseStatus> {
+    const query = new URLSearchParams(options.keys === true ? { keys: 'true' } : {});
+    return read(this.#caller, leasePath(id), query, options, { ...getOptions, keys: flag });
   }
 
   /** Lists all leases. */
-  leases(options: CallOptions = {}): Promise<ApiLeases['leases']> {
-    return leases.list(this.#caller, options);
+  async leases(options: CallOptions = {}): Promise<ApiLeases['leases']> {
+    return (await read<ApiLeases>(this.#caller, '/v1/leases', new URLSearchParams(), options)).leases;
   }
 
   /** Grants a lease and renews it automatically until it is released. */
@@ -276,7 +374,7 @@ export class Client {
 
   /** Returns the local status of the first member that responds. Use `at` to choose the member. */
   status(options: CallOptions = {}): Promise<ApiStatus> {
-    return cluster.status(this.#caller, options);
+    return this.#caller.json({ method: 'GET', path: '/v1/status', isRepeatable: true }, options);
   }
 
   /** Queries all endpoints concurrently, without failover, and returns their local statuses in endpoint order. */
@@ -296,48 +394,65 @@ export class Client {
   }
 
   /** Measures one member's load by client and key prefix. Use `at` to choose the member. */
-  top(options: diagnostics.TopOptions = {}): Promise<ApiTop> {
-    return diagnostics.top(this.#caller, options);
+  async top(options: TopOptions = {}): Promise<ApiTop> {
+    checkOptions(options, topOptions);
+    const { seconds = 2, limit = 10, depth = 2, ...rest } = options;
+    const query = new URLSearchParams({ seconds: String(seconds), limit: String(limit), depth: String(depth) });
+    return measure(this.#caller, { method: 'GET', path: '/v1/top', query }, seconds, rest);
   }
 
   /** Closes one member's connections from `IP:PORT` or `IP`, and returns their number. */
-  disconnectClient(address: string, options: CallOptions = {}): Promise<number> {
-    return diagnostics.disconnectClient(this.#caller, address, options);
+  async disconnectClient(address: string, options: CallOptions = {}): Promise<number> {
+    checkArgument('the address', address, text);
+    const query = new URLSearchParams({ client: address });
+    const request: Request = { method: 'DELETE', path: '/v1/top', query, isRepeatable: false };
+    return (await this.#caller.json<ApiDisconnected>(request, options)).disconnected;
   }
 
   /** Records a CPU profile of one member. Save it as JSON in a `.cpuprofile` file. */
-  cpuProfile(seconds: number, options: CallOptions = {}): Promise<object> {
-    return diagnostics.cpuProfile(this.#caller, seconds, options);
+  async cpuProfile(seconds: number, options: CallOptions = {}): Promise<object> {
+    checkOptions(options, callOptions);
+    checkArgument('the number of seconds', seconds, wholeNumber);
+    const query = new URLSearchParams({ seconds: String(seconds) });
+    return measure(this.#caller, { method: 'POST', path: '/v1/profile', query }, seconds, options);
   }
 
   /** Returns the versions of the first member that responds. */
   version(options: CallOptions = {}): Promise<ApiVersion> {
-    return cluster.version(this.#caller, options);
+    return this.#caller.json({ method: 'GET', path: '/version', isRepeatable: true }, options);
   }
 
   /** Returns whether the member is ready, and which checks fail. The client must have exactly one endpoint. */
-  readiness(options: CallOptions = {}): Promise<ApiReadiness> {
-    return cluster.readiness(this.#caller, this.#options.fetch ?? globalThis.fetch, options);
+  async readiness(options: CallOptions = {}): Promise<ApiReadiness> {
+    checkOptions(options, callOptions);
+    const endpoint = onlyEndpoint(this.#caller, 'readiness');
+    const { fetch = globalThis.fetch } = this.#options;
+    // Bypass the retries, because a member that is not ready responds with 503, and that response is the result.
+    const response = await fetch(`${endpoint}/readyz?verbose`, {
+      headers: { accept: 'application/json' },
+      signal: options.signal ?? null,
+    });
+    return readReadiness(response, endpoint);
   }
 
   // Membership
 
   /** Returns the membership, read linearizably. */
   cluster(options: CallOptions = {}): Promise<ApiCluster> {
-    return cluster.membership(this.#caller, options);
+    return read(this.#caller, '/v1/cluster', new URLSearchParams(), options);
   }
 
   /** Sends the bootstrap record of a new cluster to a member without data. Idempotent. See also `formCluster`. */
   bootstrap(record: ApiBootstrap, options: CallOptions = {}): Promise<ApiBootstrap> {
-    return cluster.bootstrap(this.#caller, record, options);
+    return this.#caller.json({ method: 'POST', path: '/v1/bootstrap', body: record, isRepeatable: true }, options);
   }
 
   /**
    * Sends the join record to a member without data. The record names the cluster that has added the member. Idempotent.
    * See also `joinCluster`.
    */
-  join(record: ApiJoin, options: CallOptions = {}): Promise<void> {
-    return cluster.join(this.#caller, record, options);
+  async join(record: ApiJoin, options: CallOptions = {}): Promise<void> {
+    await this.#caller.json({ method: 'POST', path: '/v1/join', body: record, isRepeatable: true }, options);
   }
 
   /**
@@ -347,12 +462,12 @@ export class Client {
    * `config_index_mismatch` if the membership has changed since `expected_config_index`
    */
   addMember(member: ApiAddMember, options: CallOptions = {}): Promise<ApiAddMemberResponse> {
-    return cluster.addMember(this.#caller, member, options);
+    return reconfigure(this.#caller, 'POST', '/v1/cluster/members', member, options);
   }
 
   /** Promotes a learner to voter. @throws {QuorateError} `learner_not_in_sync` until it catches up, `not_a_learner` */
-  promoteMember(id: number, expected: ApiExpected = {}, options: CallOptions = {}): Promise<ApiConfigResponse> {
-    return cluster.promoteMember(this.#caller, id, expected, options);
+  async promoteMember(id: number, expected: ApiExpected = {}, options: CallOptions = {}): Promise<ApiConfigResponse> {
+    return reconfigure(this.#caller, 'POST', `${memberPath(id)}/promote`, expected, options);
   }
 
   /**
@@ -360,34 +475,36 @@ export class Client {
    *
    * @throws {QuorateError} `quorum_at_risk` if too few remaining voters are reachable, `last_voter`
    */
-  removeMember(id: number, expected: ApiExpected = {}, options: CallOptions = {}): Promise<ApiConfigResponse> {
-    return cluster.removeMember(this.#caller, id, expected, options);
+  async removeMember(id: number, expected: ApiExpected = {}, options: CallOptions = {}): Promise<ApiConfigResponse> {
+    return reconfigure(this.#caller, 'DELETE', memberPath(id), expected, options);
   }
 
   /** Replaces the set of voters in one joint consensus change. Voters that are not listed leave the cluster. */
   replaceVoters(target: ApiReplaceVoters, options: CallOptions = {}): Promise<ApiConfigResponse> {
-    return cluster.replaceVoters(this.#caller, target, options);
+    return reconfigure(this.#caller, 'PUT', '/v1/cluster/members', target, options);
   }
 
   /** Transfers leadership to `to`, or to the most up-to-date voter. @throws {QuorateError} `transfer_failed` */
   transferLeader(to: ApiTransfer = {}, options: CallOptions = {}): Promise<ApiTransferResponse> {
-    return cluster.transferLeader(this.#caller, to, options);
+    return reconfigure(this.#caller, 'POST', '/v1/cluster/transfer-leader', to, options);
   }
 
   /**
    * Recovers from a permanent loss of quorum: makes the member at this client's only endpoint the sole voter of a new
    * cluster. Stop all other members permanently first. See "Quorum recovery" in docs/internals/operator-contract.md.
    */
-  recover(record: ApiRecover, options: CallOptions = {}): Promise<void> {
-    return cluster.recover(this.#caller, record, options);
+  async recover(record: ApiRecover, options: CallOptions = {}): Promise<void> {
+    onlyEndpoint(this.#caller, 'recover', ', the surviving member');
+    await this.#caller.json({ method: 'POST', path: '/v1/recover', body: record, isRepeatable: true }, options);
   }
 
   /**
    * Notifies the member at this client's only endpoint that all members are about to stop. For the next minute, its
    * preStop hook does not wait for the other members.
    */
-  stopTogether(options: CallOptions = {}): Promise<void> {
-    return cluster.stopTogether(this.#caller, options);
+  async stopTogether(options: CallOptions = {}): Promise<void> {
+    onlyEndpoint(this.#caller, 'stopTogether');
+    await this.#caller.json({ method: 'POST', path: '/v1/stop-together', isRepeatable: true }, options);
   }
 
   // Compaction, backups and quotas
@@ -397,13 +514,19 @@ export class Client {
    *
    * @throws {CompactedError} if `revision` is already compacted; {QuorateError} `future_revision`
    */
-  compact(revision: number, options: WriteOptions = {}): Promise<ApiCompactResponse> {
-    return maintenance.compact(this.#caller, revision, options);
+  async compact(revision: number, options: WriteOptions = {}): Promise<ApiCompactResponse> {
+    checkArgument('the revision', revision, wholeNumber);
+    return write(this.#caller, { method: 'POST', path: '/v1/compact', body: { revision } }, options);
   }
 
   /** Streams a consistent snapshot. `timeoutMs` covers only the start of the stream; use `signal` to limit the rest. */
   snapshot(options: SnapshotOptions = {}): Promise<Snapshot> {
-    return maintenance.snapshot(this.#caller, options);
+    const { consistency, format } = options;
+    const query = new URLSearchParams({ ...(consistency && { consistency }), ...(format && { format }) });
+    const request: Request = { method: 'GET', path: '/v1/snapshot', query, isRepeatable: true, takes: snapshotOptions };
+    return this.#caller.call(request, options, (response, endpoint) =>
+      readSnapshot(response, () => this.#caller.isAlive(endpoint), options.signal),
+    );
   }
 
   /**
@@ -411,8 +534,13 @@ export class Client {
    *
    * @throws {QuorateError} `entries_gone` if the responding member has truncated that index; another may still have it
    */
-  log(from: number, options: CallOptions = {}): Promise<LogStream> {
-    return maintenance.log(this.#caller, from, options);
+  async log(from: number, options: CallOptions = {}): Promise<LogStream> {
+    checkArgument('the index', from, wholeNumber);
+    const query = new URLSearchParams({ from: String(from) });
+    const request: Request = { method: 'GET', path: '/v1/log', query, isRepeatable: true };
+    return this.#caller.call(request, options, (response, endpoint) =>
+      readLog(response, () => this.#caller.isAlive(endpoint), options.signal),
+    );
   }
 
   /**
@@ -422,13 +550,24 @@ export class Client {
    * @throws {CompactedError} if `revision` has been compacted; {QuorateError} `future_revision`, or `corrupt` if no
    *   quorum has identical keys
    */
-  keysHash(revision: number, options: CallOptions = {}): Promise<string> {
-    return maintenance.keysHash(this.#caller, revision, options);
+  async keysHash(revision: number, options: CallOptions = {}): Promise<string> {
+    checkOptions(options, callOptions);
+    checkArgument('the revision', revision, wholeNumber);
+    const { timeoutMs = KEYS_HASH_TIMEOUT_MS } = options;
+    const query = new URLSearchParams({ revision: String(revision) });
+    const request: Request = {
+      method: 'GET',
+      path: '/v1/hash',
+      query,
+      isRepeatable: true,
+      attemptTimeoutMs: timeoutMs,
+    };
+    return (await this.#caller.json<ApiHash>(request, { ...options, timeoutMs })).hash;
   }
 
   /** Lists the prefixes that have a quota, with their limits and usage. */
-  limits(options: CallOptions = {}): Promise<ApiLimitedPrefix[]> {
-    return maintenance.quotas(this.#caller, options);
+  async limits(options: CallOptions = {}): Promise<ApiLimitedPrefix[]> {
+    return (await read<ApiLimitedPrefixes>(this.#caller, '/v1/limits', new URLSearchParams(), options)).limits;
   }
 
   /**
@@ -436,20 +575,25 @@ export class Client {
    *
    * @throws {QuorateError} `invalid_request` if the prefix overlaps another prefix that has a quota
    */
-  setLimit(prefix: Bytes, limits: ApiPrefixLimits, options: WriteOptions = {}): Promise<void> {
-    return maintenance.setQuota(this.#caller, prefix, limits, options);
+  async setLimit(prefix: Bytes, limits: ApiPrefixLimits, options: WriteOptions = {}): Promise<void> {
+    const query = new URLSearchParams();
+    setParameter(query, 'prefix', prefix);
+    await write(this.#caller, { method: 'PUT', path: '/v1/limits', query, body: limits }, options);
   }
 
   /** Removes the quota of a prefix. Returns false if it had none. */
-  removeLimit(prefix: Bytes, options: WriteOptions = {}): Promise<boolean> {
-    return maintenance.removeQuota(this.#caller, prefix, options);
+  async removeLimit(prefix: Bytes, options: WriteOptions = {}): Promise<boolean> {
+    const query = new URLSearchParams();
+    setParameter(query, 'prefix', prefix);
+    return (await write<ApiLimitResponse>(this.#caller, { method: 'DELETE', path: '/v1/limits', query }, options))
+      .had_limit;
   }
 
   // Replication between clusters
 
   /** Returns the source that this cluster replicates, if any, and its progress. The read is linearizable. */
   followed(options: CallOptions = {}): Promise<ApiFollowed> {
-    return replication.state(this.#caller, options);
+    return this.#caller.json({ method: 'GET', path: '/v1/follow', isRepeatable: true, mayWait: true }, options);
   }
 
   /**
@@ -458,7 +602,7 @@ export class Client {
    * @throws {QuorateError} `revision_mismatch` if the store is not at the given revision
    */
   followCluster(body: ApiFollow, options: CallOptions = {}): Promise<ApiFollowed> {
-    return replication.setSource(this.#caller, body, options);
+    return postRepeatable(this.#caller, '/v1/follow', body, options);
   }
 
   /**
@@ -467,11 +611,18 @@ export class Client {
    * @throws {QuorateError} `follower` or `revision_mismatch` if the change is not valid in the current state
    */
   changeReplication(body: ApiReplicationChange, options: CallOptions = {}): Promise<ApiFollowed> {
-    return replication.change(this.#caller, body, options);
+    return postRepeatable(this.#caller, '/v1/replication', body, options);
   }
 
   /** Applies revisions of the source to a standby cluster. Revisions that it already has are ignored. */
   replay(revisions: Uint8Array, options: CallOptions = {}): Promise<ApiReplayResponse> {
-    return replication.replay(this.#caller, revisions, options);
+    checkArgument('the revisions', revisions, textOrBytes);
+    return postRepeatable(this.#caller, '/v1/replay', toBytes(revisions), options);
   }
+}
+
+/** @param which text that is appended to the error to say which endpoint is required */
+function onlyEndpoint({ endpoints: [endpoint, another] }: Caller, call: string, which = ''): string {
+  if (endpoint !== undefined && another === undefined) return endpoint;
+  throw new QuorateError('invalid_request', `${call}: specify exactly one endpoint${which}`);
 }

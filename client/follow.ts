@@ -8,7 +8,7 @@ import type { Caller } from './caller.ts';
 import { rangeOfKey, readCursor, type WatchedKeys } from './cursor.ts';
 import { QuorateError, type QuorateErrorCode } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
-import { pages } from './kv-calls.ts';
+import { readPages } from './requests.ts';
 import { isTransientError } from './retry.ts';
 import { waitMs } from './wait.ts';
 import { Watch } from './watch.ts';
@@ -78,7 +78,7 @@ async function read(caller: Caller, options: Followed): Promise<{ items: Map<str
   const items = new Map<string, KeyValue>();
   let revision = 0;
   const range = 'key' in options ? rangeOfKey(options.key) : { prefix: options.prefix };
-  for await (const page of pages(caller, { ...range, signal: options.signal })) {
+  for await (const page of readPages(caller, { ...range, signal: options.signal })) {
     revision = page.revision;
     for (const item of page.items) items.set(nameOf(item), item);
   }

@@ -4,7 +4,6 @@ export { type FormOptions, formCluster, foundingRecord, type InitialMember } fro
 export type { Bytes } from './bytes.ts';
 export type { CallOptions } from './caller.ts';
 export { Client, createClient, type EndpointStatus } from './client.ts';
-export type { TopOptions } from './diagnostic-calls.ts';
 export { campaign } from './election.ts';
 export { CompactedError, QuorateError, type QuorateErrorCode } from './errors.ts';
 export type { FollowOptions } from './follow.ts';
@@ -21,6 +20,7 @@ export type {
   PutOptions,
   RangeOptions,
   SnapshotOptions,
+  TopOptions,
   WriteOptions,
 } from './options.ts';
 export type { LogStream, Snapshot } from './streams.ts';

@@ -1,6 +1,6 @@
 /** A key and its value at one revision. */
 import { type Bytes, fromJsonField, jsonField, toBytes, toText } from './bytes.ts';
-import type { ApiKeyValue } from './types.ts';
+import { type ApiKeyValue, apiHeaders } from './types.ts';
 
 export class KeyValue {
   readonly createRevision: number;
@@ -71,3 +71,21 @@ Object.defineProperty(KeyValue.prototype, Symbol.for('nodejs.util.inspect.custom
     return { key, value, createRevision, modRevision, version, lease };
   },
 });
+
+export async function readKeyValue(key: Bytes, response: Response): Promise<KeyValue> {
+  const { headers } = response;
+  return new KeyValue(key, new Uint8Array(await response.arrayBuffer()), {
+    createRevision: Number(headers.get(apiHeaders.createRevision)),
+    modRevision: parseEtag(headers.get('etag')),
+    version: Number(headers.get(apiHeaders.version)),
+    lease: headers.get(apiHeaders.lease),
+  });
+}
+
+/**
+ * Parses the revision in an ETag. Compressing proxies turn `"81"` into `W/"81"` or `"81-gzip"`. Returns NaN instead of
+ * failing if a proxy removed the header, because the value is still useful.
+ */
+function parseEtag(etag: string | null): number {
+  return Number(/^(?:W\/)?"(\d+)/.exec(etag ?? '')?.[1]);
+}

@@ -137,3 +137,19 @@ export const rangeOptions: Kinds<RangeOptions> = {
   limit: wholeNumber,
   keysOnly: flag,
 };
+
+export type TopOptions = CallOptions & {
+  /** How long to measure, from 1 to 60. Default: 2. */
+  readonly seconds?: number | undefined;
+  /** The maximum length of each list, up to 100. Default: 10. */
+  readonly limit?: number | undefined;
+  /** The number of path segments in a key prefix. Default: 2. */
+  readonly depth?: number | undefined;
+};
+
+export const topOptions: Kinds<TopOptions> = {
+  ...callOptions,
+  seconds: wholeNumber,
+  limit: wholeNumber,
+  depth: wholeNumber,
+};

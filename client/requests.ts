@@ -1,21 +1,28 @@
-/** The parts that the `*-calls.ts` files share: reads, idempotent writes, and the encoding of their options. */
+/** The kinds of request, such as reads and idempotent writes, and the encoding of their arguments. */
+
+import { checkArgument, wholeNumber } from './arguments.ts';
 import { setParameter } from './bytes.ts';
-import type { Caller, Request } from './caller.ts';
+import type { Caller, CallOptions, Request } from './caller.ts';
 import { QuorateError } from './errors.ts';
 import {
   type GetOptions,
   getOptions,
   type PutOptions,
   type RangeOptions,
+  rangeOptions,
   type WriteOptions,
   writeOptions,
 } from './options.ts';
+import { type RangePage, rangePage } from './transaction.ts';
+import type { ApiRangeResponse } from './types.ts';
 
 /**
  * The maximum timeout of a write. Members forget an idempotency key after ten minutes, so a later retry could apply the
  * write again and overwrite newer data.
  */
 const LONGEST_WRITE_MS = 540_000;
+/** The time that an overloaded member gets to respond, in addition to a measurement. */
+const RESPONSE_TIMEOUT_MS = 15_000;
 
 export function read<T>(
   caller: Caller,
@@ -28,6 +35,19 @@ export function read<T>(
   return caller.json({ ...readRequest(path, query), takes }, options);
 }
 
+export async function* readPages(caller: Caller, options: RangeOptions): AsyncGenerator<RangePage, void, void> {
+  const query = rangeQuery(options);
+  for (let pageOptions = options; ; ) {
+    const reply = await read<ApiRangeResponse>(caller, '/v1/kv', query, pageOptions, rangeOptions);
+    yield rangePage(reply);
+    if (!reply.more || reply.cursor === undefined) return;
+    query.set('cursor', reply.cursor);
+    // The cursor carries the revision of the first page, so the parameter is not sent again.
+    query.delete('revision');
+    pageOptions = { ...options, revision: undefined };
+  }
+}
+
 /** Sends a write. All attempts carry the same idempotency key, so the write is applied at most once. */
 export function write<T>(caller: Caller, request: Omit<Request, 'isRepeatable'>, options: WriteOptions): Promise<T> {
   const { idempotencyKey: key = randomKey() } = options;
@@ -37,6 +57,34 @@ export function write<T>(caller: Caller, request: Omit<Request, 'isRepeatable'>,
   const { timeoutMs } = options;
   const isTooLong = isRepeatable && typeof timeoutMs === 'number' && timeoutMs > LONGEST_WRITE_MS;
   return caller.json(sent, isTooLong ? { ...options, timeoutMs: LONGEST_WRITE_MS } : options);
+}
+
+export function postRepeatable<T>(caller: Caller, path: string, body: object, options: CallOptions): Promise<T> {
+  return caller.json({ method: 'POST', path, body, isRepeatable: true, mayWait: true }, options);
+}
+
+/**
+ * These requests have no idempotency key, so they are not retried after an unknown outcome: the program must decide.
+ */
+export function reconfigure<T>(
+  caller: Caller,
+  method: 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  body: object,
+  options: CallOptions,
+): Promise<T> {
+  return caller.json({ method, path, body, isRepeatable: false, mayWait: true }, options);
+}
+
+export function measure<T>(
+  caller: Caller,
+  target: Pick<Request, 'method' | 'path' | 'query'>,
+  seconds: number,
+  options: CallOptions,
+): Promise<T> {
+  const { timeoutMs = seconds * 1000 + RESPONSE_TIMEOUT_MS } = options;
+  const request = { ...target, isRepeatable: false, isReadOnly: true, attemptTimeoutMs: timeoutMs };
+  return caller.json(request, { ...options, timeoutMs });
 }
 
 export function readRequest(path: string, query: URLSearchParams): Request {
@@ -56,6 +104,16 @@ export function rangeQuery(options: RangeOptions): URLSearchParams {
   if (options.limit !== undefined) query.set('limit', String(options.limit));
   if (options.keysOnly === true) query.set('keys_only', 'true');
   return query;
+}
+
+export function leasePath(id: string): string {
+  checkArgument('the lease ID', id, wholeNumber);
+  return `/v1/leases/${id}`;
+}
+
+export function memberPath(id: number): string {
+  checkArgument('the member ID', id, wholeNumber);
+  return `/v1/cluster/members/${id}`;
 }
 
 export function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>): Record<string, string> {
