@@ -217,6 +217,8 @@ export class Caller {
         method: request.method,
         headers: this.#headers(request),
         body: bodyOf(request),
+        // Frameworks such as Next.js cache `fetch` by default, regardless of the response headers.
+        cache: 'no-store',
         signal: controller.signal,
       });
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.

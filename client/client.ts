@@ -198,7 +198,8 @@ export class Client {
   /**
    * Updates a key with an atomic read-modify-write. `change` receives the current value, or null if the key does not
    * exist. It returns the new value, or `undefined` to leave the key unchanged. After a concurrent write, `change` is
-   * called again with the latest value. The key keeps its lease.
+   * called again with the latest value. The key keeps its lease. The option `timeoutMs` limits the whole update,
+   * including `change`. Without it, conflicts are retried indefinitely.
    *
    *     await client.update('visits', (visits) => String(Number(visits ?? 0) + 1));
    *
@@ -430,6 +431,7 @@ export class Client {
     // Bypass the retries, because a member that is not ready responds with 503, and that response is the result.
     const response = await fetch(`${endpoint}/readyz?verbose`, {
       headers: { accept: 'application/json' },
+      cache: 'no-store',
       signal: options.signal ?? null,
     });
     return readReadiness(response, endpoint);

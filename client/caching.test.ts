@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
+import { createClient } from './client.ts';
+
+test('requests bypass caches, and responses forbid caching', async (t) => {
+  const { url } = await startTestApi(t);
+  const fetch = t.mock.fn(globalThis.fetch);
+  const client = createClient({ endpoints: [url], fetch });
+  await client.get('missing');
+  await client.put('a', '1');
+  await Promise.all([client.get('a'), client.count(), client.leases(), client.status(), client.readiness()]);
+  const watch = client.watch({ key: 'a' });
+  await watch.start();
+  await watch.close();
+  assert.equal(fetch.mock.callCount(), 8);
+  for (const { arguments: sent, result } of fetch.mock.calls) {
+    assert.equal(sent[1]?.cache, 'no-store', String(sent[0]));
+    assert.match((await result!).headers.get('cache-control') ?? '', /^no-store(?:, no-transform)?$/);
+  }
+});
