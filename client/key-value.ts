@@ -3,6 +3,10 @@ import { type Bytes, fromJsonField, jsonField, toBytes, toText } from './bytes.t
 import { type ApiKeyValue, apiHeaders } from './types.ts';
 
 export class KeyValue {
+  /** The key as text. Use `keyBytes` for binary keys. */
+  readonly key: string;
+  /** The value as text. Use `valueBytes` for binary values. */
+  readonly value: string;
   readonly createRevision: number;
   readonly modRevision: number;
   /** The number of puts since the key was created, starting at 1. Deleting the key resets it. */
@@ -16,12 +20,19 @@ export class KeyValue {
     value: Bytes,
     at: { createRevision: number; modRevision: number; version: number; lease: string | null },
   ) {
+    this.key = toText(key);
+    this.value = toText(value);
     this.#key = key;
     this.#value = value;
     this.createRevision = at.createRevision;
     this.modRevision = at.modRevision;
     this.version = at.version;
     this.lease = at.lease;
+    // A spread or `structuredClone` copies only own properties. If decoding was lossy, the copy also needs the bytes.
+    if (this.key.includes('\ufffd'))
+      Object.defineProperty(this, 'keyBytes', { enumerable: true, get: () => toBytes(key) });
+    if (this.value.includes('\ufffd'))
+      Object.defineProperty(this, 'valueBytes', { enumerable: true, get: () => toBytes(value) });
   }
 
   static fromApi(item: ApiKeyValue): KeyValue {
@@ -33,18 +44,8 @@ export class KeyValue {
     });
   }
 
-  /** The key as text. Use `keyBytes` for binary keys. */
-  get key(): string {
-    return toText(this.#key);
-  }
-
   get keyBytes(): Uint8Array {
     return toBytes(this.#key);
-  }
-
-  /** The value as text. Use `valueBytes` for binary values. */
-  get value(): string {
-    return toText(this.#value);
   }
 
   get valueBytes(): Uint8Array {
@@ -64,7 +65,7 @@ export class KeyValue {
   }
 }
 
-// Node's console.log omits getters. Without this, it would show neither key nor value.
+// Node's console.log shows a pair as plain data.
 Object.defineProperty(KeyValue.prototype, Symbol.for('nodejs.util.inspect.custom'), {
   value(this: KeyValue): object {
     const { key, value, createRevision, modRevision, version, lease } = this;
