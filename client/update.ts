@@ -1,11 +1,11 @@
 /** An optimistic read-modify-write of one key, retried after a concurrent write. */
 import { callback, checkArgument, checkOptions } from './arguments.ts';
-import type { Bytes } from './bytes.ts';
+import { type Bytes, toText } from './bytes.ts';
 import { type CallOptions, callOptions } from './caller.ts';
 import { QuorateError } from './errors.ts';
 import { KeyValue } from './key-value.ts';
 import type { PutOptions } from './options.ts';
-import { waitMs } from './wait.ts';
+import { waitFor, waitMs } from './wait.ts';
 
 /**
  * Computes the new value from the current one, which is null if the key does not exist. Return `undefined` to leave the
@@ -23,22 +23,36 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
   checkArgument('the change', change, callback);
   checkOptions(options, callOptions);
   const { signal, timeoutMs } = options;
-  for (let pauseMs = 1; ; pauseMs = Math.min(LONGEST_PAUSE_MS, pauseMs * 2)) {
-    const present = await store.get(key, { signal, timeoutMs });
-    const value = await change(present?.value ?? null, present);
+  const deadlineMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
+  const remainingMs = () => Math.max(0, deadlineMs - performance.now());
+  const isBounded = typeof timeoutMs === 'number';
+  const limits = () => ({ signal, timeoutMs: isBounded ? remainingMs() : undefined });
+  const timedOut = (why: string) =>
+    new QuorateError('timeout', `the update of '${toText(key)}' did not finish within ${timeoutMs} ms: ${why}`);
+  for (let conflicts = 0; ; conflicts++) {
+    const present = await store.get(key, limits());
+    const changing = Promise.resolve(change(present?.value ?? null, present));
+    const value = await (isBounded
+      ? waitFor(changing, remainingMs(), () => timedOut('its function is still running'))
+      : changing);
     if (value === undefined) return present;
+    // A put without time for its response would leave the outcome unknown.
+    if (remainingMs() === 0) throw timedOut('no time was left for the write');
     // A put without the lease would detach the key, which would then outlive its owner.
     const lease = present?.lease ?? null;
     const condition = present === null ? { ifAbsent: true } : { ifRevision: present.modRevision };
     try {
-      const { revision } = await store.put(key, value, { signal, timeoutMs, ...condition, lease: lease ?? undefined });
+      const { revision } = await store.put(key, value, { ...limits(), ...condition, lease: lease ?? undefined });
       const { createRevision, version } = present ?? { createRevision: revision, version: 0 };
       return new KeyValue(key, value, { createRevision, modRevision: revision, version: version + 1, lease });
     } catch (error) {
       if (!(error instanceof QuorateError && OVERTAKEN.has(error.code))) throw error;
     }
     // Back off with jitter: if 1,000 contenders all retried immediately, they would need half a million puts.
-    await waitMs(pauseMs * Math.random(), signal);
+    const pauseMs = Math.min(LONGEST_PAUSE_MS, 2 ** conflicts) * Math.random();
+    const hasTime = pauseMs < remainingMs();
+    if (hasTime) await waitMs(pauseMs, signal);
+    if (!hasTime || remainingMs() === 0) throw timedOut('other clients kept changing the key');
   }
 }
 
