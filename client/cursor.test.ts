@@ -4,6 +4,7 @@ import { startTestApi, type TestApi } from '../node/http-api/testing/start-test-
 import { PRIMARY } from '../node/store/replication/state.ts';
 import { type Client, createClient } from './client.ts';
 import { relationOf } from './cursor.ts';
+import { CompactedError } from './errors.ts';
 import { apiHeaders } from './types.ts';
 
 /** A client whose endpoint leads to the first API until `replace` is called. */
@@ -98,4 +99,31 @@ test('a watch fails if it returns to the former source after a failover, but not
     else assert.equal((await batches.next()).value?.revision, 3);
     await batches.return();
   }
+});
+
+test('a watch that resumes from the compactedRevision of a changed history skips no event silently', async (t) => {
+  const [first, second] = [await startTestApi(t), await startTestApi(t)];
+  for (let count = 0; count < 5; count++) await first.put('/v1/kv/a', 'old');
+  for (const value of ['first', 'second']) await second.put('/v1/kv/a', value);
+  const { client, replace } = switching(first, second, []);
+  const watch = client.watch({ key: 'a' });
+  await watch.start();
+  replace();
+  const error: unknown = await watch[Symbol.asyncIterator]()
+    .next()
+    .catch((thrown) => thrown);
+  assert.ok(error instanceof CompactedError);
+  assert.equal(error.code, 'history_changed');
+
+  const resume = async (startRevision: number): Promise<string | undefined> => {
+    const resumed = client.watch({ key: 'a', startRevision });
+    await resumed.start();
+    await client.put('a', 'later');
+    for await (const { events } of resumed) return events[0]?.item.value;
+    return undefined;
+  };
+  const starts = [error.compactedRevision, error.compactedRevision + 1];
+  for (const start of starts) assert.equal(await resume(start), 'first');
+  await client.compact(3);
+  for (const start of starts) await assert.rejects(resume(start), { code: 'compacted' });
 });

@@ -46,12 +46,28 @@ export class QuorateError extends Error {
 
 /** Thrown when a watch or read requests a compacted revision. Read the current state and continue from its revision. */
 export class CompactedError extends QuorateError {
+  /**
+   * The oldest revision that can still be read. With `history_changed`, it is 1, the revision of an empty store. A
+   * watch from there replays the whole new history, or fails with `compacted`.
+   */
   readonly compactedRevision: number;
 
   constructor(message: string, compactedRevision: number, detail: QuorateErrorDetail = {}) {
     super('compacted', message, detail);
     this.name = 'CompactedError';
     this.compactedRevision = compactedRevision;
+  }
+}
+
+/** A changed history has the same remedy as a compaction, so a handler for `CompactedError` covers both. */
+export class HistoryChangedError extends CompactedError {
+  override readonly code = 'history_changed';
+
+  constructor(why: string) {
+    // Not 0: a watch from revision 0 starts at the present, and would skip events.
+    super(`the watch cannot resume: ${why}; read the keys again and start a new watch`, 1);
+    // Programs may match this code together with its released name.
+    this.name = 'QuorateError';
   }
 }
 

@@ -79,3 +79,15 @@ test('an abort ends follow without an error', async (t) => {
   }
   assert.equal(steps, 1);
 });
+
+test('ending a watch does not move the client to another member', async (t) => {
+  const [first, second] = [await startTestApi(t), await startTestApi(t)];
+  const client = createClient({ endpoints: [first.url, second.url] });
+  const controller = new AbortController();
+  const watch = client.watch({ key: 'a', signal: controller.signal });
+  await watch.start();
+  setImmediate(() => controller.abort());
+  await watch[Symbol.asyncIterator]().next();
+  await client.get('a');
+  assert.deepEqual(second.observed, []);
+});

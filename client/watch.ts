@@ -6,7 +6,7 @@ import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber }
 import { type Bytes, setParameter } from './bytes.ts';
 import type { Caller } from './caller.ts';
 import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
-import { errorFromResponse, QuorateError } from './errors.ts';
+import { errorFromResponse, HistoryChangedError, QuorateError } from './errors.ts';
 import { EventStream, type ServerEvent } from './event-stream.ts';
 import { KeyValue } from './key-value.ts';
 import { isTokenRefused, isTransientError } from './retry.ts';
@@ -84,8 +84,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
    * Yields the batches. Once started, the watch retries unavailable members indefinitely. Use `signal` to end it
    * without an error.
    *
-   * @throws {CompactedError} if the next revision has been compacted; {QuorateError} `history_changed` if the cluster
-   *   was recreated or rolled back, or another permanent error
+   * @throws {CompactedError} `compacted` if the next revision has been compacted, or `history_changed` if the cluster
+   *   was recreated or rolled back; {QuorateError} another permanent error
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
     const { signal, progress } = this.#options;
@@ -95,7 +95,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
       while (signal?.aborted !== true) {
         this.#stream ??= await this.#reopen();
         const event = (await this.#stream?.next(signal)) ?? null;
-        if (this.#isClosed) return;
+        if (this.#isClosed || signal?.aborted) return;
         const batch = event === null ? await this.#pause() : await this.#take(event);
         if (batch !== null && (batch.events.length > 0 || progress === true)) yield batch;
       }
@@ -168,12 +168,12 @@ export class Watch implements AsyncIterable<WatchBatch> {
     const { revision } = this.#known;
     const history = headers.get(apiHeaders.history);
     const relation = relationOf(this.#known.history, history);
-    if (relation === 'Unrelated') throw historyChanged(`${this.#endpoint} now belongs to a different cluster`);
+    if (relation === 'Unrelated') throw new HistoryChangedError(`${this.#endpoint} now belongs to a different cluster`);
     // A member with a lower revision may only be lagging, so a linearizable read decides.
     if (relation === 'SameCluster' && Number(headers.get(apiHeaders.revision)) < revision) {
       const newest = await readCursor(this.#caller, this.#options, this.#options.signal);
       if (newest.revision < revision)
-        throw historyChanged(`the cluster went back from revision ${revision} to ${newest.revision}`);
+        throw new HistoryChangedError(`the cluster went back from revision ${revision} to ${newest.revision}`);
     }
     this.#known = { revision: relation === 'Replica' ? 0 : revision, history: history ?? this.#known.history };
   }
@@ -213,13 +213,6 @@ export class Watch implements AsyncIterable<WatchBatch> {
     await waitMs(LONGEST_PAUSE_MS * Math.random() ** 2, this.#options.signal);
     return null;
   }
-}
-
-function historyChanged(why: string): QuorateError {
-  return new QuorateError(
-    'history_changed',
-    `the watch cannot resume: ${why}; read the keys again and start a new watch`,
-  );
 }
 
 function watchEvent(event: ApiWatchEvents['events'][number]): WatchEvent {
