@@ -5,6 +5,8 @@ import { type Lock, type LockOptions, whileLocked } from './lock.ts';
 /**
  * Waits to be elected under `name`, runs `lead`, and then resigns. `lead` must stop when `lock.lost` is aborted. It
  * must also guard its writes with `lock.fence`, because another leader may start before the abort.
+ *
+ * The wait outlasts any outage. `lead` runs only once, so call `campaign` in a loop to remain a candidate.
  */
 export async function campaign<T>(
   client: Client,

@@ -52,3 +52,16 @@ test('a lease is lost immediately if the cluster no longer has it', async (t) =>
   assert.match(lease.lost.reason.message, /no lease 7/);
   await lease.release();
 });
+
+test('a slow renewal does not postpone the next one', async (t) => {
+  const time = mockTime(t);
+  const fake = leases(() => new Promise((resolve) => setTimeout(resolve, 4_000, { ttlSeconds: 9 })));
+  const keepAlive = t.mock.method(fake, 'keepAlive');
+  const lease = new HeldLease(fake, '7', 9, performance.now());
+  for (const stepMs of [3_000, 4_000, 1]) {
+    time.advance(stepMs);
+    await setImmediate();
+  }
+  assert.equal(keepAlive.mock.callCount(), 2);
+  assert.equal(lease.lost.aborted, false);
+});

@@ -25,7 +25,7 @@ export class HeldLease {
     this.#leases = leases;
     this.id = id;
     this.ttlSeconds = ttlSeconds;
-    this.#renewing = this.#renew(sentAtMs + ttlSeconds * 1000);
+    this.#renewing = this.#renew(sentAtMs);
   }
 
   /**
@@ -48,13 +48,14 @@ export class HeldLease {
     }
   }
 
-  async #renew(firstExpiryMs: number): Promise<void> {
+  async #renew(grantSentAtMs: number): Promise<void> {
     const signal = this.#released.signal;
     const everyMs = (this.ttlSeconds * 1000) / 3;
     try {
-      for (let expiryMs = firstExpiryMs; ; ) {
-        await waitMs(Math.max(0, Math.min(everyMs, expiryMs - performance.now())), signal);
-        const sentAtMs = performance.now();
+      for (let sentAtMs = grantSentAtMs, expiryMs = sentAtMs + this.ttlSeconds * 1000; ; ) {
+        // Count from the last request, as the TTL does, so that a slow response does not postpone the next renewal.
+        await waitMs(Math.max(0, Math.min(sentAtMs + everyMs, expiryMs) - performance.now()), signal);
+        sentAtMs = performance.now();
         if (sentAtMs >= expiryMs) throw new QuorateError('lease_lost', `lease ${this.id} was not renewed in time`);
         expiryMs = (await this.#renewOnce(expiryMs - sentAtMs, signal)) ? sentAtMs + this.ttlSeconds * 1000 : expiryMs;
       }

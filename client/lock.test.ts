@@ -188,3 +188,46 @@ test('an unlock that hangs or fails neither holds back nor replaces a result', {
   revoke.mock.mockImplementation(() => Promise.reject(new Error('no leader')));
   assert.equal(await campaign(client, 'c', async () => 'led'), 'led');
 });
+
+test('a waiter queues again when its lease has ended', async (t) => {
+  const client = await start(t);
+  const first = await acquireLock(client, 'job');
+  const waiting = acquireLock(client, 'job', { ttlSeconds: 3600 });
+  const { key, lease } = await until(async () =>
+    (await client.pages().next()).value!.items.find((item) => item.key !== first.key),
+  );
+  await client.revokeLease(lease!);
+  await first.unlock();
+  const second = await waiting;
+  assert.notEqual(second.key, key);
+  await second.unlock();
+});
+
+test('a poll that is refused affects only the lock that caused the refusal', async (t) => {
+  const { url } = await startTestApi(t, { limits: { maxTxnOperations: 2 } });
+  const fetch: typeof globalThis.fetch = async (address, init) =>
+    String(init?.body).includes('forbidden/')
+      ? Response.json({ error: { code: 'permission_denied', message: 'not allowed' } }, { status: 403 })
+      : globalThis.fetch(address, init);
+  const client = createClient({ endpoints: [url], fetch });
+  const names = ['a', 'b', 'c', 'd', 'e', 'f', 'forbidden', 'deleted'];
+  const locks = await Promise.all(names.map((name) => acquireLock(client, name, { ttlSeconds: 3600 })));
+  await client.delete(locks[7]!.key);
+  await until(() => locks[6]!.lost.aborted && locks[7]!.lost.aborted);
+  assert.match(locks[6]!.lost.reason.message, /lock 'forbidden': not allowed/);
+  assert.equal(locks.filter(({ lost }) => lost.aborted).length, 2);
+  await Promise.all(locks.map((lock) => lock.unlock()));
+});
+
+test('a burst of waiters queues in the client, where a signal can cancel it', async (t) => {
+  const client = await start(t);
+  const refusal = Promise.withResolvers<never>();
+  const grant = t.mock.method(client, 'holdLease', () => refusal.promise);
+  const burst = Array.from({ length: 1000 }, () => assert.rejects(acquireLock(client, 'job'), /refused/));
+  await until(() => grant.mock.callCount() > 0);
+  assert.equal(grant.mock.callCount(), 64);
+  await assert.rejects(acquireLock(client, 'job', { signal: AbortSignal.timeout(1) }), { name: 'TimeoutError' });
+  refusal.reject(new Error('refused'));
+  await Promise.all(burst);
+  assert.equal(grant.mock.callCount(), 1000);
+});

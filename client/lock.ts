@@ -19,7 +19,10 @@ import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
 import type { HeldLease } from './lease.ts';
+import { LockMonitor } from './lock-monitor.ts';
+import { type Entry, isSameEntry, readQueue } from './lock-queue.ts';
 import { isTransientError } from './retry.ts';
+import { Semaphore } from './semaphore.ts';
 import { waitFor, waitMs } from './wait.ts';
 
 export type LockOptions = {
@@ -27,7 +30,7 @@ export type LockOptions = {
   readonly ttlSeconds?: number | undefined;
   /** A value to store in the lock's key, which other clients can read. */
   readonly value?: string | undefined;
-  /** Cancels the wait for the lock. */
+  /** Cancels the wait for the lock. To limit the wait, pass `AbortSignal.timeout(ms)`. */
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -51,12 +54,40 @@ const TTL_SECONDS = 10;
 /** Limits how long a cleanup retries while members are unavailable, even with a long TTL. */
 const LONGEST_UNLOCK_MS = 60_000;
 const CLEANUP_WAIT_MS = 1_000;
-/** Monitoring a key takes a connection. A lock that is released within this time does not open one. */
-const MONITOR_DELAY_MS = 100;
+const LONGEST_RETRY_PAUSE_MS = 1_000;
+/** Keeps a burst of waiters from filling the queue of a connection pool, where renewals would wait behind it. */
+const MAX_WAITER_REQUESTS = 64;
 
-/** Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one. */
+/** The state that all locks of a client share. */
+type Shared = { readonly monitor: LockMonitor; readonly waiterRequests: Semaphore };
+const sharedByClient = new WeakMap<Client, Shared>();
+
+/** This client's entry in the queue of the lock `name`. */
+type Place = Entry & { readonly name: string };
+
+/**
+ * Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one.
+ * The wait outlasts any outage. If the waiter's lease expires, the waiter joins the end of the queue again.
+ *
+ * @throws {QuorateError} a permanent error such as `permission_denied`, or `lease_lost` if another client deleted or
+ *   replaced the waiter's key
+ */
 export async function acquireLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock> {
-  return (await joinQueue(client, name, options, waitForTurn))!;
+  checkArgument('the name of the lock', name, text);
+  checkOptions(options, lockOptions);
+  const { ttlSeconds = TTL_SECONDS, value = '', signal } = options;
+  for (;;) {
+    let lost: AbortSignal | undefined;
+    try {
+      const lease = await retryCall(client, signal, () => client.holdLease(ttlSeconds, { signal }));
+      lost = lease.lost;
+      return (await claim(client, lease, signal, (waiting) => waitForTurn(client, name, value, lease, waiting)))!;
+    } catch (error) {
+      signal?.throwIfAborted();
+      const hasLeaseEnded = lost?.aborted || (error instanceof QuorateError && error.code === 'lease_not_found');
+      if (!hasLeaseEnded) throw error;
+    }
+  }
 }
 
 /**
@@ -68,7 +99,14 @@ export async function tryLock(client: Client, name: string, options: LockOptions
   // Check before joining the lock's queue of waiters. An attempt that joins and then gives up could leave its key
   // behind, and that key would make the next attempt fail too.
   if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
-  return joinQueue(client, name, options, isFirst);
+  const { ttlSeconds = TTL_SECONDS, value = '' } = options;
+  const lease = await client.holdLease(ttlSeconds, { signal: options.signal });
+  return claim(client, lease, options.signal, async (signal) => {
+    const place = await joinQueue(client, name, value, lease, signal);
+    const ahead = await readAhead(client, place, signal);
+    if (ahead === 'Removed') throw keyLost(place);
+    return ahead === 'Nobody' ? place : null;
+  });
 }
 
 /**
@@ -119,49 +157,40 @@ async function cleanUp(release: Lock['unlock'], ttlSeconds: number): Promise<voi
 /** Returns the current holder of the lock, or null if it is free. */
 export async function lockHolder(client: Client, name: string, options: CallOptions = {}): Promise<KeyValue | null> {
   checkArgument('the name of the lock', name, text);
-  return (await line(client, name, options))[0] ?? null;
+  return (await readQueue(client, name, options))[0] ?? null;
 }
 
-type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
-/** This client's entry in the queue of the lock `name`. */
-type Place = Entry & { readonly name: string };
-
 /**
- * Joins the lock's queue, and leaves the queue again if the lock is not acquired.
- * @param hold a function that resolves with whether the lock was acquired
+ * Makes one attempt to acquire a lock with this lease, and revokes the lease if the attempt fails.
+ * @param reachFront a function that joins the queue, and resolves with the first place, or with null if it gives up
  */
-async function joinQueue(
+async function claim(
   client: Client,
-  name: string,
-  options: LockOptions,
-  hold: (client: Client, place: Place, signal: AbortSignal) => Promise<boolean>,
+  lease: HeldLease,
+  signal: AbortSignal | undefined,
+  reachFront: (signal: AbortSignal) => Promise<Place | null>,
 ): Promise<Lock | null> {
-  checkArgument('the name of the lock', name, text);
-  checkOptions(options, lockOptions);
-  const { ttlSeconds = TTL_SECONDS, value = '', signal } = options;
-  const lease = await client.holdLease(ttlSeconds, { signal });
   const waiting = new AbortController();
   const giveUp = () => waiting.abort(signal?.reason);
   const losePlace = () => waiting.abort(lease.lost.reason);
   signal?.addEventListener('abort', giveUp, { once: true });
   lease.lost.addEventListener('abort', losePlace, { once: true });
-  let isHeld = false;
+  let place: Place | null = null;
   try {
-    const key = `${name}/${lease.id}`;
-    const { revision } = await client.put(key, value, { lease: lease.id, signal: waiting.signal });
-    const place = { name, key, lease: lease.id, createRevision: revision };
-    isHeld = await hold(client, place, waiting.signal);
-    return isHeld ? monitoredLock(client, place, lease) : null;
+    signal?.throwIfAborted();
+    place = await reachFront(waiting.signal);
+    return place === null ? null : monitoredLock(client, place, lease);
   } finally {
     signal?.removeEventListener('abort', giveUp);
     lease.lost.removeEventListener('abort', losePlace);
     // Revoke the lease, or its key would stay in the queue and block later waiters until the lease expires.
-    if (!isHeld) await cleanUp((call) => lease.release(call), lease.ttlSeconds);
+    if (place === null) await cleanUp((call) => lease.release(call), lease.ttlSeconds);
   }
 }
 
 /** Monitors both conditions of ownership: the lease is alive, and the key is still in the queue. */
 function monitoredLock(client: Client, place: Place, lease: HeldLease): Lock {
+  const { monitor } = getShared(client);
   const lost = new AbortController();
   const ended = new AbortController();
   const release = (call?: CallOptions) => lease.release(call);
@@ -174,75 +203,80 @@ function monitoredLock(client: Client, place: Place, lease: HeldLease): Lock {
   };
   if (lease.lost.aborted) lose(lease.lost.reason);
   lease.lost.addEventListener('abort', () => lose(lease.lost.reason), { once: true });
-  waitMs(MONITOR_DELAY_MS, ended.signal)
-    .then(() => departureOf(client, place, ended.signal))
-    .then(
-      () => lose(keyLost(place)),
-      (cause: Error) => lose(new QuorateError('lease_lost', `lock '${place.name}': ${cause.message}`, { cause })),
-    );
+  monitor.waitForDeparture({ role: 'Holder', entry: place, ttlSeconds: lease.ttlSeconds }, ended.signal).then(
+    () => lose(keyLost(place)),
+    (cause: Error) => lose(new QuorateError('lease_lost', `lock '${place.name}': ${cause.message}`, { cause })),
+  );
   const unlock = async (call?: CallOptions): Promise<void> => {
     ended.abort();
-    if (!lost.signal.aborted) await release(call);
+    if (lost.signal.aborted) return;
+    await release(call);
+    monitor.reportDeparture(place.key);
   };
   return { key: place.key, fence: place.createRevision, lost: lost.signal, unlock };
 }
 
-async function isFirst(client: Client, place: Place, signal: AbortSignal): Promise<boolean> {
-  return (await entryBefore(client, place, signal)) === null;
-}
-
-async function waitForTurn(client: Client, place: Place, signal: AbortSignal): Promise<true> {
-  for (;;) {
-    const previous = await entryBefore(client, place, signal);
-    if (previous === null) return true;
-    await departureOf(client, previous, signal);
-  }
-}
-
-/** Returns the preceding entry in the queue, or null if `place` is the first. */
-async function entryBefore(client: Client, place: Place, signal: AbortSignal): Promise<KeyValue | null> {
-  const places = await line(client, place.name, { signal, keysOnly: true });
-  const position = places.findIndex((item) => isSameEntry(place, item));
-  if (position < 0) throw keyLost(place);
-  return places[position - 1] ?? null;
-}
-
-/** Returns all entries of the queue in order of arrival. The first one holds the lock. */
-async function line(
+async function waitForTurn(
   client: Client,
   name: string,
-  options: CallOptions & { readonly keysOnly?: boolean },
-): Promise<KeyValue[]> {
-  const places: KeyValue[] = [];
-  for await (const item of client.range({ ...options, prefix: `${name}/` })) {
-    if (isQueueEntry(name, item)) places.push(item);
+  value: string,
+  lease: HeldLease,
+  signal: AbortSignal,
+): Promise<Place> {
+  const { monitor } = getShared(client);
+  const place = await retryCall(client, signal, () => joinQueue(client, name, value, lease, signal));
+  for (;;) {
+    const ahead = await retryCall(client, signal, () => readAhead(client, place, signal));
+    if (ahead === 'Nobody') return place;
+    if (ahead === 'Removed') {
+      // This throws `lease_not_found` if the key ended with its lease. Otherwise it was removed on purpose.
+      await retryCall(client, signal, () => client.keepAlive(lease.id, { signal }));
+      throw keyLost(place);
+    }
+    await monitor.waitForDeparture({ role: 'Waiter', entry: ahead, ttlSeconds: lease.ttlSeconds }, signal);
   }
-  return places.sort((a, b) => a.createRevision - b.createRevision);
 }
 
-/**
- * Whether a key under the lock's name is an entry of its queue. Entries are named after their lease: in decimal by this
- * client, in hexadecimal by etcd's clients. Unrelated keys and other locks can share the prefix.
- */
-function isQueueEntry(name: string, { key, lease }: KeyValue): boolean {
-  const own = key.slice(name.length + 1);
-  return lease !== null && (own === lease || own === BigInt(lease).toString(16));
+/** Idempotent: after an unknown outcome, another call returns the place that the first call created. */
+async function joinQueue(
+  client: Client,
+  name: string,
+  value: string,
+  lease: HeldLease,
+  signal: AbortSignal,
+): Promise<Place> {
+  const key = `${name}/${lease.id}`;
+  const { revision, previous } = await client.put(key, value, { lease: lease.id, prev: true, signal });
+  return { name, key, lease: lease.id, createRevision: previous?.createRevision ?? revision };
 }
 
-/** Resolves when the entry has left the queue: its key was deleted, recreated, or detached from its lease. */
-async function departureOf(client: Client, entry: Entry, signal: AbortSignal): Promise<void> {
+/** Returns the preceding entry in the queue. `Removed` means that `place` itself is no longer there. */
+async function readAhead(client: Client, place: Place, signal: AbortSignal): Promise<Entry | 'Nobody' | 'Removed'> {
+  const entries = await readQueue(client, place.name, { signal, keysOnly: true });
+  const position = entries.findIndex((item) => isSameEntry(place, item));
+  return position < 0 ? 'Removed' : (entries[position - 1] ?? 'Nobody');
+}
+
+/** Repeats a waiter's call until it succeeds or fails permanently. */
+async function retryCall<T>(client: Client, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
-      for await (const item of client.follow({ key: entry.key, signal })) if (!isSameEntry(entry, item)) return;
+      return await getShared(client).waiterRequests.run(call, signal);
     } catch (error) {
-      if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
+      // A compaction can interrupt the reading of a queue that has several pages.
+      if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;
     }
-    await waitMs(MONITOR_DELAY_MS, signal);
+    await waitMs(LONGEST_RETRY_PAUSE_MS * Math.random(), signal);
   }
 }
 
-function isSameEntry({ lease, createRevision }: Entry, item: KeyValue | null): boolean {
-  return item?.lease === lease && item.createRevision === createRevision;
+function getShared(client: Client): Shared {
+  let shared = sharedByClient.get(client);
+  if (shared === undefined) {
+    shared = { monitor: new LockMonitor(client), waiterRequests: new Semaphore(MAX_WAITER_REQUESTS) };
+    sharedByClient.set(client, shared);
+  }
+  return shared;
 }
 
 function keyLost({ name, key }: Place): QuorateError {
