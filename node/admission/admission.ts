@@ -86,6 +86,8 @@ export class Admission {
   /** Called by `ClientRequest.end`. */
   ended(request: ClientRequest): void {
     this.requests.delete(request);
+    // A refused HTTP watch never becomes a stream.
+    if (!request.isStream && request.outcome !== 429) request.client.noteServed(request.startedMs + request.durationMs);
     for (const listener of this.#listeners) listener(request);
   }
 }

@@ -4,7 +4,7 @@
  */
 
 /** The resources that have a `SharedLimit`. */
-export type Resource = 'memory' | 'bodies' | 'watches' | 'calls' | 'httpRequests' | 'eventStreams';
+export type Resource = 'memory' | 'bodies' | 'watches' | 'calls' | 'httpRequests' | 'eventStreams' | 'bridges';
 
 type Usage = Record<Resource, number>;
 
@@ -33,8 +33,12 @@ export class Client {
   isAdministrator = false;
   /** Until when the connection has kept up with sending its large bodies (upload.ts). */
   uploadDueMs = 0;
-  /** When the latest request arrived. */
+  /** When the latest request arrived or was served. */
   lastActiveMs: number;
+  /** The completed requests and lease renewals. Streams do not count, because leaked connections keep opening them. */
+  servedCount = 0;
+  /** When `servedCount` last grew, or else when the client connected. */
+  lastServedMs: number;
 
   constructor(id: number, address: string, host: Host, nowMs: number, disconnect: () => void) {
     this.id = id;
@@ -42,7 +46,14 @@ export class Client {
     this.host = host;
     this.connectedMs = nowMs;
     this.lastActiveMs = nowMs;
+    this.lastServedMs = nowMs;
     this.disconnect = disconnect;
+  }
+
+  noteServed(nowMs: number): void {
+    this.servedCount += 1;
+    this.lastServedMs = nowMs;
+    this.lastActiveMs = nowMs;
   }
 
   /** The number of open requests and streams. */
@@ -53,5 +64,5 @@ export class Client {
 }
 
 function noUsage(): Usage {
-  return { memory: 0, bodies: 0, watches: 0, calls: 0, httpRequests: 0, eventStreams: 0 };
+  return { memory: 0, bodies: 0, watches: 0, calls: 0, httpRequests: 0, eventStreams: 0, bridges: 0 };
 }

@@ -21,7 +21,8 @@ function setUp(maxConnections: number) {
     return client;
   };
   const isConnected = (client: Client) => clients.get(client.id) === client;
-  return { admission, clock, clients, connect, watch, isConnected };
+  const get = (client: Client) => admission.begin(client, 'Range').end('OK');
+  return { admission, clock, clients, get, connect, watch, isConnected };
 }
 
 test('a connection leak displaces only the idle connections of its own host', () => {
@@ -113,4 +114,56 @@ test('guests become regular connections when the limit is raised', () => {
   clients.admitStream(guests[1]!);
   clients.admitStream(guests[0]!);
   assert.throws(() => clients.admitStream(guests[2]!), { code: 'overloaded' });
+});
+
+test('a busy guest outlasts a leak on its host, even between two requests, and newcomers get their turn', () => {
+  const { clock, connect, get, watch, isConnected } = setUp(20);
+  for (let n = 0; n < 20; n += 1) watch();
+  const busy = connect();
+  get(busy);
+  for (let round = 0; round < 10; round += 1) {
+    get(busy);
+    for (let burst = 0; burst < 10; burst += 1) {
+      clock.advance(100);
+      const newcomers = Array.from({ length: MAX_GUESTS / 4 }, () => connect());
+      assert.ok([busy, ...newcomers].every(isConnected));
+      newcomers.forEach(get);
+    }
+  }
+});
+
+test('guests that only retry a refused watch are closed before one that was served', () => {
+  const { admission, clock, connect, get, watch, isConnected } = setUp(20);
+  for (let n = 0; n < 20; n += 1) watch();
+  const served = connect();
+  get(served);
+  for (let n = 0; n < 2 * MAX_GUESTS; n += 1) {
+    clock.advance(1);
+    const leaked = connect();
+    for (let retry = 0; retry < 3; retry += 1) {
+      admission.begin(leaked, 'GET /v1/watch').end(429);
+      Object.assign(admission.begin(leaked, 'Watch'), { isStream: true }).end('Unavailable');
+    }
+  }
+  assert.ok(isConnected(served));
+});
+
+test('a host that leaks watches loses one of those connections, and not its busy one', () => {
+  const { connect, get, watch, isConnected } = setUp(20);
+  const leaked = Array.from({ length: 19 }, () => watch());
+  const busy = connect();
+  get(busy);
+  watch('127.0.0.2');
+  assert.deepEqual([busy, leaked.at(-1)!].map(isConnected), [true, false]);
+});
+
+test('a connection is not idle right after a slow request', () => {
+  const { admission, clock, connect, watch, isConnected } = setUp(20);
+  const busy = connect();
+  const request = admission.begin(busy, 'Lock');
+  for (let n = 0; n < 19; n += 1) watch();
+  clock.advance(60_000);
+  request.end('OK');
+  connect();
+  assert.ok(isConnected(busy));
 });

@@ -91,7 +91,7 @@ export class Clients implements Iterable<Client> {
     host.clients.add(client);
     socket.once('close', () => this.#remove(client));
     if (this.size - this.#guests.size <= this.maxConnections || this.#displaceFor(client, false)) return client;
-    const displaced = this.#guests.size < MAX_GUESTS ? null : leastNeeded([...this.#guests], client.connectedMs);
+    const displaced = this.#guests.size < MAX_GUESTS ? null : chooseGuestToClose([...this.#guests], client.connectedMs);
     this.#guests.add(client);
     if (displaced !== null) this.#evict(displaced);
     return client;
@@ -99,7 +99,7 @@ export class Clients implements Iterable<Client> {
 
   /**
    * Gives a client the place of a leaked connection of the host that has the most. A host that leaks streams has no idle
-   * connections. If it holds most places, its latest connection gives way to the stream of a much smaller host.
+   * connections. If it holds most places, its latest quiet connection gives way to a much smaller host's stream.
    */
   #displaceFor(client: Client, needsStream: boolean): boolean {
     let largest = client.host;
@@ -107,12 +107,11 @@ export class Clients implements Iterable<Client> {
     const others = [...largest.clients].filter((other) => other !== client && !this.#guests.has(other));
     if (others.length <= MODEST_CONNECTIONS) return false;
     const nowMs = this.#clock.nowMs();
-    const idlest = leastNeeded(others, nowMs);
-    const isLeaked = isIdle(idlest, nowMs);
+    const leaked = findIdlest(others, nowMs);
     const isCrowdedOut = others.length > this.maxConnections / 2 && client.host.clients.size < others.length / 2;
-    if (!isLeaked && !(needsStream && isCrowdedOut)) return false;
+    if (leaked === undefined && !(needsStream && isCrowdedOut)) return false;
     this.#guests.delete(client);
-    this.#evict(isLeaked ? idlest : others.at(-1)!);
+    this.#evict(leaked ?? omitBusiest(others, nowMs).at(-1)!);
     return true;
   }
 
@@ -145,9 +144,30 @@ function isIdle(client: Client, nowMs: number): boolean {
   return client.requestCount === 0 && client.usage.memory === 0 && nowMs - client.lastActiveMs >= IDLE_MS;
 }
 
-/** The connection that has been idle longest, or else the oldest that is not an administrator's. */
-function leastNeeded(clients: readonly Client[], nowMs: number): Client {
+function findIdlest(clients: readonly Client[], nowMs: number): Client | undefined {
   const idle = clients.filter((client) => isIdle(client, nowMs));
-  if (idle.length === 0) return clients.find((client) => !client.isAdministrator) ?? clients[0]!;
+  if (idle.length === 0) return undefined;
   return idle.reduce((chosen, client) => (client.lastActiveMs < chosen.lastActiveMs ? client : chosen));
+}
+
+function chooseGuestToClose(guests: readonly Client[], nowMs: number): Client {
+  const ordinary = guests.filter((guest) => !guest.isAdministrator);
+  return (
+    findIdlest(guests, nowMs) ??
+    omitBusiest(ordinary.length > 0 ? ordinary : guests, nowMs).reduce((chosen, guest) =>
+      guest.lastServedMs < chosen.lastServedMs ? guest : chosen,
+    )
+  );
+}
+
+/**
+ * Recency alone cannot protect a busy client, because any number of connections can arrive between two of its requests.
+ * At most half are omitted, so that a newcomer has time to send its first request.
+ */
+function omitBusiest(clients: readonly Client[], nowMs: number): Client[] {
+  const weigh = ({ lastServedMs, servedCount, requestCount }: Client): number =>
+    (nowMs - lastServedMs < IDLE_MS ? 2 * servedCount : 0) + Math.min(requestCount, 1);
+  const busy = clients.filter((client) => weigh(client) > 0).sort((a, b) => weigh(b) - weigh(a));
+  const busiest = new Set(busy.slice(0, Math.floor(clients.length / 2)));
+  return clients.filter((client) => !busiest.has(client));
 }

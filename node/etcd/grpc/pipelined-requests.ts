@@ -95,6 +95,8 @@ export class PipelinedRequests implements Receiver {
   }
 
   readonly #succeeded = (frame: Buffer): void => {
+    const { client, budget } = this.#call.request;
+    client.noteServed(budget.clock.nowMs());
     // A message counts as running until the connection can accept more responses, which throttles a client that does
     // not read them.
     const hasCapacity = this.#reply.send(frame);
