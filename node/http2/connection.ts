@@ -156,6 +156,12 @@ export class Connection implements StreamOwner {
     this.#closeStream(stream);
   }
 
+  refuse(stream: Stream, limitReason?: string): void {
+    if (limitReason !== undefined) this.#noteRefusal(limitReason);
+    this.#sendReset(stream.id, ErrorCode.RefusedStream);
+    this.#closeStream(stream);
+  }
+
   raiseWindow(stream: Stream, bytes: number): void {
     this.#sender.output.windowUpdate(stream.id, bytes);
     this.#sender.schedule();
@@ -477,6 +483,8 @@ export class Connection implements StreamOwner {
    * executed (section 8.7).
    */
   #abortStream(stream: Stream): void {
+    // grpc-go ignores the trailers after an incomplete message, and reports an error that clientv3 does not retry.
+    if (stream.isReadOnly && stream.hasSentData) return this.refuse(stream);
     if (stream.aborted === null) return this.reset(stream);
     this.#sender.headers(stream.id, stream.aborted, true);
     this.#finished(stream);

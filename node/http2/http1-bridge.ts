@@ -4,11 +4,15 @@
  */
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { type Duplex, duplexPair } from 'node:stream';
+import type { SharedLimit } from '../admission/shared-limit.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import type { Receiver, Stream } from './stream.ts';
 
 /** Serves HTTP/1.1 on a connection. */
 export type Http1Server = (connection: Duplex) => void;
+
+/** The memory of a request that is passed on, including both ends of its in-memory connection. */
+export const BRIDGE_BYTES: number = 24 << 10;
 
 /** Connection-specific HTTP/1.1 headers, which must not be forwarded (RFC 9113, section 8.2.2). */
 const CONNECTION_SPECIFIC: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'transfer-encoding']);
@@ -20,16 +24,17 @@ export class Http1Bridge implements Receiver {
   readonly #serve: Http1Server;
   readonly #isDraining: () => boolean;
   readonly #onClose: () => void;
-  #connection: Duplex | null = null;
-  #request: ClientRequest | null = null;
+  readonly #limit: SharedLimit;
+  #http1: 'NotStarted' | { readonly request: ClientRequest; readonly connection: Duplex } | 'Over' = 'NotStarted';
 
   /** @param isDraining whether the member is shutting down, so that clients should move to another member */
-  constructor(stream: Stream, serve: Http1Server, isDraining: () => boolean, onClose: () => void) {
+  constructor(stream: Stream, serve: Http1Server, limit: SharedLimit, isDraining: () => boolean, onClose: () => void) {
     // Do not disconnect this client for a missed ping. Programs such as curl ignore pings while their stdout is
     // blocked.
     stream.session.mustAcknowledgePings = false;
     this.#stream = stream;
     this.#serve = serve;
+    this.#limit = limit;
     this.#isDraining = isDraining;
     this.#onClose = onClose;
     if (stream.head.headers['expect'] !== undefined) this.#begin(true)?.flushHeaders();
@@ -44,19 +49,32 @@ export class Http1Bridge implements Receiver {
   }
 
   closed(): void {
-    this.#connection?.destroy();
-    this.#request?.destroy();
+    this.#release();
     this.#onClose();
   }
 
-  /** Starts the HTTP/1.1 request once the body starts or ends. Returns null if HTTP/1.1 cannot express the request. */
+  #release(): void {
+    const http1 = this.#http1;
+    this.#http1 = 'Over';
+    if (typeof http1 === 'string') return;
+    this.#limit.add(this.#stream.session.client, -1);
+    http1.connection.destroy();
+    http1.request.destroy();
+  }
+
+  /** Starts the HTTP/1.1 request once the body starts or ends. Returns null if the request is rejected or over. */
   #begin(hasBody: boolean): ClientRequest | null {
-    if (this.#request !== null) return this.#request;
+    if (this.#http1 !== 'NotStarted') return this.#http1 === 'Over' ? null : this.#http1.request;
     const stream = this.#stream;
+    if (!this.#limit.allows(stream.session.client, 1)) {
+      stream.refuse('too many HTTP requests are waiting');
+      return null;
+    }
     const { method, path, authority, headers, contentLength } = stream.head;
     const [ours, theirs] = duplexPair();
+    let request: ClientRequest;
     try {
-      this.#request = httpRequest({
+      request = httpRequest({
         createConnection: () => ours,
         method,
         path,
@@ -72,13 +90,14 @@ export class Http1Bridge implements Receiver {
       stream.finish(MALFORMED);
       return null;
     }
-    this.#connection = theirs;
-    this.#request.on('continue', () => stream.session.sendHeaders(stream, CONTINUE));
-    this.#request.on('response', (response) => this.#respond(response));
-    this.#request.on('drain', () => stream.resume());
-    this.#request.on('error', () => stream.reset());
+    this.#http1 = { request, connection: theirs };
+    this.#limit.add(stream.session.client, 1);
+    request.on('continue', () => stream.session.sendHeaders(stream, CONTINUE));
+    request.on('response', (response) => this.#respond(response));
+    request.on('drain', () => stream.resume());
+    request.on('error', () => stream.reset());
     this.#serve(theirs);
-    return this.#request;
+    return request;
   }
 
   #respond(response: IncomingMessage): void {
@@ -99,7 +118,11 @@ export class Http1Bridge implements Receiver {
       response.pause();
       void drained.then(() => response.resume());
     });
-    response.on('end', () => stream.finish());
+    response.on('end', () => {
+      stream.finish();
+      // The stream stays open until the client has read the body, but only the body still counts toward the budget.
+      this.#release();
+    });
     response.on('error', () => stream.reset());
   }
 }

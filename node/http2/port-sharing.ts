@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { UNRESERVED_BODY_BYTES, type Upload } from '../admission/upload.ts';
-import type { Http1Server } from './http1-bridge.ts';
+import { BRIDGE_BYTES, type Http1Server } from './http1-bridge.ts';
 
 /** The HTTP/2 server. */
 export type Http2Acceptor = {
@@ -36,9 +36,9 @@ export function clientConnectionOf<S>({ socket }: { readonly socket: S }): S | S
   return carriers.get(socket as Duplex) ?? socket;
 }
 
-/** The memory of a request without its body. Over HTTP/2, that includes both ends of its in-memory connection. */
+/** The memory of a request without its body. */
 export function requestOverheadBytes({ socket, url }: IncomingMessage): number {
-  return (carriers.has(socket) ? 24 << 10 : 4 << 10) + url!.length;
+  return (carriers.has(socket) ? BRIDGE_BYTES : 4 << 10) + url!.length;
 }
 
 /** Node's server fails a request whose body takes a minute. */

@@ -7,10 +7,11 @@
  */
 import type { Socket } from 'node:net';
 import type { Admission } from '../admission/admission.ts';
+import { SharedLimit } from '../admission/shared-limit.ts';
 import { Connection } from './connection.ts';
 import { StreamError } from './errors.ts';
 import { encodeHeaders } from './hpack/encode.ts';
-import { Http1Bridge, type Http1Server } from './http1-bridge.ts';
+import { BRIDGE_BYTES, Http1Bridge, type Http1Server } from './http1-bridge.ts';
 import type { Http2Acceptor } from './port-sharing.ts';
 import { ErrorCode } from './protocol.ts';
 import type { RequestHead } from './request-head.ts';
@@ -52,6 +53,7 @@ export type Http2ServerOptions = {
   readonly limits: Http2Limits;
 };
 
+const MIN_BRIDGES = 128;
 const NO_TUNNELS = encodeHeaders([[':status', '501']]);
 
 export class Http2Server implements Http2Acceptor {
@@ -59,11 +61,15 @@ export class Http2Server implements Http2Acceptor {
   readonly #connections = new Set<Connection>();
   readonly #flushScheduler = new FlushScheduler();
   readonly #pings: NodeJS.Timeout;
+  /** Bounds the requests that the memory budget does not admit, such as probes. All others reach the budget first. */
+  readonly #bridges: SharedLimit;
   #http1Requests = 0;
   #isClosing = false;
 
   constructor(options: Http2ServerOptions) {
     this.#options = options;
+    const { memory } = options.admission;
+    this.#bridges = new SharedLimit('bridges', () => Math.max(MIN_BRIDGES, (2 * memory.limitBytes) / BRIDGE_BYTES));
     this.#pings = setInterval(() => this.#ping(), options.limits.pingIntervalMs).unref();
   }
 
@@ -103,7 +109,7 @@ export class Http2Server implements Http2Acceptor {
       throw new StreamError(ErrorCode.RefusedStream, 'too many requests');
     }
     this.#http1Requests += 1;
-    return new Http1Bridge(stream, http1, isDraining, this.#http1RequestClosed);
+    return new Http1Bridge(stream, http1, this.#bridges, isDraining, this.#http1RequestClosed);
   }
 
   readonly #http1RequestClosed = (): void => {

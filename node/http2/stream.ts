@@ -27,6 +27,7 @@ export type StreamOwner = {
   sendData(stream: Stream, chunk: Buffer): void;
   finish(stream: Stream, block: Buffer): void;
   reset(stream: Stream): void;
+  refuse(stream: Stream, limitReason?: string): void;
   raiseWindow(stream: Stream, bytes: number): void;
   /** Accepts no new streams, and ends the connection after the last open one. */
   close(): void;
@@ -50,6 +51,8 @@ export class Stream {
    * truncated response would otherwise look complete.
    */
   aborted: Buffer | null = null;
+  /** Whether the request has no effect, so that the client may repeat it after any failure. */
+  isReadOnly = false;
 
   // Only the connection modifies this field and the following ones.
   receiver: Receiver | null = null;
@@ -128,6 +131,14 @@ export class Stream {
     if (this.#isClosed || this.#isFinished) return;
     this.#isFinished = true;
     this.session.reset(this);
+  }
+
+  /**
+   * Resets the stream with REFUSED_STREAM. Clients then repeat the request, so it must have had no effect.
+   * @param limitReason recorded as a refusal by the connection's limits
+   */
+  refuse(limitReason?: string): void {
+    if (!this.#isClosed && !this.#isFinished) this.session.refuse(this, limitReason);
   }
 
   /** Stops sending window updates. The client can still use the rest of its window. */

@@ -12,6 +12,7 @@ import { Code, deadlineExceeded, GrpcError } from './status.ts';
 export type CallStream = {
   /** Whether the call has completed or the client has disconnected. */
   readonly destroyed: boolean;
+  isReadOnly?: boolean;
   readonly session?: { readonly socket: Socket } | undefined;
   readonly socket?: Socket | null | undefined;
   once(event: 'close', listener: () => void): unknown;
@@ -53,6 +54,11 @@ export class Call {
     this.deadlineMs = callerTimeoutMs === null ? null : performance.now() + callerTimeoutMs;
     this.#headers = headers;
     this.#stream = stream;
+  }
+
+  /** Lets the client repeat the call if its response is cut short. Never call it for a write. */
+  markReadOnly(): void {
+    this.#stream.isReadOnly = true;
   }
 
   /** Returns a metadata value. Repeated values are joined with commas. */

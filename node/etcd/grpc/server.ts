@@ -186,7 +186,16 @@ export class GrpcServer implements Http2Service {
     const reply = new StreamReply(stream, call.request);
     // The reply counts the bytes as it sends them.
     call.request.responseBytes = 0;
-    this.#endReplyAfter(streamChunks(chunks, call.request, this.#options.admission.clock, reply.send), reply, call);
+    streamChunks(chunks, call.request, this.#options.admission.clock, reply.send).then(
+      () => this.#endReply(reply, call, null),
+      (error: unknown) => {
+        const failure = this.#streamErrorOf(error, call);
+        this.#end(call, failure.code);
+        // The message is incomplete, so grpc-go would ignore the status and not retry.
+        if (stream.isReadOnly && failure.code === Code.Unavailable) stream.refuse();
+        else reply.end(failure);
+      },
+    );
   }
 
   /** Ends a call that has not sent anything yet. */

@@ -41,9 +41,10 @@ export function kvMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.KV/Range': unary(decodeRangeRequest, encodeRangeResponse, (request, call) =>
       range(etcd, request, call),
     ),
-    '/etcdserverpb.KV/RangeStream': serverStream(decodeRangeRequest, encodeRangePart, (request, call, send) =>
-      rangeStream(etcd, request, call, send),
-    ),
+    '/etcdserverpb.KV/RangeStream': serverStream(decodeRangeRequest, encodeRangePart, (request, call, send) => {
+      call.markReadOnly();
+      return rangeStream(etcd, request, call, send);
+    }),
     '/etcdserverpb.KV/Put': unary(decodePutRequest, encodePutResponse, async (request, call) => {
       const result = await write(etcd, checked(etcd, toPut(request)), 'Put', call);
       return { header: etcd.header(result.revision), result };
@@ -69,6 +70,7 @@ export function kvMethods(etcd: EtcdContext): Methods {
 }
 
 async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Promise<Reply<RangeResult>> {
+  call.markReadOnly();
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
   const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
@@ -92,6 +94,7 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
       call.request,
       encodeItems,
     );
+  call.markReadOnly();
   const result = await etcd.memberOf(call).read(command, readOptions(etcd, call, consistency));
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   return result;

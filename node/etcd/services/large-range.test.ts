@@ -1,7 +1,13 @@
 /** Results that exceed the memory budget, on every protocol. */
 import assert from 'node:assert/strict';
+import { constants } from 'node:http2';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { until } from '../../../test/harness/until.ts';
+import { testClient } from '../../admission/testing/test-admission.ts';
+import { Transfer } from '../../admission/transfer.ts';
+import { RequestError } from '../../runtime/request-error.ts';
+import { Code } from '../grpc/status.ts';
 import type { Message } from '../testing/grpc-client.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 
@@ -69,4 +75,44 @@ test('a client that stops reading holds about one page, and nothing once it is g
   stream.http2.destroy();
   while (memory.usedBytes > 0) await setImmediate();
   assert.deepEqual(etcd.faults, []);
+});
+
+async function startUnreadCall(t: TestContext, method: string, request: Message) {
+  const etcd = await start(t);
+  const types = [`etcdserverpb.${method.replace('Stream', '')}Request`, `etcdserverpb.${method}Response`] as const;
+  const stream = etcd.client.open(`/etcdserverpb.KV/${method}`, types);
+  stream.http2.pause();
+  stream.send(request);
+  stream.end();
+  await until('a part of the response has arrived', () => stream.http2.readableLength > 0);
+  const outcome = async () => {
+    stream.http2.resume();
+    const { code } = await stream.ended;
+    return stream.http2.rstCode === constants.NGHTTP2_REFUSED_STREAM ? 'Refused' : code;
+  };
+  return { admission: etcd.member.admission, outcome };
+}
+
+const SOME = { request_range: { ...ALL, limit: 10 } };
+
+for (const [name, method, request, expected] of [
+  ['range', 'Range', ALL, 'Refused'],
+  ['range stream', 'RangeStream', ALL, 'Refused'],
+  ['read-only transaction', 'Txn', { success: [SOME] }, 'Refused'],
+  ['writing transaction', 'Txn', { success: [SOME, { request_put: { key: Buffer.from('a') } }] }, Code.Unavailable],
+] as const) {
+  test(`a ${name} that is aborted midway is ${expected === 'Refused' ? '' : 'not '}reset for a retry`, async (t) => {
+    const { admission, outcome } = await startUnreadCall(t, method, request);
+    t.mock.getter(Transfer.prototype, 'hasStalled', () => true);
+    admission.memory.reserve(testClient(admission), 'request').tryAdd(10 * BUDGET_BYTES);
+    assert.equal(await outcome(), expected);
+  });
+}
+
+test('a range whose later pages become unavailable is reset for a retry', async (t) => {
+  const { admission, outcome } = await startUnreadCall(t, 'Range', ALL);
+  for (const request of admission.requests) {
+    t.mock.method(request, 'releaseAfter', () => Promise.reject(new RequestError('not_ready', 'the store closed')));
+  }
+  assert.equal(await outcome(), 'Refused');
 });

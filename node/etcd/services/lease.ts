@@ -62,6 +62,7 @@ export function leaseMethods(etcd: EtcdContext): Methods {
       leasesRequest.decode,
       withPages(leasesResponse.encode),
       async (_request, call) => {
+        call.markReadOnly();
         const { timeoutMs, request } = call;
         const leases = await etcd.memberOf(call).leases({ timeoutMs, request, consistency: 'linearizable' });
         return { header: headerMessage(etcd.header()), pages: await encodeLeases(leases, request, encodeLeaseIds) };
@@ -96,6 +97,7 @@ async function keepAlive(etcd: EtcdContext, id: bigint, call: Call): Promise<Kee
 }
 
 async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call: Call): Promise<Paged<TimeToLive>> {
+  call.markReadOnly();
   try {
     const member = etcd.memberOf(call);
     // `timeToLive` has waited for the quorum when the keys are read.
