@@ -231,3 +231,17 @@ test('a burst of waiters queues in the client, where a signal can cancel it', as
   await Promise.all(burst);
   assert.equal(grant.mock.callCount(), 1000);
 });
+
+test('the first waiters of a burst get their locks before the last ones get leases', async (t) => {
+  const client = await start(t);
+  const holdLease = client.holdLease.bind(client);
+  let grantCount = 0;
+  t.mock.method(client, 'holdLease', async () => {
+    if (++grantCount <= 150) return holdLease(3600);
+    throw new Error('enough');
+  });
+  const burst = Array.from({ length: 300 }, (_, at) => acquireLock(client, `shard-${at}`));
+  const grantsBeforeFirstLock = await Promise.any(burst).then(() => grantCount);
+  await Promise.allSettled(burst.map(async (lock) => (await lock).unlock()));
+  assert.ok(grantsBeforeFirstLock < 300, `${grantsBeforeFirstLock} grants`);
+});

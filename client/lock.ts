@@ -22,7 +22,7 @@ import type { HeldLease } from './lease.ts';
 import { LockMonitor } from './lock-monitor.ts';
 import { type Entry, isSameEntry, readQueue } from './lock-queue.ts';
 import { isTransientError } from './retry.ts';
-import { Semaphore } from './semaphore.ts';
+import { type Priority, Semaphore } from './semaphore.ts';
 import { waitFor, waitMs } from './wait.ts';
 
 export type LockOptions = {
@@ -79,7 +79,8 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
   for (;;) {
     let lost: AbortSignal | undefined;
     try {
-      const lease = await retryCall(client, signal, () => client.holdLease(ttlSeconds, { signal }));
+      // Waiters that already have a lease go first. Otherwise a burst would renew all its leases before it got any lock.
+      const lease = await retryCall(client, signal, () => client.holdLease(ttlSeconds, { signal }), 'Low');
       lost = lease.lost;
       return (await claim(client, lease, signal, (waiting) => waitForTurn(client, name, value, lease, waiting)))!;
     } catch (error) {
@@ -258,10 +259,15 @@ async function readAhead(client: Client, place: Place, signal: AbortSignal): Pro
 }
 
 /** Repeats a waiter's call until it succeeds or fails permanently. */
-async function retryCall<T>(client: Client, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {
+async function retryCall<T>(
+  client: Client,
+  signal: AbortSignal | undefined,
+  call: () => Promise<T>,
+  priority: Priority = 'High',
+): Promise<T> {
   for (;;) {
     try {
-      return await getShared(client).waiterRequests.run(call, signal);
+      return await getShared(client).waiterRequests.run(call, priority, signal);
     } catch (error) {
       // A compaction can interrupt the reading of a queue that has several pages.
       if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;

@@ -1,6 +1,8 @@
-/** Limits the number of concurrent tasks. The others wait in order of arrival. */
+export type Priority = 'High' | 'Low';
+
+/** Limits the number of concurrent tasks. The others wait by priority, and then in order of arrival. */
 export class Semaphore {
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = { High: new Set<() => void>(), Low: new Set<() => void>() };
   #freeCount: number;
 
   constructor(size: number) {
@@ -8,29 +10,29 @@ export class Semaphore {
   }
 
   /** Rejects with the signal's reason if it is aborted before the task starts. */
-  async run<T>(task: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  async run<T>(task: () => Promise<T>, priority: Priority, signal: AbortSignal | undefined): Promise<T> {
     signal?.throwIfAborted();
     if (this.#freeCount > 0) this.#freeCount--;
-    else await this.#wait(signal);
+    else await waitIn(this.#waiting[priority], signal);
     try {
       return await task();
     } finally {
-      const [admitNext] = this.#waiting;
+      const [admitNext] = this.#waiting[this.#waiting.High.size > 0 ? 'High' : 'Low'];
       if (admitNext === undefined) this.#freeCount++;
       else admitNext();
     }
   }
+}
 
-  #wait(signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const leave = (): void => {
-        this.#waiting.delete(leave);
-        signal?.removeEventListener('abort', leave);
-        if (signal?.aborted) reject(signal.reason);
-        else resolve();
-      };
-      this.#waiting.add(leave);
-      signal?.addEventListener('abort', leave);
-    });
-  }
+function waitIn(queue: Set<() => void>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const leave = (): void => {
+      queue.delete(leave);
+      signal?.removeEventListener('abort', leave);
+      if (signal?.aborted) reject(signal.reason);
+      else resolve();
+    };
+    queue.add(leave);
+    signal?.addEventListener('abort', leave);
+  });
 }
