@@ -13,6 +13,7 @@ class Leader {
   messageFormat = MESSAGE_FORMAT;
   term: number | null = 5;
   isRefused = false;
+  isSuspect = false;
   openSnapshots = 0;
   openFiles: OutgoingSnapshotsEvents['openFiles'] = async () => this.open('files');
   openRows: OutgoingSnapshotsEvents['openRows'] = async () => this.open('rows');
@@ -22,6 +23,7 @@ class Leader {
     openFiles: () => this.openFiles(),
     openRows: () => this.openRows(),
     leadingTerm: () => this.term,
+    isSuspect: () => this.isSuspect,
     finished: (_to, outcome) => this.#finished(outcome),
   });
 
@@ -30,7 +32,14 @@ class Leader {
     const close = async (): Promise<void> => {
       this.openSnapshots -= 1;
     };
-    return { id, header: {} as SnapshotHeader, chunks: async function* () {}, close };
+    return {
+      id,
+      header: {} as SnapshotHeader,
+      chunks: async function* () {
+        yield Buffer.alloc(1);
+      },
+      close,
+    };
   }
 
   /** Returns what was offered and the outcome. */
@@ -47,9 +56,10 @@ class Leader {
   #network(): Network {
     return {
       peers: () => [{ id: PEER, hello: { messageFormat: this.messageFormat } }],
-      sendSnapshot: async (_to: number, { id }: SnapshotOffer) => {
+      sendSnapshot: async (_to: number, { id }: SnapshotOffer, chunks: (from: number) => AsyncIterable<Uint8Array>) => {
         this.#offered = id;
         if (this.isRefused) throw new Error('refused');
+        await Array.fromAsync(chunks(0));
       },
     } as unknown as Network;
   }
@@ -81,5 +91,13 @@ test('a member that loses leadership while opening a snapshot does not offer it'
     leader.term = null;
     return leader.open('files');
   };
+  assert.equal(await leader.send(), 'nothing: Failed');
+});
+
+test('a CORRUPT alarm ends the transfer in progress, and prevents the next', async () => {
+  const leader = new Leader();
+  const sending = leader.send();
+  leader.isSuspect = true;
+  assert.equal(await sending, 'files: Failed');
   assert.equal(await leader.send(), 'nothing: Failed');
 });

@@ -6,6 +6,7 @@
 import type { SnapshotToSend } from '../../data-directory/types.ts';
 import type { MemberId } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
 import { SNAPSHOT_FILES_FORMAT } from '../../transport/messages.ts';
 import type { Network } from '../../transport/types.ts';
 import type { Observer } from '../observer.ts';
@@ -16,6 +17,8 @@ export type OutgoingSnapshotsEvents = {
   openRows(): Promise<SnapshotToSend>;
   /** The term in which this member leads, or null if it is not the leader. */
   leadingTerm(): number | null;
+  /** Whether the CORRUPT alarm says that this member's data may be wrong. */
+  isSuspect(): boolean;
   finished(to: MemberId, outcome: 'Installed' | 'Failed'): void;
 };
 
@@ -24,6 +27,7 @@ export class OutgoingSnapshots {
   readonly #clock: Clock;
   readonly #observer: Observer;
   readonly #events: OutgoingSnapshotsEvents;
+  readonly #withheld: RateLimitedLog;
   readonly #sending = new Set<MemberId>();
   /**
    * The peers to which a transfer of files failed. They are sent rows next time, which may avoid the cause of the
@@ -37,10 +41,16 @@ export class OutgoingSnapshots {
     this.#clock = clock;
     this.#observer = observer;
     this.#events = events;
+    this.#withheld = new RateLimitedLog((line) => observer.log('warn', 'snapshot_withheld', line), clock);
   }
 
   send(to: MemberId): void {
     if (this.#sending.has(to) || this.#isStopped) return;
+    if (this.#events.isSuspect()) {
+      this.#withheld.log(String(to), () => ({ to }));
+      // The core asks again after the next heartbeat.
+      return this.#events.finished(to, 'Failed');
+    }
     this.#sending.add(to);
     const startedMs = this.#clock.nowMs();
     void this.#transfer(to)
@@ -96,6 +106,7 @@ export class OutgoingSnapshots {
 
   async *#counted(chunks: AsyncIterable<Buffer>): AsyncIterable<Uint8Array> {
     for await (const chunk of chunks) {
+      if (this.#events.isSuspect()) throw new Error('the CORRUPT alarm was raised during the transfer');
       this.#observer.snapshotBytes('sent', chunk.length);
       yield chunk;
     }

@@ -10,6 +10,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import { configurationOf } from '../../store/membership.ts';
 import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import { FormatTooNew } from '../format-guard.ts';
+import { UNKNOWN_MEMBER_ID } from '../leader/diverged-members.ts';
 import type { Observer } from '../observer.ts';
 import type { AppliedState, StagedSnapshot } from '../state/applied-state.ts';
 import { IncomingSnapshots } from './incoming-snapshots.ts';
@@ -54,6 +55,7 @@ export class SnapshotExchange {
       openFiles: () => state.openSnapshotOfFiles(),
       openRows: () => state.openSnapshot(NEWEST_FORMAT),
       leadingTerm: () => (raft.leader === self ? raft.term : null),
+      isSuspect: () => state.store?.corrupt.some((id) => id === self || id === UNKNOWN_MEMBER_ID) ?? false,
       finished: (to, outcome) => {
         if (outcome === 'Failed') this.#catchingUp.delete(to);
         raft.reportSnapshot(to, outcome);
