@@ -370,7 +370,9 @@ export class LocalMember implements Member {
     options: ReadOptions,
   ): Promise<Page[]> {
     const replica = this.#serving();
-    await this.#awaitState(replica, options);
+    const isKnown = lease !== null && replica.hasCaughtUp && replica.state.servingStore().lease(lease) !== null;
+    if (options.isForKeepAlive && isKnown) await replica.reads.barrierUnlessSlow(options);
+    else await this.#awaitState(replica, options);
     return this.#readStore(replica, options, (store) => store.reads.leaseKeyPages(lease, encode, options));
   }
 

@@ -81,6 +81,8 @@ export type ReadOptions = RequestOptions & {
   readonly maxHeldBytes?: number;
   /** For `leaseKeys`: whether the caller can do without the keys, given a range that contains them all. */
   readonly maySkip?: (span: Keys) => boolean;
+  /** For `leaseKeys`: whether the applied keys of a known lease suffice while this member applies a slow entry. */
+  readonly isForKeepAlive?: boolean;
 };
 
 /** A member's watch fails with `RequestError` instead of `StoreError`. */

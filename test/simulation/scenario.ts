@@ -1,7 +1,10 @@
 /** A simulated cluster without random faults, which a test drives step by step. */
 import assert from 'node:assert/strict';
 import type { LocalMember } from '../../node/server/member.ts';
+import type { WriteOptions } from '../../node/server/types.ts';
+import { clientIn } from '../../node/store/auth/proposer.ts';
 import { THRESHOLDS } from '../../node/store/thresholds.ts';
+import type { Command } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
 import { Cluster } from './cluster.ts';
 import type { Machine } from './machine/machine.ts';
@@ -70,6 +73,23 @@ export class Scenario {
 
   leader(): Machine | null {
     return this.cluster.machines.find(({ member }) => member?.replica?.leader.isSelf) ?? null;
+  }
+
+  followers(): Machine[] {
+    return this.cluster.running().filter((machine) => machine !== this.leader());
+  }
+
+  /** Sends a write that must succeed. */
+  async propose(
+    command: Command,
+    options: Partial<WriteOptions> = {},
+    machine: Machine = this.leader()!,
+  ): Promise<void> {
+    const reply = await this.ask(machine, (member) =>
+      member.propose(command, { timeoutMs: MAX_WAIT_MS, proposer: clientIn(member.auth()), ...options }),
+    );
+    const outcome = 'response' in reply ? reply.response : reply;
+    if ('code' in outcome) assert.fail(`${command.kind} failed with ${outcome.code}`);
   }
 
   /** Whether all members have caught up with the leader, and the leader knows it. */

@@ -239,7 +239,7 @@ class Caller {
   async #runAuthorized(state: AuthState, invocation: Invocation, proposer = clientIn(state)): Promise<unknown> {
     const needs = needsOf(invocation);
     this.#check(state, needs);
-    for (const lease of needs.leases) if (!this.#mayDoAll) await this.#checkLease(lease, optionsOf(invocation));
+    for (const lease of needs.leases) if (!this.#mayDoAll) await this.#checkLease(lease, invocation);
     return this.#runAs(proposer, this.#verified?.user.name ?? null, invocation);
   }
 
@@ -286,7 +286,7 @@ class Caller {
   }
 
   /** Attaching keys to a lease, renewing it and revoking it require write permission for all its keys. */
-  async #checkLease(lease: LeaseId, options: RequestOptions): Promise<void> {
+  async #checkLease(lease: LeaseId, invocation: Invocation): Promise<void> {
     const check = (keys: readonly Buffer[]): Sized => {
       this.#checkAttached(keys, 'Write', lease);
       return [];
@@ -296,6 +296,7 @@ class Caller {
       const state = this.#member.auth();
       return !state.isEnabled || permits(state, this.#userIn(state, true).name, { ...span, right: 'Write' });
     };
+    const options = { ...optionsOf(invocation), isForKeepAlive: invocation.name === 'keepAlive' };
     await this.#member.leaseKeys(lease, check, { ...options, maySkip, consistency: 'linearizable' });
   }
 

@@ -40,7 +40,7 @@ export class LeaderCalls {
   readonly #deps: LeaderCallsDependencies;
   readonly handlers: LeaderCallHandlers = {
     keepAlive: ({ lease, proposer }) => this.keepAlive(BigInt(lease), proposer),
-    keepAlives: (body) => this.#keepAlives(body),
+    keepAlives: ({ leases, proposer }) => this.#renew(leases.map(BigInt), proposer),
     leaseRemaining: (body) => this.#leaseRemaining(body),
     changeMembership: (body) => this.#changeMembership(body),
     transferLeader: (body) => this.#transferLeader(body),
@@ -53,14 +53,34 @@ export class LeaderCalls {
   }
 
   async keepAlive(id: LeaseId, proposer: Proposer): Promise<{ readonly ttlSeconds: number }> {
-    const ttlSeconds = await renew(await this.#confirmed(), id, proposer);
+    const [ttlSeconds = null] = await this.#renew([id], proposer);
     if (ttlSeconds === null) throw leaseNotFound(id);
     return { ttlSeconds };
   }
 
-  async #keepAlives({ leases, proposer }: CallBody<'keepAlives'>): Promise<CallResult<'keepAlives'>> {
-    const confirmed = await this.#confirmed();
-    return Promise.all(leases.map((id) => renew(confirmed, BigInt(id), proposer)));
+  /** A keep-alive that arrives in time keeps its lease, however long the response takes. */
+  async #renew(ids: readonly LeaseId[], proposer: Proposer): Promise<(number | null)[]> {
+    const replica = this.#deps.serving();
+    const { auth } = replica.state.servingStore();
+    // The calling member may have applied a change to users that this leader has not.
+    const isAhead = proposer.kind === 'User' && proposer.authRevision > auth.revision;
+    const mayHold = isAhead || refuseIfOutdated(auth, proposer) === null;
+    const release = mayHold ? replica.leadership.duties?.leases.hold(ids) : undefined;
+    try {
+      const confirmed = await this.#confirmForRenewal(replica, ids);
+      return await Promise.all(ids.map((id) => renew(confirmed, id, proposer)));
+    } finally {
+      release?.();
+    }
+  }
+
+  /** Like `#confirmed`, but waits for a slow entry only if an unapplied entry concerns these leases. */
+  async #confirmForRenewal({ reads, leadership, state }: Replica, ids: readonly LeaseId[]): Promise<Confirmed> {
+    const { duties, renewalConflicts } = leadership;
+    if (duties === null) return this.#confirmed();
+    const isApplied = await reads.barrierUnlessSlow({ timeoutMs: this.#deps.electionTimeoutMs, mayForward: false });
+    const isCurrent = leadership.duties === duties && (isApplied || !renewalConflicts.existFor(ids));
+    return isCurrent ? { store: state.servingStore(), duties } : this.#confirmed();
   }
 
   async #leaseRemaining({ lease }: CallBody<'leaseRemaining'>): Promise<CallResult<'leaseRemaining'>> {

@@ -8,9 +8,9 @@ import { AUTHORS_FORMAT, FORMAT } from '../../formats/data-formats.ts';
 import type { Position } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { COMMANDS } from '../../store/commands.ts';
-import { acceptsWrites } from '../../store/replication/state.ts';
+import { acceptsWrites, type Replication } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';
+import type { Command, CommittedEntry, Follow, LeaseId, Membership, Replicate, Result } from '../../store/types.ts';
 import type { Observer } from '../observer.ts';
 import type { StateHashes } from '../reads/state-hashes.ts';
 import type { AutoCompactor } from './auto-compaction.ts';
@@ -44,14 +44,14 @@ export class LeaderDuties {
   readonly #time = new RevisionTimeSampler();
   #isProposing = false;
   readonly #lag: StandbyLag;
-  /** Whether the store accepted writes after the last applied batch. */
-  #wasWritable: boolean;
+  /** The store's replication state after the previous batch. */
+  #replication: Replication;
 
   constructor(dependencies: LeaderDutiesDependencies) {
     this.#deps = dependencies;
     this.#leases = this.#countLeases();
     this.#lag = new StandbyLag(dependencies.clock);
-    this.#wasWritable = acceptsWrites(dependencies.store.replication);
+    this.#replication = dependencies.store.replication;
     this.#corruption = new CorruptionCheck(dependencies);
   }
 
@@ -73,6 +73,7 @@ export class LeaderDuties {
       const result = results[i];
       if (command !== undefined && result) this.#follow(command, result);
     }
+    this.#replication = this.#deps.store.replication;
   }
 
   tick(): void {
@@ -104,15 +105,11 @@ export class LeaderDuties {
   /** Updates the duties for an applied command, whichever member proposed it. */
   #follow(command: Command, result: Result): void {
     switch (command.kind) {
-      case 'LeaseGrant': {
-        const lease = result.kind === 'Lease' ? this.#deps.store.lease(result.id) : null;
-        if (lease !== null) this.#leases.granted(lease);
-        return;
-      }
+      case 'LeaseGrant':
       case 'LeaseRevoke':
+        return this.#syncTimer(command.id);
       case 'LeaseExpire':
-        if (result.kind === 'Leases') for (const id of result.affected) this.#leases.gone(id);
-        if (command.kind !== 'LeaseExpire') return;
+        for (const { id } of command.leases) this.#syncTimer(id);
         this.#leases.expirySettled();
         // Continue immediately, because one entry per tick would limit the expiry rate. If the entry expired nothing,
         // wait for the next tick.
@@ -146,10 +143,17 @@ export class LeaderDuties {
     }
   }
 
+  /** Timers follow the store and not the results, because a retried command returns the result of its first attempt. */
+  #syncTimer(id: LeaseId): void {
+    const lease = this.#deps.store.lease(id);
+    if (lease === null) this.#leases.gone(id);
+    else this.#leases.granted(lease);
+  }
+
   #roleMayHaveChanged(command: Follow | Replicate): void {
+    if (this.#deps.store.replication === this.#replication) return;
     const isWritable = acceptsWrites(this.#deps.store.replication);
-    if (this.#wasWritable && !isWritable) this.#lag.restart();
-    this.#wasWritable = isWritable;
+    if (acceptsWrites(this.#replication) && !isWritable) this.#lag.restart();
     // Leases start to count down, from their full TTL, when the cluster accepts writes again.
     if (command.kind === 'Follow' || RESUMES_WRITES.has(command.change.kind)) this.#leases = this.#countLeases();
   }

@@ -13,6 +13,7 @@ import type { AppliedState } from '../state/applied-state.ts';
 import type { WritePath } from '../writes/write-path.ts';
 import { AutoCompactor } from './auto-compaction.ts';
 import { LeaderDuties } from './leader-duties.ts';
+import { RenewalConflicts } from './renewal-conflicts.ts';
 
 export type LeadershipDependencies = {
   readonly raft: RaftCore;
@@ -28,6 +29,7 @@ export type LeadershipDependencies = {
 };
 
 export class Leadership {
+  readonly renewalConflicts: RenewalConflicts;
   readonly #deps: LeadershipDependencies;
   readonly #compactor: AutoCompactor;
   #hasRecalledTimes = false;
@@ -35,6 +37,7 @@ export class Leadership {
 
   constructor(dependencies: LeadershipDependencies) {
     this.#deps = dependencies;
+    this.renewalConflicts = new RenewalConflicts(dependencies.raft);
     this.#compactor = new AutoCompactor(dependencies.options.autoCompaction);
   }
 

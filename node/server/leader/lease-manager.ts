@@ -37,11 +37,20 @@ export class LeaseManager {
   }
 
   granted(lease: Lease): void {
-    this.#leases.add(lease, this.#clock.nowMs());
+    if (!this.#leases.has(lease)) this.#leases.add(lease, this.#clock.nowMs());
   }
 
   gone(id: LeaseId): void {
     this.#leases.remove(id);
+  }
+
+  /** Keeps leases from expiring until the returned function is called, and for one TTL after that. */
+  hold(ids: readonly LeaseId[]): () => void {
+    const releases = ids.map((id) => this.#leases.hold(id));
+    return () => {
+      const nowMs = this.#clock.nowMs();
+      for (const release of releases) release(nowMs);
+    };
   }
 
   /** Call when the expiry entry was applied or refused. Its leases that still exist become due again. */

@@ -8,6 +8,8 @@ type Waiter = {
   readonly deadlineMs: number;
   /** Extends the deadline once the read index is known. */
   readonly applyGraceMs: number;
+  /** Called instead of `resolve` if the read index is known, but applying it is slow. */
+  readonly overtake?: () => void;
   readonly mayForward: boolean;
   readonly resolve: () => void;
   readonly reject: (error: RequestError) => void;
@@ -17,6 +19,9 @@ type Round = { readonly waiters: Waiter[]; readonly askedMs: number };
 
 type Unapplied = Round & { readonly index: number };
 
+/** Applying is slow if a read has waited this long for it. */
+const SLOW_APPLY_MS = 100;
+
 export class PendingReads {
   /** A round is retried after this time, because the request or its response may have been lost. */
   readonly #retryAfterMs: number;
@@ -24,6 +29,8 @@ export class PendingReads {
   #arrived: Waiter[] = [];
   readonly #asked = new Map<number, Round>();
   #unapplied: Unapplied[] = [];
+  /** Until this index is applied, applying is known to be slow. */
+  #slowIndex = 0;
 
   constructor(retryAfterMs: number) {
     this.#retryAfterMs = retryAfterMs;
@@ -40,6 +47,14 @@ export class PendingReads {
     return new Promise((resolve, reject) =>
       this.#arrived.push({ deadlineMs, applyGraceMs, mayForward, resolve, reject }),
     );
+  }
+
+  /** Like `wait`, but resolves to false instead of waiting for a slow entry. */
+  waitUnlessSlow(deadlineMs: number, mayForward: boolean): Promise<boolean> {
+    return new Promise((settle, reject) => {
+      const outcomes = { resolve: () => settle(true), overtake: () => settle(false), reject };
+      this.#arrived.push({ deadlineMs, applyGraceMs: SLOW_APPLY_MS, mayForward, ...outcomes });
+    });
   }
 
   /** The age of the oldest round whose read index is known but not applied, or 0 if there is none. */
@@ -66,6 +81,7 @@ export class PendingReads {
     this.#asked.delete(requestId);
     if (index <= appliedIndex) for (const waiter of round.waiters) waiter.resolve();
     else this.#unapplied.push({ index, waiters: round.waiters, askedMs: round.askedMs });
+    if (appliedIndex < this.#slowIndex) for (const waiter of round.waiters) waiter.overtake?.();
   }
 
   /** Moves the reads of a round that the core dropped to the next round. */
@@ -96,6 +112,12 @@ export class PendingReads {
       const waiters = round.waiters.filter((waiter) => isInTime(waiter, nowMs, error));
       if (waiters.length === 0) this.#asked.delete(id);
       else this.#asked.set(id, { waiters, askedMs: round.askedMs });
+    }
+    for (const { askedMs, index, waiters } of this.#unapplied) {
+      if (nowMs - askedMs < SLOW_APPLY_MS) continue;
+      this.#slowIndex = Math.max(this.#slowIndex, index);
+      // The waiters stay until their deadline, so that `readWaitMs` still shows the lag.
+      for (const waiter of waiters) waiter.overtake?.();
     }
     this.#unapplied = this.#unapplied
       .map((entry) => ({

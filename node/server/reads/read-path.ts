@@ -50,6 +50,18 @@ export class ReadPath {
     return waiting;
   }
 
+  /**
+   * A barrier for keep-alives, which cannot wait for a slow entry. Resolves to false if a quorum has confirmed the
+   * leader, but this member is still applying.
+   * @throws RequestError
+   */
+  barrierUnlessSlow({ timeoutMs, mayForward }: RequestOptions): Promise<boolean> {
+    if (this.#closed !== null) return Promise.reject(closed(this.#closed));
+    const waiting = this.#pending.waitUnlessSlow(this.#deps.clock.nowMs() + timeoutMs, mayForward ?? true);
+    this.#deps.schedule();
+    return waiting;
+  }
+
   /** Requests a read index from the core for all new reads. */
   ask(): void {
     const { raft, leader, clock } = this.#deps;

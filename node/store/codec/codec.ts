@@ -10,7 +10,7 @@ import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import type { Command, Proposal, Proposer } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter, Slab } from './byte-writer.ts';
-import { readCommand, writeCommand } from './command-codec.ts';
+import { readCommand, readUnlessKeyOperation, writeCommand } from './command-codec.ts';
 import { readPrescan, writePrescan } from './prescan-codec.ts';
 
 const VERSION = 1;
@@ -63,7 +63,10 @@ export function encodeProposal(proposal: Proposal): Buffer {
  * @throws DamagedRecord for any other input that `encodeProposal` cannot produce
  */
 export function decodeProposal(data: Uint8Array): Proposal {
-  const reader = new ByteReader(data);
+  return decodeWith(new ByteReader(data), readCommand) as Proposal;
+}
+
+function decodeWith(reader: ByteReader, read: (reader: ByteReader) => Command | null): Proposal | null {
   const version = reader.u8();
   if (version !== VERSION) throw new UnknownEntry('version', version);
   const flags = reader.u8();
@@ -76,7 +79,8 @@ export function decodeProposal(data: Uint8Array): Proposal {
   const authRevision = (flags & HAS_AUTH_REVISION) !== 0 ? reader.varint() : null;
   const user = (flags & HAS_USER) !== 0 ? { user: reader.text() } : null;
   const prescan = (flags & HAS_PRESCAN) !== 0 ? { prescan: readPrescan(reader) } : null;
-  const command = readCommand(reader);
+  const command = read(reader);
+  if (command === null) return null;
   reader.end();
   return {
     origin,
@@ -88,6 +92,11 @@ export function decodeProposal(data: Uint8Array): Proposal {
     ...prescan,
     command,
   };
+}
+
+/** Decodes only the command. Returns null for commands that read or write keys, which are frequent and can be large. */
+export function decodeUnlessKeyOperation(data: Uint8Array): Command | null {
+  return decodeWith(new ByteReader(data), readUnlessKeyOperation)?.command ?? null;
 }
 
 /** Releases up to 0.3.0 stored no auth revision for anonymous clients, so only the command tells them from members. */

@@ -146,8 +146,12 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
   }
 }
 
-export function readCommand(reader: ByteReader): Command {
+export function readUnlessKeyOperation(reader: ByteReader): Command | null {
   const kind = reader.u8();
+  return kind <= Kind.Txn || kind === Kind.Replay || kind === Kind.SessionReplay ? null : readCommand(reader, kind);
+}
+
+export function readCommand(reader: ByteReader, kind: number = reader.u8()): Command {
   switch (kind) {
     case Kind.Put:
     case Kind.DeleteRange:

@@ -27,6 +27,8 @@ type Running = {
   isShortened: boolean;
   /** The number of full-TTL checkpoints in flight. While there are any, no checkpoint with a shorter TTL is created. */
   restoring: number;
+  /** The number of keep-alives in progress. The lease does not expire while there are any. */
+  holds: number;
 };
 
 /** A lease to expire, unless its ID has been granted again since. */
@@ -72,6 +74,7 @@ export class LeaseClock {
       isExpiring: false,
       isShortened,
       restoring: 0,
+      holds: 0,
     };
     this.remove(id);
     this.#leases.set(id, running);
@@ -127,6 +130,22 @@ export class LeaseClock {
     if (isApplied) lease.isShortened = false;
   }
 
+  /** Stops a lease's countdown. The returned function restarts it from the full TTL. */
+  hold(id: LeaseId): (nowMs: number) => void {
+    const lease = this.#leases.get(id);
+    if (lease === undefined || lease.isExpiring) return () => {};
+    lease.holds += 1;
+    return (nowMs) => {
+      lease.holds -= 1;
+      lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
+    };
+  }
+
+  /** Whether this grant of the lease has a countdown. */
+  has({ id, epoch }: Lease): boolean {
+    return this.#leases.get(id)?.epoch === epoch;
+  }
+
   isExpiring(id: LeaseId): boolean {
     return this.#leases.get(id)?.isExpiring ?? false;
   }
@@ -144,6 +163,7 @@ export class LeaseClock {
       const lease = this.#over.pop();
       if (lease === undefined) break;
       if (lease.isRemoved) continue;
+      if (lease.holds > 0) lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
       if (lease.expiresAtMs > nowMs) {
         this.#expiries.push({ atMs: lease.expiresAtMs, lease });
         continue;
@@ -211,11 +231,11 @@ export class LeaseClock {
   }
 }
 
-/** Returns the checkpoint for a lease, or null if the lease has its full TTL or a full-TTL checkpoint is in flight. */
+/** Returns the checkpoint for a lease, or null if the lease has its full TTL or is being renewed. */
 function checkpointOf(lease: Running, nowMs: number): LeaseCheckpoint | null {
   // Checkpoint an overdue lease too. Otherwise the next leader would restart its TTL.
   const remainingSeconds = Math.max(1, Math.ceil((lease.expiresAtMs - nowMs) / 1000));
-  if (remainingSeconds >= lease.ttlSeconds || lease.restoring > 0) return null;
+  if (remainingSeconds >= lease.ttlSeconds || lease.restoring > 0 || lease.holds > 0) return null;
   lease.isShortened = true;
   return { id: lease.id, remainingSeconds };
 }

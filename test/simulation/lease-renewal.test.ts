@@ -1,0 +1,120 @@
+/** Tests lease timers and keep-alives while entries are slow or repeated. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import type { AuthChange } from '../../node/store/auth/state.ts';
+import type { Command } from '../../node/store/types.ts';
+import { serve } from './actors/connection.ts';
+import { putOf } from './actors/writer.ts';
+import type { Machine } from './machine/machine.ts';
+import { slowDownEntry } from './machine/slow-entry.ts';
+import { type Scenario, scenario } from './scenario.ts';
+
+const SIZE = { founders: 3, machines: 3 };
+const GRANT: Command = { kind: 'LeaseGrant', id: 7n, ttlSeconds: 2 };
+const REVOKE: Command = { kind: 'LeaseRevoke', id: 7n };
+const RENEWED = { response: { ttlSeconds: 2 } };
+const IDEMPOTENT = { idempotency: { key: 'once', fingerprint: Buffer.alloc(32) } };
+const FENCE = { kind: 'Follow', source: '00000000000000c2', revision: null, mayLack: false, auth: null } as const;
+const USERS: readonly AuthChange[] = [
+  ...['root', 'app'].flatMap((name): AuthChange[] => [
+    { kind: 'AddUser', name, passwordHash: null },
+    { kind: 'AddRole', name },
+    { kind: 'GrantRole', name, role: name },
+  ]),
+  { kind: 'GrantPermission', name: 'app', permission: { right: 'Write', key: btoa('a'), rangeEnd: btoa('b') } },
+  { kind: 'Enable', tokenKey: 'AA==' },
+];
+
+const hasLease = ({ cluster }: Scenario): boolean => cluster.observers.oracle.model.leases.has(7n);
+const keepAlive = (scene: Scenario, machine: Machine) =>
+  scene.ask(machine, (local) => serve(local, 'app', ({ member }) => member.keepAlive(7n, { timeoutMs: 20_000 })));
+
+async function grantToUser(scene: Scenario): Promise<void> {
+  await scene.ask(scene.leader()!, (member) => member.raiseFormat(5, { timeoutMs: 1_000, proposer: BY_MEMBER }));
+  for (const change of USERS) await scene.propose({ kind: 'ChangeAuth', change });
+  await scene.propose(GRANT);
+  await scene.propose(putOf('a', 'held', 7n));
+  await scene.sleep(100);
+}
+
+async function startSlowEntry(scene: Scenario, machines: readonly Machine[], durationMs = 5_000): Promise<void> {
+  for (const machine of machines) slowDownEntry(machine, ({ kind }) => kind === 'Put', durationMs);
+  void scene.propose(putOf('slow', 'entry', 0n)).catch(() => {});
+  await scene.sleep(50);
+}
+
+test('every member renews the lease of a restricted user while all of them apply a slow entry', () =>
+  scenario(SIZE, async (scene) => {
+    const { machines } = scene.cluster;
+    await grantToUser(scene);
+    await startSlowEntry(scene, machines);
+    for (const machine of machines) {
+      await scene.sleep(1_000);
+      assert.deepEqual(await keepAlive(scene, machine), RENEWED);
+      assert.ok(machine.member!.replica!.state.batchAgeMs > 0, 'the response waited for the slow entry');
+    }
+    await scene.until('the lease expires without keep-alives', () => !hasLease(scene));
+  }));
+
+const REFUSALS: Record<string, Command> = {
+  lease_not_found: REVOKE,
+  permission_denied: { kind: 'ChangeAuth', change: { kind: 'RevokeRole', name: 'app', role: 'app' } },
+  follower: FENCE,
+};
+for (const [code, command] of Object.entries(REFUSALS)) {
+  test(`a keep-alive respects an acknowledged ${command.kind} that the leader has not applied`, () =>
+    scenario(SIZE, async (scene) => {
+      await grantToUser(scene);
+      await startSlowEntry(scene, [scene.leader()!]);
+      await scene.propose(command, {}, scene.followers()[0]);
+      assert.deepEqual(await keepAlive(scene, scene.leader()!), { code });
+    }));
+}
+
+test('a keep-alive finds an acknowledged lease that the leader has not applied', () =>
+  scenario(SIZE, async (scene) => {
+    await startSlowEntry(scene, [scene.leader()!]);
+    await scene.propose(GRANT, {}, scene.followers()[0]);
+    assert.deepEqual(await keepAlive(scene, scene.leader()!), RENEWED);
+  }));
+
+test('a lagging member checks the keys of a lease that it does not know yet', () =>
+  scenario(SIZE, async (scene) => {
+    const lagging = scene.followers()[0]!;
+    await grantToUser(scene);
+    await scene.propose(REVOKE);
+    await scene.sleep(100);
+    await startSlowEntry(scene, [lagging], 1_000);
+    await scene.propose(GRANT);
+    await scene.propose(putOf('foreign', 'held', 7n));
+    assert.deepEqual(await keepAlive(scene, lagging), { code: 'permission_denied' });
+  }));
+
+test('a lease does not expire while its keep-alive waits for a change to another user', () =>
+  scenario(SIZE, async (scene) => {
+    await grantToUser(scene);
+    await startSlowEntry(scene, [scene.leader()!]);
+    await scene.propose({ kind: 'ChangeAuth', change: { kind: 'AddRole', name: 'other' } }, {}, scene.followers()[0]);
+    assert.deepEqual(await keepAlive(scene, scene.followers()[0]!), RENEWED);
+    await scene.until('the lease expires without keep-alives', () => !hasLease(scene));
+  }));
+
+test('a retried revocation leaves the timer of a new lease with the same ID running', () =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    await scene.propose(REVOKE, IDEMPOTENT);
+    await scene.propose(GRANT);
+    await scene.propose(REVOKE, IDEMPOTENT);
+    assert.deepEqual(await keepAlive(scene, scene.leader()!), RENEWED);
+    await scene.until('the lease expires', () => !hasLease(scene));
+  }));
+
+test('a retried grant does not restart the timer', () =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT, IDEMPOTENT);
+    await scene.sleep(1_500);
+    await scene.propose(GRANT, IDEMPOTENT);
+    await scene.sleep(1_000);
+    assert.equal(hasLease(scene), false);
+  }));
