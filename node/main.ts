@@ -323,6 +323,7 @@ async function startMember(site: Site, metrics: Metrics, network: TcpNetworkOpti
   const member = await LocalMember.start({
     options: {
       ...options,
+      isDraining: () => site.drain.isOn,
       seenClientUrls: await SeenClientUrls.open(localRecord(systemDisk, directory, 'client-urls')),
     },
     initialSnapshot: async (source, signal) => {

@@ -139,6 +139,10 @@ const shape = {
       'Time without a leader after which a follower starts an election. Must be at least 3 heartbeat intervals. ' +
       'Use the same value on all members.',
   }),
+  slowLeaderHandover: always(oneOf(['on', 'off'] as const), 'Timing', 'slow-leader-handover', 'on', {
+    placeholder: 'on|off',
+    help: 'Whether a leader with a persistently slow disk or a pausing process transfers leadership to a much faster voter.',
+  }),
   requestTimeoutMs: always(durationMs('100ms', '10m'), 'Timing', 'request-timeout', '5s', {
     placeholder: 'TIME',
     help: 'Default request timeout. A request can override it with ?timeout=.',

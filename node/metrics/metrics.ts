@@ -86,6 +86,11 @@ function raftMetrics({ gauge, counter, seconds }: MetricFactory) {
         'HigherTerm, TimedOut, or Yielded (to a simultaneous candidate).',
       ['reason'],
     ),
+    leaderHandovers: counter(
+      'leader_handovers_total',
+      'Number of leadership transfers that this member started on its own. The reason is SlowDisk, ProcessPauses or Corrupt.',
+      ['reason'],
+    ),
     stepDowns: counter(
       'step_downs_total',
       'Number of times this member stepped down as leader. The reason is HigherTerm, NoQuorum, DiskStalled, ' +

@@ -30,6 +30,7 @@ export function metricsObserver(metrics: Metrics): MetricsObserver {
     wroteBack: (seconds) => metrics.writeOutSeconds.observe(seconds),
     proposalsCommitted: (count) => metrics.proposalsCommitted.inc(count),
     proposalRefused: (reason) => metrics.proposalsRefused.inc({ reason }),
+    handoverStarted: (reason) => metrics.leaderHandovers.inc({ reason }),
     snapshotSent: (seconds, outcome) => {
       metrics.snapshotsSent.inc({ outcome });
       metrics.snapshotSendSeconds.observe(seconds);
@@ -50,6 +51,7 @@ function startAtZero(metrics: Metrics): void {
   const reasonsByCounter = [
     [metrics.electionsStarted, 'Timeout LeaderLost Start Transfer Single'],
     [metrics.electionsLost, 'Rejected OtherLeader HigherTerm TimedOut Yielded'],
+    [metrics.leaderHandovers, 'SlowDisk ProcessPauses Corrupt'],
     [metrics.stepDowns, 'HigherTerm NoQuorum DiskStalled StateStalled Removed Transferred'],
     [metrics.proposalsRefused, 'NotLeader NoLeader LeadershipTransfer NotCommittedInTerm Stopping NoSpace Overloaded'],
     [metrics.proposalsRefused, 'UncommittedLimit UnappliedLimit ConfigurationPending JointConfiguration'],

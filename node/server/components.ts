@@ -19,6 +19,7 @@ import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';
 import { Scrubber } from './disk/scrubber.ts';
 import { SpaceGuard } from './disk/space-guard.ts';
 import { ForkGuard } from './forks/fork-guard.ts';
+import { Handover } from './leader/handover.ts';
 import { Leadership } from './leader/leadership.ts';
 import type { Observer } from './observer.ts';
 import type { MemberOptions } from './options.ts';
@@ -63,8 +64,9 @@ export type ComponentEvents = LogWriterEvents &
     received: NetworkEvents['frame'];
     receiving: NetworkEvents['receiving'];
     connected(peer: MemberId): void;
-    /** For the handlers of calls from other members, which are created before this component. */
+    /** For the handlers of calls from other members, which are created before these components. */
     hashes(): StateHashes;
+    handover(): Handover;
   };
 
 /** The components for the disk: the log, the applied state and the free space. */
@@ -96,6 +98,7 @@ type RequestParts = {
   readonly hashes: StateHashes;
   readonly committedLog: CommittedLog;
   readonly leadership: Leadership;
+  readonly handover: Handover;
 };
 
 export type Components = DiskParts & ConsensusParts & RequestParts;
@@ -193,6 +196,7 @@ function consensusParts(
     ...callHandlers,
     hash: (request) => loop.hashes().own(request),
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
+    health: async ({ attempts }) => loop.handover().reportHealth(attempts),
     revisionAfter: (position) => state.revisionAfter(position),
     scrubFinished: async () => {
       scrubber.finished('hashes');
@@ -259,7 +263,7 @@ function consensusParts(
 
 function requestParts(
   given: ComponentDependencies,
-  { raft, state, space, peers, calls, leader, scrubber }: DiskParts & ConsensusParts,
+  { raft, log, state, space, peers, calls, leader, scrubber }: DiskParts & ConsensusParts,
   loop: ComponentEvents,
 ): RequestParts {
   const { id, network, clock, scheduler, random, options, observer } = given;
@@ -300,5 +304,6 @@ function requestParts(
     schedule,
   });
   const committedLog = new CommittedLog({ raft, stored: given.directory.log, clock });
-  return { writes, reads, hashes, committedLog, leadership };
+  const handover = new Handover({ raft, state, log, space, peers, calls, leadership, clock, observer, options });
+  return { writes, reads, hashes, committedLog, leadership, handover };
 }

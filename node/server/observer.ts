@@ -6,6 +6,8 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 export type ProposalRefusal = Refusal | 'NoLeader' | 'NoSpace' | 'Overloaded' | 'Stopping';
 
+export type HandoverReason = 'SlowDisk' | 'ProcessPauses' | 'Corrupt';
+
 export type Observer = {
   /** Logs one line with a stable event name. The fields never include values, and only the slow log has keys. */
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
@@ -22,6 +24,8 @@ export type Observer = {
   /** Writes from this member's clients were applied. Writes of other members and replayed entries do not count. */
   proposalsCommitted(count: number): void;
   proposalRefused(reason: ProposalRefusal): void;
+  /** This leader started a leadership transfer on its own. */
+  handoverStarted(reason: HandoverReason): void;
   snapshotSent(seconds: number, outcome: 'Installed' | 'Failed'): void;
   snapshotReceived(seconds: number, outcome: 'Installed' | 'Failed'): void;
   snapshotBytes(direction: 'sent' | 'received', bytes: number): void;
@@ -37,6 +41,7 @@ export const silentObserver: Observer = {
   wroteBack: () => {},
   proposalsCommitted: () => {},
   proposalRefused: () => {},
+  handoverStarted: () => {},
   snapshotSent: () => {},
   snapshotReceived: () => {},
   snapshotBytes: () => {},

@@ -58,6 +58,10 @@ export type MemberOptions = {
   };
   /** The interval between scrubs (disk/scrubber.ts). */
   readonly scrubIntervalMs: number;
+  /** Whether a leader that is the bottleneck transfers its leadership (leader/handover.ts). */
+  readonly slowLeaderHandover: 'on' | 'off';
+  /** Whether the process is about to stop. */
+  readonly isDraining?: () => boolean;
   /** The time limit for a graceful shutdown. */
   readonly stopTimeoutMs: number;
 };

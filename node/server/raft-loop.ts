@@ -209,13 +209,18 @@ export class RaftLoop implements ComponentEvents {
     return this.components.hashes;
   }
 
+  handover(): Components['handover'] {
+    return this.components.handover;
+  }
+
   #tick(nowMs: number): void {
-    const { raft, state, writes, leader, log } = this.components;
+    const { raft, state, writes, leader, log, handover } = this.components;
     const { options } = this.#deps;
     log.stall.tick(options.timing.tickMs, diskStallMs(options));
     const isReleased = writes.release();
     const isDue = raft.tick(state.tick(stateStallTicks(options)));
     leader.notice();
+    handover.tick();
     const isHousekeepingDue = nowMs - this.#lastHousekeepingMs >= HOUSEKEEPING_MS;
     if (isHousekeepingDue) this.#runHousekeeping(nowMs);
     if (isReleased || isDue || isHousekeepingDue) this.schedule();

@@ -101,7 +101,8 @@ class RunningReplica {
   async stop(timeoutMs: number): Promise<void> {
     const { clock, options } = this.#deps;
     const deadlineMs = clock.nowMs() + timeoutMs;
-    const { raft, writes, leader, leadership } = this.#loop.components;
+    const { raft, writes, leader, leadership, handover } = this.#loop.components;
+    handover.stop();
     const isBusy = (): boolean => writes.pendingCount > 0 || (leader.isSelf && raft.status().transferee !== NO_MEMBER);
     if (leader.isSelf) await leadership.transfer(mostUpToDateVoter(raft.status()));
     while (isBusy() && clock.nowMs() < deadlineMs) {

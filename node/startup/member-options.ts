@@ -48,6 +48,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
     autoCompaction: config.autoCompaction,
     forks: forkOptions(addresses),
     scrubIntervalMs: config.scrubIntervalMs,
+    slowLeaderHandover: config.slowLeaderHandover,
     stopTimeoutMs: config.stopTimeoutMs,
   };
 }

@@ -7,6 +7,7 @@ import type { Outcome } from './serve-seeds.ts';
 /** The worker script for each subject, relative to the repository root. */
 const workers = {
   Members: 'test/simulation/worker.ts',
+  Liveness: 'test/simulation/liveness/worker.ts',
   Operator: 'test/operator/simulation/worker.ts',
   Backups: 'test/backups/worker.ts',
   Standby: 'test/standby/worker.ts',

@@ -36,6 +36,7 @@ async function grantToUser(scene: Scenario): Promise<void> {
   await scene.propose(GRANT);
   await scene.propose(putOf('a', 'held', 7n));
   await scene.sleep(100);
+  await scene.until('all serve', () => scene.cluster.machines.every(({ member }) => member!.replica!.hasCaughtUp));
 }
 
 async function startSlowEntry(scene: Scenario, machines: readonly Machine[], durationMs = 5_000): Promise<void> {

@@ -8,7 +8,7 @@ import { type StandbyRun, simulateStandby } from '../standby/simulate.ts';
 import { runBatch, type Subject } from './batch.ts';
 import { replayCommand } from './replay-command.ts';
 import { readSimArguments, type SimArguments, usage } from './sim-arguments.ts';
-import { simulate } from './simulate.ts';
+import { type Mode, simulate } from './simulate.ts';
 
 const asked = read();
 if (asked === null) process.exitCode = 2;
@@ -16,7 +16,7 @@ else if (asked.kind === 'Many') await many(asked.subject, asked.from, asked.coun
 else if (asked.subject === 'Operator') await singleOfOperator(Number(asked.seed), asked.withTrace);
 else if (asked.subject === 'Standby') print(await simulateStandby(asked.seed), asked.seed, asked.withTrace);
 else if (asked.subject === 'Backups') print(await simulateBackups(asked.seed), asked.seed, asked.withTrace);
-else await single(asked.seed, asked.withTrace);
+else await single(asked.seed, asked.withTrace, asked.subject);
 
 /** Parses the arguments. If they are invalid, prints the error and returns null. */
 function read(): SimArguments | null {
@@ -28,8 +28,8 @@ function read(): SimArguments | null {
   }
 }
 
-async function single(seed: string, withTrace: boolean): Promise<void> {
-  const { plan, ...result } = await simulate(seed, withTrace ? (line) => writeSync(1, `${line}\n`) : null);
+async function single(seed: string, withTrace: boolean, mode: Mode): Promise<void> {
+  const { plan, ...result } = await simulate(seed, withTrace ? (line) => writeSync(1, `${line}\n`) : null, mode);
   console.log(JSON.stringify(plan, null, 2));
   if (result.failure !== null && !withTrace) console.log(result.lastLines.join('\n'));
   for (const [what, count] of [...result.counts].sort(byName)) console.log(`${String(count).padStart(8)}  ${what}`);

@@ -93,6 +93,7 @@ export type Plan = {
   readonly disaster: Disaster;
   /** As with `quorate etcd`, members publish their client URLs, and a removed member leaves promptly. */
   readonly runsAsEtcd: boolean;
+  readonly slowLeaderHandover: 'on' | 'off';
   readonly bursts: Bursts;
   /** Whether users and permissions change during the run, and a restricted client sends requests. */
   readonly hasAuth: boolean;
@@ -196,6 +197,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
     ]),
     backendQuotaBytes: random.fork('backend quota').chance(0.1) ? 1 << 30 : null,
     runsAsEtcd: random.fork('program').chance(0.15),
+    slowLeaderHandover: 'on',
     clockRateSpread: random.pick([0, 0.01, 0.08]),
     idempotentChance: isBulk ? 0.9 : 0.4,
     thinkMs: random.pick(isDeposed ? [3, 15] : [3, 15, 50]),

@@ -34,6 +34,7 @@ export type ScenarioSize = {
   readonly diskBytes?: number;
   readonly maxHeldEvents?: number;
   readonly backendQuotaBytes?: number;
+  readonly slowLeaderHandover?: Plan['slowLeaderHandover'];
   readonly runsAsEtcd?: boolean;
 };
 
@@ -150,6 +151,7 @@ export function quietPlan(size: ScenarioSize): Plan {
     localThresholds: [{ ...QUIET_THRESHOLDS, maxHeldEvents: size.maxHeldEvents ?? THRESHOLDS.maxHeldEvents }],
     slowReadChance: 0,
     backendQuotaBytes: size.backendQuotaBytes ?? null,
+    slowLeaderHandover: size.slowLeaderHandover ?? 'on',
     runsAsEtcd: size.runsAsEtcd ?? false,
     network: { leastDelayMs: 0.2, mostDelayMs: 0.5, lossChance: 0, duplicateChance: 0, reorderChance: 0 },
     disk: { latencyMs: 0.02, syncLatencyMs: 0.2, slowChance: 0, capacityBytes: diskBytes },

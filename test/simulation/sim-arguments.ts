@@ -4,6 +4,7 @@ import type { Subject } from './batch.ts';
 
 export const usage = `npm run sim -- --seeds 10000 [--from 1]    runs many seeds, and prints a replay command for each failure
 npm run sim -- --seed 17 [--trace]         runs one seed; --trace prints every event
+Add --liveness to keep a minority of the members faulty, while the others must serve clients.
 Add --operator to simulate the Kubernetes operator instead of the members.
 Add --standby to simulate two clusters and quorate follow.
 Add --backups to simulate backups and log archiving.`;
@@ -17,6 +18,7 @@ export function readSimArguments(args: readonly string[]): SimArguments {
   const { values } = parseArgs({
     args: [...args],
     options: {
+      liveness: { type: 'boolean' },
       operator: { type: 'boolean' },
       standby: { type: 'boolean' },
       backups: { type: 'boolean' },
@@ -26,10 +28,13 @@ export function readSimArguments(args: readonly string[]): SimArguments {
       trace: { type: 'boolean' },
     },
   });
-  const { operator, standby, backups, seeds, from, seed, trace } = values;
+  const { liveness, operator, standby, backups, seeds, from, seed, trace } = values;
   if (operator && standby) throw new Error('--operator cannot be combined with --standby');
   if (backups && (operator || standby)) throw new Error('--backups cannot be combined with --operator or --standby');
-  const subject = operator ? 'Operator' : standby ? 'Standby' : backups ? 'Backups' : 'Members';
+  if (liveness && (operator || standby || backups))
+    throw new Error('--liveness cannot be combined with --operator, --standby or --backups');
+  const mode = liveness ? 'Liveness' : 'Members';
+  const subject = operator ? 'Operator' : standby ? 'Standby' : backups ? 'Backups' : mode;
   if (seed !== undefined) {
     if (seed === '') throw new Error('--seed is empty; it must be the name of a seed');
     if (seeds !== undefined || from !== undefined) throw new Error('--seed cannot be combined with --seeds or --from');

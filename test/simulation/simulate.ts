@@ -1,7 +1,8 @@
 /**
  * One simulated run, fully determined by its seed. A cluster is bootstrapped and used under faults, and must not
  * violate any invariant. Then the faults end, and the cluster must make progress again. Finally, a second
- * cluster goes through an incident (incidents/incidents.ts).
+ * cluster goes through an incident (incidents/incidents.ts). In the liveness mode, the faults end only for a
+ * quorum instead (liveness/healthy-quorum.ts).
  */
 
 import { Admin } from './actors/admin.ts';
@@ -25,10 +26,13 @@ import { Watcher } from './actors/watcher.ts';
 import { Client } from './actors/workload.ts';
 import { Cluster } from './cluster.ts';
 import { INCIDENTS, runIncident } from './incidents/incidents.ts';
+import { adaptForLiveness, demandLiveness } from './liveness/healthy-quorum.ts';
 import { longestDelayMs } from './machine/links.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { synchronously } from './scheduler.ts';
 import { World } from './world.ts';
+
+export type Mode = 'Members' | 'Liveness';
 
 export type SimulationResult = {
   readonly seed: string;
@@ -44,16 +48,22 @@ export type SimulationResult = {
 };
 
 /** @param listener receives each trace line as it is written */
-export function simulate(seed: string, listener: ((line: string) => void) | null = null): Promise<SimulationResult> {
+export function simulate(
+  seed: string,
+  listener: ((line: string) => void) | null = null,
+  mode: Mode = 'Members',
+): Promise<SimulationResult> {
   return synchronously(() => {
     const world = new World(seed, listener);
-    const plan = drawPlan(world.random.fork('plan'));
+    const drawn = drawPlan(world.random.fork('plan'));
+    const plan = mode === 'Liveness' ? adaptForLiveness(drawn) : drawn;
     const onRejection = (error: unknown): void =>
       world.fail(`a rejection was not handled: ${(error as Error)?.stack ?? error}`);
     process.on('unhandledRejection', onRejection);
     try {
-      run(new Cluster(world, plan));
-      if (world.failure === null) runIncident(world, plan, world.random.fork('incidents').pick(Object.keys(INCIDENTS)));
+      run(new Cluster(world, plan), mode);
+      if (world.failure === null && mode === 'Members')
+        runIncident(world, plan, world.random.fork('incidents').pick(Object.keys(INCIDENTS)));
     } catch (error) {
       world.fail(`the simulation threw: ${(error as Error).stack}`);
     } finally {
@@ -74,20 +84,20 @@ export function simulate(seed: string, listener: ((line: string) => void) | null
   });
 }
 
-function run(cluster: Cluster): void {
+function run(cluster: Cluster, mode: Mode): void {
   const { world, plan } = cluster;
   const backup = plan.disaster === 'Restore' ? new Backup(cluster) : null;
-  live(cluster, () => cluster.form(), backup);
+  live(cluster, () => cluster.form(), backup, mode);
   if (world.failure !== null) return;
   cluster.end();
   if (backup === null) return;
   const restored = restoredCluster(cluster, backup.content!);
-  if (world.failure === null) live(restored.cluster, restored.form, null);
+  if (world.failure === null) live(restored.cluster, restored.form, null, mode);
   if (world.failure === null) restored.cluster.end();
 }
 
 /** @param form resolves when the cluster is ready for use */
-function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null): void {
+function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null, mode: Mode): void {
   const { world, plan } = cluster;
   const losses = new DiskLossBudget(cluster);
   const faults = new Faults(cluster, losses);
@@ -111,7 +121,9 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   const quorumLoss = new QuorumLoss(cluster, faults, losses);
   const others = [backup, alarm, plan.disaster === 'QuorumLoss' ? quorumLoss : null].filter((actor) => actor !== null);
   faults.start();
+  let isBootstrapped = false;
   void form().then(() => {
+    isBootstrapped = true;
     for (const actor of [...clients, ...watchers, logArchiver, admin, ...others]) void actor.run();
   });
   cluster.run(world.nowMs + plan.durationMs, () => false);
@@ -123,6 +135,12 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   if (alarm !== null) alarm.isQuiet = true;
   for (const client of clients) client.isIdle = true;
   for (const watcher of watchers) watcher.isEager = true;
+  if (mode === 'Liveness') {
+    for (const actor of [...clients, ...watchers, logArchiver, admin]) actor.isStopped = true;
+    faults.cancelHealing();
+    if (demand(cluster, 'the cluster is bootstrapped', () => isBootstrapped)) demandLiveness(cluster);
+    return;
+  }
   if (!demand(cluster, 'a backup completes', () => backup === null || backup.content !== null)) return;
   if (!demand(cluster, 'a lost quorum is recovered', () => quorumLoss.isSettled)) return;
   if (!demand(cluster, 'returning members of the old cluster are rejected', () => quorumLoss.areLeftOversGone)) return;

@@ -45,6 +45,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   frame_too_large: 'A message to a peer exceeded the size limit, and was not sent.',
   hash_request_failed: 'A member did not return its hash or checksum for a comparison.',
   joining: 'Progress of joining an existing cluster.',
+  leader_handover_started: 'The leader is slow or marked corrupt, and is transferring leadership to another voter.',
   leader_transferred_before_removal: 'The leader transferred leadership, because it is being removed.',
   limit_exceeded: 'A client reached one of the [resource limits](limits.md).',
   listener_without_tls: 'Certificate checks are configured, but these URLs do not use TLS.',
@@ -82,6 +83,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   snapshot_interrupted: 'The connection that carried a snapshot to a peer failed.',
   snapshot_not_received: 'A snapshot from a peer did not arrive completely.',
   snapshot_receive_started: 'The member started to receive a snapshot.',
+  snapshot_withheld:
+    'A member needs a snapshot, but the CORRUPT alarm names the leader or has ID 0. Resolve the alarm.',
   snapshot_send_failed: 'The leader could not send a snapshot.',
   snapshot_send_started: 'The leader started to send a snapshot.',
   snapshot_sent: 'The leader has sent a snapshot.',

@@ -8,6 +8,7 @@ import { aboutSetting, type SettingName, settingVariables, variableOf } from '..
 
 const ownSettings: readonly SettingName[] = [
   'requestTimeoutMs',
+  'slowLeaderHandover',
   'stopTimeoutMs',
   'maxProposalsInFlight',
   'maxProposalBytesInFlight',

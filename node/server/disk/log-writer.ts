@@ -36,6 +36,8 @@ export class LogWriter {
   readonly stall: DiskStall;
   /** The shorter duration of the last two small writes, so that neither load nor a single stall raises it. */
   latencyMs = 0;
+  /** All writes so far. A large write counts once per MiB, so that load does not look like a slow disk. */
+  readonly writeTotals = { count: 0, durationMs: 0 };
   #lastSmallWriteMs = 0;
   readonly #log: WritableLog;
   readonly #clock: Clock;
@@ -152,6 +154,8 @@ export class LogWriter {
       for (const entry of entries) bytes += entry.data.length;
       const durationMs = this.#clock.nowMs() - startedMs;
       this.#observer.logAppended(durationMs / 1000, entries.length, bytes);
+      this.writeTotals.count += Math.max(1, bytes / 2 ** 20);
+      this.writeTotals.durationMs += durationMs;
       if (bytes <= SMALL_WRITE_BYTES) {
         this.latencyMs = Math.min(this.#lastSmallWriteMs, durationMs);
         this.#lastSmallWriteMs = durationMs;

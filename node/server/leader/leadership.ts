@@ -46,12 +46,15 @@ export class Leadership {
     return this.#duties;
   }
 
-  /** Starts a leadership transfer. Returns false if this member is not the leader or `to` is not a voter. */
-  async transfer(to: MemberId): Promise<boolean> {
+  /**
+   * Starts a leadership transfer. Returns false if this member is not the leader or `to` is not a voter.
+   * @param isWanted checked right before the transfer starts
+   */
+  async transfer(to: MemberId, isWanted = (): boolean => true): Promise<boolean> {
     if (to !== NO_MEMBER && this.#deps.state.membership?.voters.includes(to) !== true) return false;
     // Checkpoint the lease TTLs first, because only the leader knows them and no write is accepted during the transfer.
     await this.#duties?.leases.checkpointAll();
-    const hasBegun = this.#deps.raft.transferLeadership(to);
+    const hasBegun = isWanted() && this.#deps.raft.transferLeadership(to);
     this.#deps.schedule();
     return hasBegun;
   }

@@ -15,7 +15,7 @@ export type CallHandlers = {
 /** The handlers in leader/leader-calls.ts. The replica's components handle the other calls (components.ts). */
 export type LeaderCallHandlers = Omit<
   CallHandlers,
-  'reportSpace' | 'reportLag' | 'hash' | 'compactionChecksum' | 'revisionAfter' | 'scrubFinished'
+  'reportSpace' | 'reportLag' | 'health' | 'hash' | 'compactionChecksum' | 'revisionAfter' | 'scrubFinished'
 >;
 
 /** The called member runs an older version that does not know the call, so the call had no effect. */

@@ -11,6 +11,7 @@ import type { MemberId, Position } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { CompactionChecksum } from '../../store/history/compaction.ts';
 import type { MembershipChange, Proposer } from '../../store/types.ts';
+import type { HealthReport } from '../leader/handover-policy.ts';
 
 type Call<Body, Reply> = { readonly body: Body; readonly response: Reply };
 /** A call with an effect, which the leader rejects with `auth_outdated` as the store rejects a command. */
@@ -47,6 +48,8 @@ export type MemberCalls = {
   readonly scrubFinished: Call<null, null>;
   /** Reports that the calling voter cannot keep up with the writes. */
   readonly reportLag: Call<null, null>;
+  /** A slow leader asks how fast a voter is, and passes on the number of recent handovers. */
+  readonly health: Call<{ readonly attempts: number }, HealthReport | null>;
 };
 
 export type CallName = keyof MemberCalls;
@@ -100,6 +103,16 @@ export const callSchemas: {
   revisionAfter: { body: z.object({ index: integer, term: integer }), response: integer.nullable() },
   scrubFinished: { body: z.null(), response: z.null() },
   reportLag: { body: z.null(), response: z.null() },
+  health: {
+    body: z.object({ attempts: integer }),
+    response: z
+      .object({
+        delayMs: z.number(),
+        appliedIndex: integer,
+        peers: z.array(z.object({ id: integer, roundTripMs: z.number() })),
+      })
+      .nullable(),
+  },
   compactionChecksum: {
     body: z.object({ revision: integer }),
     response: z.object({ afterRevision: integer, crc: integer }).nullable(),

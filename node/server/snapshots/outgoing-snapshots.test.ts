@@ -59,7 +59,7 @@ class Leader {
       sendSnapshot: async (_to: number, { id }: SnapshotOffer, chunks: (from: number) => AsyncIterable<Uint8Array>) => {
         this.#offered = id;
         if (this.isRefused) throw new Error('refused');
-        await Array.fromAsync(chunks(0));
+        for await (const chunk of chunks(0)) assert.equal(chunk.length, 1);
       },
     } as unknown as Network;
   }

@@ -51,6 +51,7 @@ export class TestMachine {
       autoCompaction: defaults.autoCompaction,
       forks: { listenMs: 0, tokenHash: '' },
       scrubIntervalMs: defaults.scrubIntervalMs,
+      slowLeaderHandover: defaults.slowLeaderHandover,
       stopTimeoutMs: 0,
     };
   }

@@ -16,6 +16,7 @@ const TIMEOUT_MS = 3_000;
 const MAX_WAIT_MS = 8_000;
 
 export class Admin {
+  isStopped = false;
   /** Whether the administrator only repairs. */
   isQuiet = false;
   readonly #cluster: Cluster;
@@ -30,7 +31,7 @@ export class Admin {
 
   async run(): Promise<void> {
     const { world, plan } = this.#cluster;
-    while (!this.#cluster.isOver) {
+    while (!this.#cluster.isOver && !this.isStopped) {
       await sleep(world, this.#random.between(0, this.isQuiet ? 100 : 2 * (plan.faults.membership ?? 500)));
       if (this.#losses.isQuorumLost) continue;
       const { clusterId } = this.#cluster;

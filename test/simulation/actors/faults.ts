@@ -49,6 +49,7 @@ export class Faults {
   readonly #losses: DiskLossBudget;
   readonly #random: Random;
   #isOver = false;
+  #arePermanent = false;
 
   constructor(cluster: Cluster, losses: DiskLossBudget) {
     this.#cluster = cluster;
@@ -108,6 +109,11 @@ export class Faults {
       machine.disk.failSync(0);
       machine.process?.life.resume();
     }
+  }
+
+  /** Keeps the timers of earlier faults from ending the faults that are injected from now on. */
+  cancelHealing(): void {
+    this.#arePermanent = true;
   }
 
   async #strikeOften(kind: string, meanMs: number, strike: (random: Random) => void | Promise<void>): Promise<void> {
@@ -194,7 +200,10 @@ export class Faults {
     const life = machine.process?.life;
     if (life === undefined || life.isPaused) return;
     life.pause();
-    this.#cluster.world.scheduler.after(random.pick([20, 300, 2_000, 5_000]), () => life.resume());
+    this.#cluster.world.scheduler.after(
+      random.pick([20, 300, 2_000, 5_000]),
+      () => this.#arePermanent || life.resume(),
+    );
   }
 
   #partition(random: Random): void {
@@ -228,6 +237,7 @@ export class Faults {
   #healAfter(delayMs: number, links: readonly Link[]): void {
     const { network, world } = this.#cluster;
     world.scheduler.after(delayMs, () => {
+      if (this.#arePermanent) return;
       for (const [one, other] of links) {
         network.unblock(one.address, other.address);
         network.unblock(other.address, one.address);

@@ -42,6 +42,8 @@ type ModelLease = { readonly ttlSeconds: number; readonly epoch: number };
 const REVISION_GAP = 1_000_000_000_000;
 
 export class ModelStore {
+  /** Set by a scenario that raises the alarm itself, and writes no keys during it. */
+  expectsCorruptAlarm = false;
   revision = 1;
   compactedRevision = 0;
   readonly leases: Map<LeaseId, ModelLease> = new Map();
@@ -136,6 +138,7 @@ export class ModelStore {
         }
         break;
       case 'MarkCorrupt':
+        if (this.expectsCorruptAlarm) break;
         throw new Error(`members ${command.members.join(', ')} were wrongly reported as inconsistent`);
     }
     if (this.#changed) this.revision++;

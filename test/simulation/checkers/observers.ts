@@ -217,6 +217,10 @@ export class Observers implements MachineObserver {
         if (machine.process === process) this.#of(machine.clusterId!).results(machine.name, entries, results);
       },
       raftEvent: (event) => this.#world.count(event.kind),
+      handoverStarted: (reason) => {
+        this.#world.count(`handover for ${reason}`);
+        this.#world.count(`handover by ${machine.name}`);
+      },
       snapshotReceived: (_seconds, outcome) => this.#world.count(`snapshot ${outcome}`),
     };
   }

@@ -65,6 +65,8 @@ export class SimulatedDisk {
   watcher: DiskWatcher = () => {};
   /** The extra time that an engine read takes, after it has seen the rows. */
   engineReadDelayMs: () => number = () => 0;
+  /** The extra time that each sync takes. */
+  extraSyncMs = 0;
   /** Selects syncs that fail with EIO. Unlike `failSync`, it covers any number of concurrent syncs. */
   mustFail: (operation: DiskOperation) => boolean = () => false;
   /** Receives trace notes on directory changes and on what survived a power loss. */
@@ -292,7 +294,7 @@ export class SimulatedDisk {
       : this.#stalledUntilMs;
     const stallMs = Math.max(0, stalledUntilMs - this.scheduler.nowMs);
     const readDelayMs = operation === 'engineRead' ? this.engineReadDelayMs() : 0;
-    return stallMs + readDelayMs + usualMs * slowness * this.random.between(0.3, 2);
+    return stallMs + readDelayMs + (isSync ? this.extraSyncMs : 0) + usualMs * slowness * this.random.between(0.3, 2);
   }
 
   #handle(life: Life, path: string, file: SimulatedFile, isWritable: boolean): DiskFile {

@@ -35,6 +35,7 @@ export function memberOptions(plan: Plan, local: LocalThresholds, name: string, 
     autoCompaction: plan.autoCompaction,
     forks: { listenMs: plan.listenMs, tokenHash: '' },
     scrubIntervalMs: 20 * plan.electionTimeoutMs,
+    slowLeaderHandover: plan.slowLeaderHandover,
     stopTimeoutMs: 5 * plan.electionTimeoutMs,
   };
 }

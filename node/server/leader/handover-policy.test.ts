@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DelayMeter } from './delay-meter.ts';
+import {
+  addEvidence,
+  chooseSuccessor,
+  countCooldownRounds,
+  type Delays,
+  diagnose,
+  type Evidence,
+  estimateVoterDelayMs,
+  findCandidates,
+  type HealthReport,
+} from './handover-policy.ts';
+
+/** One round with equal gaps between its ticks, and one write per tick. */
+function measure(gapMs: number, cpuShare: number, writeMs: number | null): Delays {
+  let ticks = 0;
+  const meter = new DelayMeter({ nowMs: () => ticks * gapMs, cpuMs: () => ticks * gapMs * cpuShare }, 25, 1000);
+  for (; ; ticks++) {
+    const delays = meter.tick({ count: writeMs === null ? 0 : ticks, durationMs: ticks * (writeMs ?? 0) });
+    if (delays !== null) return delays;
+  }
+}
+
+test('a slow disk and a pausing process count against a leader, but a busy event loop does not', () => {
+  assert.deepEqual(diagnose(measure(25, 0.05, 400), 1000), { reason: 'SlowDisk', delayMs: 400 });
+  assert.deepEqual(diagnose(measure(625, 0.01, null), 1000), { reason: 'ProcessPauses', delayMs: 288 });
+  assert.equal(diagnose(measure(25, 0.05, 99), 1000), 'Healthy');
+  assert.equal(diagnose(measure(25, 0.05, null), 1000), 'Idle');
+  for (const gapMs of [30, 60, 200, 900]) assert.equal(diagnose(measure(gapMs, 0.3, 2 * gapMs), 1000), 'Healthy');
+});
+
+test('a busy event loop counts against a successor, and an unknown disk is no evidence', () => {
+  assert.equal(estimateVoterDelayMs(measure(625, 1, 2)), 288);
+  assert.equal(estimateVoterDelayMs(measure(25, 0, null)), null);
+});
+
+test('a candidate needs a fast, near and caught-up quorum without the leader', () => {
+  const peersAt = (roundTripMs: number) => [1, 2, 3, 4, 5].map((id) => ({ id, roundTripMs }));
+  const find = (voterCount: number, ...voters: Partial<HealthReport>[]): number[] => {
+    const reports = voters.map(({ peers = peersAt(1), ...rest }, at): [number, HealthReport] => [
+      at + 2,
+      { delayMs: 5, appliedIndex: 9, peers: peers.filter(({ id }) => id !== at + 2), ...rest },
+    ]);
+    return findCandidates({ delayMs: 300, commitIndex: 9, voterCount }, new Map(reports)).map(({ id }) => id);
+  };
+  assert.deepEqual(find(3, { peers: peersAt(20) }, {}), [3, 2]);
+  assert.deepEqual(find(3, { peers: [] }, {}), [3]);
+  assert.deepEqual(find(5, {}, {}, {}, { delayMs: 300 }), [2, 3, 4]);
+  assert.deepEqual(find(3, {}, { delayMs: 101 }), []);
+  assert.deepEqual(find(3, {}, { appliedIndex: 8 }), []);
+  assert.deepEqual(find(3, { peers: peersAt(120) }, { peers: peersAt(120) }), []);
+  assert.deepEqual(find(3, {}), []);
+  assert.deepEqual(find(2, {}), []);
+  assert.deepEqual(find(4, {}, {}), []);
+});
+
+test('a successor needs sustained, recent and current evidence', () => {
+  /** Each character is one round's candidate. */
+  const choose = (rounds: string, spacing = 1): number | undefined => {
+    let history: readonly Evidence[] = [];
+    for (const [at, id] of [...rounds].entries()) {
+      const candidates = id === '-' ? [] : [{ id: Number(id), delayMs: 1 }];
+      history = addEvidence(history, { round: at * spacing, candidates });
+    }
+    return chooseSuccessor(history, [4])?.id;
+  };
+  assert.equal(choose('222-222-22'), 2);
+  for (const rounds of ['2222222', '222222222-', '2-2-2-2-2-2-2-2-2', '2323232323', '44444444'])
+    assert.equal(choose(rounds), undefined, rounds);
+  assert.equal(choose('22222222', 60), undefined);
+});
+
+test('the cooldown doubles with each handover, up to a limit', () => {
+  assert.deepEqual([0, 1, 2, 3, 5000].map(countCooldownRounds), [5, 60, 120, 240, 3600]);
+});

@@ -1,0 +1,100 @@
+/**
+ * Decides when a slow leader hands over, and to which voter. Time is counted in rounds. The leader's delay is estimated
+ * from below and a successor's from above, so that any doubt keeps the leader.
+ */
+import type { MemberId } from '../../raft/types.ts';
+
+/** One member's mean delays in one round. */
+export type Delays = {
+  /** The duration of a log write, in the last round that had one. Null before the first write. */
+  readonly writeMs: number | null;
+  readonly hasWritten: boolean;
+  /** A request's wait for a process that does not run: it is stopped, throttled or swapping. */
+  readonly pauseMs: number;
+  /** A request's wait for a busy event loop. Load follows the leadership, so it is no reason to hand over. */
+  readonly busyMs: number;
+};
+
+export type Slowness = { readonly reason: 'SlowDisk' | 'ProcessPauses'; readonly delayMs: number };
+
+/** A voter's response to a slow leader. */
+export type HealthReport = {
+  readonly delayMs: number;
+  readonly appliedIndex: number;
+  /** The round-trip time to each connected peer. */
+  readonly peers: readonly { readonly id: MemberId; readonly roundTripMs: number }[];
+};
+
+/** A voter, and the delay that writes would have under it. */
+export type Candidate = { readonly id: MemberId; readonly delayMs: number };
+
+/** The evidence of one round. A healthy leader has no candidates. */
+export type Evidence = { readonly round: number; readonly candidates: readonly Candidate[] };
+
+/** A leader is slow if it delays requests by this share of a round. */
+const SLOW_SHARE = 0.1;
+const MIN_SPEEDUP = 3;
+/** A log write spans up to three event loop iterations, and `busyMs` is half of one. */
+const BUSY_WAITS_PER_WRITE = 6;
+const KEPT_ROUNDS = 10;
+const REQUIRED_ROUNDS = 8;
+const MAX_EVIDENCE_AGE_ROUNDS = 120;
+const COOLDOWN_ROUNDS = { afterElection: 5, afterHandover: 60, max: 3600 };
+
+/** Classifies a leader's round. A round without writes says nothing about the disk. */
+export function diagnose(delays: Delays, roundMs: number): Slowness | 'Healthy' | 'Idle' {
+  const { writeMs, hasWritten, pauseMs, busyMs } = delays;
+  if (pauseMs >= SLOW_SHARE * roundMs) return { reason: 'ProcessPauses', delayMs: pauseMs };
+  if (!hasWritten || writeMs === null) return 'Idle';
+  const delayMs = writeMs - BUSY_WAITS_PER_WRITE * busyMs;
+  return delayMs >= SLOW_SHARE * roundMs ? { reason: 'SlowDisk', delayMs } : 'Healthy';
+}
+
+/** The delay that a voter reports, or null if it knows nothing about its disk. */
+export function estimateVoterDelayMs({ writeMs, pauseMs, busyMs }: Delays): number | null {
+  return writeMs === null ? null : Math.max(writeMs, pauseMs + busyMs);
+}
+
+/**
+ * The caught-up voters that would commit much faster than the leader, fastest first. Each needs a fast quorum without
+ * the leader, because its writes would otherwise wait for the slow member too.
+ *
+ * @param leader `commitIndex` is that of the previous round
+ * @param reports the responses of the other voters
+ */
+export function findCandidates(
+  leader: { readonly delayMs: number; readonly commitIndex: number; readonly voterCount: number },
+  reports: ReadonlyMap<MemberId, HealthReport>,
+): Candidate[] {
+  const caughtUp = new Map([...reports].filter(([, { appliedIndex }]) => appliedIndex >= leader.commitIndex));
+  const peersInQuorum = Math.floor(leader.voterCount / 2);
+  return [...caughtUp]
+    .map(([id, { delayMs, peers }]) => {
+      const acknowledgementsMs = peers
+        .flatMap((peer) => (caughtUp.has(peer.id) ? [peer.roundTripMs + caughtUp.get(peer.id)!.delayMs] : []))
+        .sort((a, b) => a - b);
+      return { id, delayMs: Math.max(delayMs, acknowledgementsMs[peersInQuorum - 1] ?? Number.POSITIVE_INFINITY) };
+    })
+    .filter(({ delayMs }) => MIN_SPEEDUP * delayMs <= leader.delayMs)
+    .sort((a, b) => a.delayMs - b.delayMs);
+}
+
+export function addEvidence(history: readonly Evidence[], latest: Evidence): readonly Evidence[] {
+  return [...history, latest].filter(({ round }) => latest.round - round < MAX_EVIDENCE_AGE_ROUNDS).slice(-KEPT_ROUNDS);
+}
+
+/** The fastest current candidate that was also a candidate in most recent rounds. */
+export function chooseSuccessor(history: readonly Evidence[], excluded: readonly MemberId[]): Candidate | null {
+  const isSustained = (id: MemberId): boolean =>
+    history.filter(({ candidates }) => candidates.some((other) => other.id === id)).length >= REQUIRED_ROUNDS;
+  return history.at(-1)?.candidates.find(({ id }) => !excluded.includes(id) && isSustained(id)) ?? null;
+}
+
+/**
+ * How many rounds a leader waits before it collects evidence.
+ * @param attempts the cluster's recent handovers. If the leader is slow again, they did not help.
+ */
+export function countCooldownRounds(attempts: number): number {
+  const { afterElection, afterHandover, max } = COOLDOWN_ROUNDS;
+  return attempts === 0 ? afterElection : Math.min(max, afterHandover * 2 ** (attempts - 1));
+}
