@@ -268,6 +268,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'node/config/',
       'node/admission/limit-table.ts',
+      'node/process/memory-limit.ts',
       'node/metrics/metrics.ts',
       'node/metrics/etcd/metrics.ts',
       'monitoring/',
