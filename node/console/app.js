@@ -2,7 +2,9 @@
 import { Connection } from './connection.js';
 import { byId } from './dom.js';
 import { EventList } from './event-list.js';
+import { healthOf } from './health.js';
 import { KeyList } from './key-list.js';
+import { allowStaleReads, areReadsStale } from './keys-api.js';
 import { Load } from './load.js';
 import { clusterHash, loadHash } from './location.js';
 import { Logs } from './logs.js';
@@ -26,13 +28,17 @@ let storeRevision;
 offerThemes();
 showTab();
 addEventListener('hashchange', showTab);
-new KeyList(() => storeRevision);
+const keys = new KeyList(() => storeRevision);
 new Load();
 new Connection({
   view: (next) => {
     events.addView(view, next);
     view = next;
     show(next);
+    const { isStale } = healthOf(next);
+    if (isStale === areReadsStale()) return;
+    allowStaleReads(isStale);
+    keys.reload();
   },
   event: (event) => events.addEvent(event, view),
   lost: () => {

@@ -7,7 +7,7 @@ import { byId, messageOf, setText } from './dom.js';
 import { History } from './history.js';
 import { isJson, layOut, putTogether } from './json-layout.js';
 import { keyText } from './key-text.js';
-import { deleteKey, Refusal, readKey, revokeLease, writeKey } from './keys-api.js';
+import { areReadsStale, deleteKey, Refusal, readKey, revokeLease, writeKey } from './keys-api.js';
 import { isLockKey } from './locks.js';
 import { bytes as sizeText } from './text.js';
 import { decode, visible } from './visible-text.js';
@@ -47,6 +47,10 @@ export class Editor {
 
   constructor(/** @type {() => void} */ changed) {
     this.#changed = changed;
+    for (const button of [this.#save, this.#delete, this.#close]) ignoreRepeats(button);
+    addEventListener('beforeunload', (event) => {
+      if (this.#dialog.open && this.#isTyped()) event.preventDefault();
+    });
     byId('editor-form').addEventListener('submit', (event) => {
       event.preventDefault();
       const isBroken = this.#wasJson && !isJson(this.#value.value);
@@ -131,7 +135,7 @@ export class Editor {
     this.#conflict.hidden = true;
     this.#clearWarning();
     this.#history.of(this.#item, known);
-    const notes = [];
+    const notes = areReadsStale() ? ['may be stale'] : [];
     if (laidOut !== null) notes.push('single-line JSON, formatted for display');
     if (!isText) notes.push('binary value or mixed line endings, not editable here');
     else if (!isEditable) notes.push('large value, only its start is shown');
@@ -228,6 +232,18 @@ export class Editor {
     setText(this.#note, text);
     this.#note.className = kind;
   }
+}
+
+/** Keeps a double-click or a held Enter key from confirming the question that it has just raised. */
+function ignoreRepeats(/** @type {HTMLElement} */ button) {
+  button.addEventListener('keydown', (event) => {
+    if (event.repeat && event.key === 'Enter') event.preventDefault();
+  });
+  button.addEventListener('click', (event) => {
+    if (event.detail < 2) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  });
 }
 
 /** Shows a confirmation prompt on the button. Returns true if the prompt was already shown. */

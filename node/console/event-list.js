@@ -43,8 +43,19 @@ export class EventList {
     const item = element('li', {}, shown, element('span', { class: kind }, text));
     if (later === undefined) this.#list.prepend(item);
     else later.parentElement?.after(item);
+    mergeRepeat(item);
     while (this.#list.childElementCount > maxEvents) this.#list.lastElementChild?.remove();
   }
+}
+
+/** Replaces the previous line with a count if it has the same text, so that retries do not bury their cause. */
+function mergeRepeat(/** @type {Element} */ item) {
+  const previous = item.nextElementSibling;
+  if (previous === null || previous.querySelector('span')?.textContent !== item.querySelector('span')?.textContent)
+    return;
+  const count = Number(previous.querySelector('data')?.value ?? 1) + 1;
+  item.append(element('data', { value: String(count) }, `${count} times`));
+  previous.remove();
 }
 
 function selfOf(/** @type {ClusterView} */ { members }) {

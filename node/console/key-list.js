@@ -28,8 +28,8 @@ export class KeyList {
   #next = byId('next-page');
   #grants = byId('grants');
   #deleteFolder = byId('delete-folder');
-  #editor = new Editor(() => this.#open());
-  #logIn = new LogIn(() => this.#open());
+  #editor = new Editor(() => this.reload());
+  #logIn = new LogIn(() => this.reload());
   #place = placeOf('');
   #left = new AbortController();
   /** The rendered rows, serialized so that unchanged rows are not redrawn. */
@@ -45,7 +45,7 @@ export class KeyList {
     byId('filter').addEventListener('submit', (event) => {
       event.preventDefault();
       const hash = hashOf({ prefix: this.#prefix.value, contains: this.#part.value });
-      if (location.hash === hash) this.#open();
+      if (location.hash === hash) this.reload();
       else location.hash = hash;
     });
     byId('new-key').addEventListener('click', () => this.#editor.create(this.#place.prefix));
@@ -55,13 +55,13 @@ export class KeyList {
     addEventListener('hashchange', () => {
       this.#clear('loading …');
       scrollTo(0, 0);
-      this.#open();
+      this.reload();
     });
-    this.#open();
+    this.reload();
   }
 
   /** Shows the location in the URL and keeps it updated until the user navigates away. */
-  #open() {
+  reload() {
     this.#left.abort();
     if (location.hash === clusterHash || location.hash === loadHash) return;
     this.#left = new AbortController();
@@ -150,7 +150,7 @@ export class KeyList {
     if (!confirm(`${question}\n\nIf a lock is among them, its holder may not notice that it has lost the lock.`))
       return;
     const { deleted, revision } = await deletePrefix(prefix);
-    this.#open();
+    this.reload();
     // Asking again instead would never delete a folder that keeps growing.
     if (deleted <= keyCount) return;
     const undo = `To restore them, use quorate rewind with revision ${revision - 1}.`;

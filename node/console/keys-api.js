@@ -5,17 +5,29 @@ import { logInAgain, userHeaders } from './user.js';
 /** @typedef {import('./key-text.js').KeyName} KeyName */
 /** @typedef {{ bytes: Uint8Array<ArrayBuffer>, revision: number, version: number, lease: string | null }} Value */
 
+/** Only serializable reads work while the member has no leader. @type {Record<string, string>} */
+let readParameters = {};
+
+export function allowStaleReads(/** @type {boolean} */ isAllowed) {
+  readParameters = isAllowed ? { consistency: 'serializable' } : {};
+}
+
+export function areReadsStale() {
+  return 'consistency' in readParameters;
+}
+
 /** @returns {Promise<import('../../client/types.ts').ApiRangeResponse>} */
 export async function readRange(/** @type {Record<string, string>} */ query, /** @type {AbortSignal} */ signal) {
-  return (await call(`v1/kv?${given(query)}`, { signal })).json();
+  return (await call(`v1/kv?${given({ ...query, ...readParameters })}`, { signal })).json();
 }
 
 /**
- * Fetches the values for keys-only items. If the values are too large in total, returns the items unchanged.
+ * Fetches the values for keys-only items. Returns the items unchanged if the values are too large in total, or if
+ * there is no leader to run the transaction.
  * @returns {Promise<KeyValue[]>}
  */
 export async function readValues(/** @type {KeyValue[]} */ items, /** @type {AbortSignal} */ signal) {
-  if (items.length === 0) return items;
+  if (items.length === 0 || areReadsStale()) return items;
   const gets = items.map(({ key, key_base64 }) => ({ get: key === undefined ? { key_base64 } : { key } }));
   try {
     const response = await call('v1/txn', { method: 'POST', body: JSON.stringify({ then: gets }), signal });
@@ -31,7 +43,7 @@ export async function readValues(/** @type {KeyValue[]} */ items, /** @type {Abo
 /** @returns {Promise<Value | null>} null if the key does not exist */
 export async function readKey(/** @type {KeyName} */ item) {
   try {
-    const response = await call(urlOf(item), {});
+    const response = await call(urlOf(item, readParameters), {});
     return {
       bytes: new Uint8Array(await response.arrayBuffer()),
       revision: Number(response.headers.get('etag')?.replaceAll('"', '')),
@@ -54,7 +66,7 @@ export async function readHistory(
   /** @type {string | undefined} */ cursor,
 ) {
   const query = { key: key ?? '', key_base64: key_base64 ?? '', limit: String(limit), cursor: cursor ?? '' };
-  return (await call(`v1/history?${given(query)}`, {})).json();
+  return (await call(`v1/history?${given({ ...query, ...readParameters })}`, {})).json();
 }
 
 /** @param {number | null} revision the expected current revision, or null if the key must not exist */

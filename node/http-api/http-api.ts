@@ -6,6 +6,7 @@ import { LoadSampler } from '../diagnostics/load-sampler.ts';
 import { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import { statusToJson } from './json/status-json.ts';
 import { keyPathPrefix, serveKeyInPath } from './routes/kv-key.ts';
+import { findConsoleRedirect } from './routes/ui.ts';
 import { type Method, type Route, routes } from './routes.ts';
 import { adminCredentialsOf, bearerToken, hasAdminToken } from './server/admin-auth.ts';
 import { ClusterView } from './server/cluster-view.ts';
@@ -51,7 +52,12 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
   }
   app.use((request, response) => {
     const exchange = new Exchange(api, request, response, unknownRoute);
-    exchange.refuse('not_found', `unknown path ${exchange.path}; docs/reference/http-api.md lists the API`);
+    const location = findConsoleRedirect(exchange);
+    if (location !== undefined) return exchange.send(302, ['Location', location], '');
+    exchange.refuse(
+      'not_found',
+      `unknown path ${exchange.path}; docs/reference/http-api.md lists the API, and the web console is at /ui`,
+    );
   });
   const onError: ErrorRequestHandler = (error: unknown, request, response, _next) => {
     const exchange = new Exchange(api, request, response, unknownRoute);

@@ -27,6 +27,19 @@ test('every tab shows the reachable members, whether writes work, and stale data
     await page.click(`#${tab}-tab`);
     await expectHealth('bad', noQuorum);
   }
+  await page.locator('#key-rows .name').click();
+  await page.locator('#editor[open]').waitFor();
+  assert.equal(await page.inputValue('#editor-value'), '1');
+  assert.match((await page.textContent('#editor-note'))!, /may be stale/);
+  await page.goto(`${first!.url}/ui#contains=a`);
+  await page.reload();
+  await page.locator('#keys-note', { hasText: '1 found' }).waitFor();
+  await page.click('#cluster-tab');
+  await page
+    .locator('#event-list li', { hasText: /started an election.*\d+ times/ })
+    .first()
+    .waitFor();
+  await page.click('#keys-tab');
   await cluster.kill(first!);
   await expectHealth('bad', 'health unknown · the data below is stale');
 

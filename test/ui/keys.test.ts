@@ -425,3 +425,27 @@ test('seven visible tabs stay live, also after the tab with the stream closes', 
   }
   await openKey(pages[0]!, 'second');
 });
+
+test('neither a double-click nor a held key confirms its own question', inBrowser, async (t) => {
+  const page = await openPage(t, (await startWith(t, { a: '1' })).url);
+  await openKey(page, 'a');
+  await page.dblclick('#editor-delete');
+  assert.equal(await page.textContent('#editor-delete'), 'confirm delete');
+  await page.fill('#editor-value', '2');
+  await page.focus('#editor-close');
+  await page.keyboard.down('Enter');
+  await page.keyboard.down('Enter');
+  assert.equal(await page.isVisible('#editor'), true);
+});
+
+test('leaving the page asks for confirmation only while an edit is unsaved', inBrowser, async (t) => {
+  const page = await openPage(t, (await startWith(t, { a: '1' })).url);
+  const mayLeave = () => page.evaluate("dispatchEvent(new Event('beforeunload', { cancelable: true }))");
+  await openKey(page, 'a');
+  assert.equal(await mayLeave(), true);
+  await page.fill('#editor-value', '2');
+  assert.equal(await mayLeave(), false);
+  await page.click('#editor-save');
+  await page.locator('#editor').waitFor({ state: 'hidden' });
+  assert.equal(await mayLeave(), true);
+});

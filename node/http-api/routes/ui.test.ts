@@ -48,6 +48,16 @@ test('the console and all its files are served with a strict content security po
   assert.doesNotMatch(html, /<script>|style=|onclick=/);
 });
 
+test('a browser that opens / or /ui/ reaches the console, also behind a path prefix', async (t) => {
+  const { request } = await startTestApi(t);
+  for (const start of ['/', '/ui/']) {
+    const { status, headers } = await request(start, { headers: { accept: 'text/html,*/*' }, redirect: 'manual' });
+    assert.equal(status, 302, start);
+    assert.equal(new URL(headers.get('location')!, `http://proxy/db${start}`).pathname, '/db/ui');
+  }
+  assert.match(await (await request('/')).text(), /console is at \/ui/);
+});
+
 test('unchanged files return 304, and only console files are served', async (t) => {
   const { request } = await startTestApi(t);
   const etag = (await request('/ui')).headers.get('etag')!;

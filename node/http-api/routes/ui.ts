@@ -49,6 +49,18 @@ export async function uiAsset(exchange: Exchange, parameters: Readonly<Record<st
   sendAsset(exchange, parameters['file'] ?? '');
 }
 
+/** The locations are relative, because a proxy may serve the member under a path prefix. */
+const redirects: ReadonlyMap<string, string> = new Map([
+  ['/', 'ui'],
+  ['/ui/', '../ui'],
+]);
+
+/** Where to send a browser that looks for the console at an unknown path. Other clients get 404, as from etcd. */
+export function findConsoleRedirect({ request, path: requested }: Exchange): string | undefined {
+  const isBrowser = request.method === 'GET' && request.headers.accept?.includes('text/html');
+  return isBrowser ? redirects.get(requested) : undefined;
+}
+
 function sendAsset(exchange: Exchange, name: string): void {
   const asset = assets.get(name);
   if (asset === undefined) return exchange.refuse('not_found', `the console has no file '${name}'`);
