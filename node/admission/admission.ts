@@ -41,6 +41,8 @@ export class Admission {
   readonly logins: FairQueue;
   readonly writes: FairQueue;
   readonly requests: RunningRequests = new RunningRequests();
+  /** The memory limit of the whole process, from which the clients' share is derived. */
+  processLimitBytes: number = Number.POSITIVE_INFINITY;
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
 
   constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {

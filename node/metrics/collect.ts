@@ -12,6 +12,7 @@ import type { MemberStatus, RunningStatus } from '../server/member-status.ts';
 import type { PrefixStatus } from '../server/writes/quota-guard.ts';
 import type { EngineBacklog } from '../store/engine.ts';
 import { textOfPrefix } from '../store/quotas/prefix-quotas.ts';
+import { acceptsWrites } from '../store/replication/state.ts';
 import type { PeerState } from '../transport/types.ts';
 import type { Metrics } from './metrics.ts';
 import type { MemberSample } from './types.ts';
@@ -19,6 +20,7 @@ import type { MemberSample } from './types.ts';
 export type MetricSources = {
   status(): Promise<MemberStatus>;
   isReady(): boolean;
+  hasQuotaAlarm(): boolean;
   /** Size and free space of the data directory's file system. */
   disk(): Promise<{ readonly freeBytes: number; readonly sizeBytes: number }>;
   /** Expiry time of each certificate; empty without TLS. */
@@ -48,6 +50,7 @@ export async function collect(metrics: Metrics, sources: MetricSources): Promise
   collectAdmission(metrics, sources.admission);
   collectBacklog(metrics, await sources.engineBacklog());
   metrics.ready.set(sources.isReady() ? 1 : 0);
+  metrics.quotaAlarm.set(sources.hasQuotaAlarm() ? 1 : 0);
   metrics.diskFreeBytes.set(disk.freeBytes);
   metrics.diskSizeBytes.set(disk.sizeBytes);
   for (const { use, notAfterMs } of sources.certificates()) {
@@ -92,12 +95,14 @@ function collectStatus(metrics: Metrics, status: MemberStatus): void {
   metrics.logSizeBytes.set(running?.logBytes ?? 0);
   metrics.corruptMembers.set(running?.store?.corruptMembers.length ?? 0);
   metrics.noSpace.set(running?.isSpaceLow === true ? 1 : 0);
+  metrics.readOnly.set(running?.store && !acceptsWrites(running.store.replication) ? 1 : 0);
   metrics.revision.set(running?.store?.revision ?? 0);
   metrics.compactedRevision.set(running?.store?.compactedRevision ?? 0);
 }
 
 function collectAdmission(metrics: Metrics, admission: Admission): void {
   const { clients, limits, memory, smallReads, largeReads, writes, logins, snapshots, scrapes } = admission;
+  metrics.memoryLimitBytes.set(admission.processLimitBytes);
   metrics.memoryBudgetBytes.set(memory.limitBytes);
   const { body, request, ...otherUses } = memory.bytesByUse;
   for (const [use, bytes] of Object.entries({ request: request + body, ...otherUses }))
@@ -159,6 +164,10 @@ function collectLimits(metrics: Metrics, limits: MemberCounts['limits']): void {
 
 function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: readonly PeerState[]): void {
   // Reset first, so that a removed member's series disappears.
+  metrics.peerInfo.reset();
+  for (const { id, name } of running?.membership?.members ?? []) {
+    if (id !== running?.memberId) metrics.peerInfo.set({ peer: String(id), name }, 1);
+  }
   metrics.peerEntriesBehind.reset();
   for (const { id, match } of running?.peers ?? []) {
     metrics.peerEntriesBehind.set({ peer: String(id) }, Math.max(0, running!.lastIndex - match));

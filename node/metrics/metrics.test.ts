@@ -73,6 +73,7 @@ const leading: MetricSources = {
     backgroundErrors: 3,
   }),
   isReady: () => true,
+  hasQuotaAlarm: () => true,
   disk,
   certificates: () => [{ use: 'peer', notAfterMs: 1_800_000_000_000 }],
   status: async () => status,
@@ -122,6 +123,7 @@ const parked: MetricSources = {
   admission: testAdmission(),
   engineBacklog: async () => null,
   isReady: () => false,
+  hasQuotaAlarm: () => false,
   disk,
   certificates: () => [],
   status: async () => ({ ...own, state: 'Parked', reason: 'NoData', message: 'empty', initialCluster: null }),
@@ -233,6 +235,16 @@ test("a scrape reads the member's current state", async () => {
   assertLine(text, 'quorate_proposals_pending 4');
   assertLine(text, 'quorate_slow_watchers 1');
   assertLine(text, 'quorate_corrupt_members 2');
+  assertLine(text, 'quorate_peer_info{peer="2",name="m2"} 1');
+  assertLine(text, 'quorate_backend_quota_alarm 1');
+  assertLine(text, 'quorate_read_only 0');
+});
+
+test('a standby reports that it is read-only', async () => {
+  assert.ok(status.state === 'Member' && status.store !== null);
+  const store = { ...status.store, replication: { ...PRIMARY, role: { state: 'AwaitingSource' } } } as const;
+  const text = await scrape(createMetrics(false), { ...leading, status: async () => ({ ...status, store }) });
+  assertLine(text, 'quorate_read_only 1');
 });
 
 test('a repeated scrape returns the same values, and a removed peer leaves no series', async () => {

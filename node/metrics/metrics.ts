@@ -123,6 +123,7 @@ function raftMetrics({ gauge, counter, seconds }: MetricFactory) {
     appliedEntries: counter('applied_entries_total', 'Number of entries applied to the store.'),
 
     peerConnected: gauge('peer_connected', '1 if this member is connected to the peer.', ['peer']),
+    peerInfo: gauge('peer_info', 'Always 1. The labels give the ID and the name of each peer.', ['peer', 'name']),
     peerEntriesBehind: gauge(
       'peer_entries_behind',
       'Number of log entries by which the peer lags behind the leader. Reported only by the leader.',
@@ -193,6 +194,8 @@ function storeMetrics({ gauge, counter }: MetricFactory) {
       'Number of active CORRUPT alarms applied by this member. The cluster rejects writes while any is active.',
     ),
     noSpace: gauge('no_space', '1 while writes that grow the store are rejected because the disk is almost full.'),
+    quotaAlarm: gauge('backend_quota_alarm', "1 while the backend quota's NOSPACE alarm is active."),
+    readOnly: gauge('read_only', '1 while the cluster rejects writes because it is a standby or has been fenced.'),
     diskFreeBytes: gauge('disk_free_bytes', 'Free space on the file system of the data directory.'),
     diskSizeBytes: gauge('disk_size_bytes', 'Size of the file system of the data directory.'),
     revision: gauge('revision', 'Current revision of the store.'),
@@ -244,6 +247,10 @@ function clientMetrics({ gauge, counter, counts, seconds }: MetricFactory) {
     limitUsage: gauge('limit_usage', 'Usage of a resource limit. Reserves let it exceed the capacity.', ['limit']),
     limitCapacity: gauge('limit_capacity', 'Capacity of a resource limit, in bytes or as a count.', ['limit']),
     limitRefusals: counter('limit_refusals_total', 'Number of refusals at a resource limit.', ['limit']),
+    memoryLimitBytes: gauge(
+      'memory_limit_bytes',
+      'Memory limit of this member, from --memory-limit, its cgroup or the machine.',
+    ),
     memoryBudgetBytes: gauge('memory_budget_bytes', 'Size of the memory budget that all clients of this member share.'),
     memoryUsedBytes: gauge(
       'memory_budget_used_bytes',

@@ -75,6 +75,7 @@ export async function startClientPort({
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
     isReady: () => readiness().ready,
+    hasQuotaAlarm: () => member.membersOverQuota().length > 0,
     disk: freshUnlessHung(disk),
     certificates: () => [
       ...(peerTls === null ? [] : [{ use: 'peer' as const, notAfterMs: peerTls.notAfterMs }]),

@@ -22,6 +22,7 @@ export function followMemoryLimit(
     const limit = memoryLimit(config.memoryLimitBytes, root);
     if (limit.bytes === knownBytes) return limit;
     const resources = processResources(limit.bytes);
+    admission.processLimitBytes = limit.bytes;
     admission.setLimits(admissionLimits(resources, config.clientTls !== null));
     log('info', knownBytes === null ? 'memory_limit' : 'memory_limit_changed', {
       limit_bytes: limit.bytes,

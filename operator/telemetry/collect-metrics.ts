@@ -15,6 +15,7 @@ export function collectClusters(
   metrics.leader.set(isLeader ? 1 : 0);
   metrics.clusters.reset();
   metrics.clusterCondition.reset();
+  metrics.clusterVoters.reset();
   metrics.members.reset();
   metrics.certificateExpiry.reset();
   metrics.backupVerified.reset();
@@ -30,6 +31,11 @@ export function collectClusters(
     metrics.clusters.inc({ state: ready });
     for (const { type, status: holds, reason } of status?.conditions ?? []) {
       metrics.clusterCondition.set({ namespace, name, type, status: holds, reason }, 1);
+    }
+    if (status?.voters !== undefined) {
+      const [readyCount, desiredCount] = status.voters.split('/');
+      metrics.clusterVoters.set({ namespace, name, state: 'desired' }, Number(desiredCount));
+      metrics.clusterVoters.set({ namespace, name, state: 'ready' }, Number(readyCount));
     }
     for (const { role, ready: isReady } of status?.members ?? []) metrics.members.inc({ role, ready: String(isReady) });
     if (status?.conditions?.some(({ type }) => type === 'BackedUp')) {

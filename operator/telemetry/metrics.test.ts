@@ -79,3 +79,14 @@ test('the counters of rare events start at 0, and scrapes keep their counts', as
   metrics.backupRuns.inc({ namespace: 'shop', name: 'db', outcome: 'Failed' });
   assert.ok((await scrape()).includes(`quorate_operator_${failedBackups} 1`));
 });
+
+test("only the elected operator reports each cluster's desired and ready voters", async () => {
+  const metrics = createOperatorMetrics();
+  const cluster = { metadata: { namespace: 'shop', name: 'db' }, status: { voters: '3/5' } };
+  const scrape = async (isLeader: boolean): Promise<string[]> => {
+    collectClusters(metrics, { clusters: { list: () => [cluster] } } as unknown as Caches, isLeader, '');
+    return (await metrics.clusterVoters.get()).values.map(({ labels, value }) => `${value} ${labels.state}`);
+  };
+  assert.deepEqual(await scrape(true), ['5 desired', '3 ready']);
+  assert.deepEqual(await scrape(false), []);
+});

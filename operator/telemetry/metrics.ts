@@ -15,6 +15,7 @@ export type OperatorMetrics = {
   readonly statusWrites: Counter;
   readonly clusters: Gauge<'state'>;
   readonly clusterCondition: Gauge<'namespace' | 'name' | 'type' | 'status' | 'reason'>;
+  readonly clusterVoters: Gauge<'namespace' | 'name' | 'state'>;
   readonly members: Gauge<'role' | 'ready'>;
   readonly certificateExpiry: Gauge<'namespace' | 'name' | 'certificate'>;
   readonly backupVerified: Gauge<'namespace' | 'name'>;
@@ -86,6 +87,10 @@ export function createOperatorMetrics(): OperatorMetrics {
     clusterCondition: new Gauge({
       ...named('cluster_condition', '1 for the current status and reason of each condition of each RaftCluster.'),
       labelNames: ['namespace', 'name', 'type', 'status', 'reason'],
+    }),
+    clusterVoters: new Gauge({
+      ...named('cluster_voters', 'Voters of each RaftCluster. The state is desired or ready.'),
+      labelNames: ['namespace', 'name', 'state'],
     }),
     members: new Gauge({
       ...named('members', 'Members of all RaftClusters, by role and readiness.'),
