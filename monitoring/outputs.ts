@@ -4,8 +4,8 @@ import { memberAlerts } from './alerts/member-alerts.ts';
 import { operatorAlerts } from './alerts/operator-alerts.ts';
 import { type Alert, ruleGroup } from './alerts/types.ts';
 import { buildDashboard } from './dashboards/build.ts';
-import { membersDashboard } from './dashboards/members.ts';
-import { operatorDashboard } from './dashboards/operator.ts';
+import { membersDashboard } from './dashboards/members/dashboard.ts';
+import { operatorDashboard } from './dashboards/operator/dashboard.ts';
 import type { Dashboard } from './dashboards/types.ts';
 
 /** A fully generated directory, with file contents by relative path. */

@@ -21,7 +21,7 @@ test("a cluster's dashboard shows only that cluster and has a member selector", 
     variables.map(({ name }) => name),
     ['datasource', 'namespace', 'cluster', 'member'],
   );
-  for (const panel of dashboard.panels) {
+  for (const panel of dashboard.panels.flatMap((one) => [one, ...(one.panels ?? [])])) {
     for (const { expr } of panel.targets ?? []) {
       assert.match(expr, /namespace=~"\$namespace",quorate_dev_cluster=~"\$cluster"/, panel.title);
     }

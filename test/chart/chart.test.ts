@@ -112,6 +112,12 @@ describe('the chart', () => {
     }
   });
 
+  test("links the dashboards' panels to their runbooks if the base URL is set", () => {
+    const text = JSON.stringify(render('dashboards.enabled=true', 'prometheusRule.runbooks=https://example.com/r/'));
+    assert.ok(text.includes('Runbook: [QuorateNoLeader](https://example.com/r/QuorateNoLeader.md)'));
+    assert.ok(!text.includes('Runbook: docs/'));
+  });
+
   test('renders when any optional value is removed', () => {
     const without = render('dashboards.enabled=true', 'dashboards.labels.grafana_dashboard=null', 'resources=null');
     assert.equal(without.filter(({ kind }) => kind === 'ConfigMap').length, 2);

@@ -45,12 +45,15 @@ test('Prometheus loads the alerts and scrapes all members', async () => {
   assert.ok(checked.includes(`${memberAlerts.length} rule files found`), checked);
 
   const prometheus = running.adopt(await Prometheus.startWith(config), (started) => started.stop());
-  const { expr } = panelQueries('members', '1m').find(({ panel }) => panel === 'Active members')!;
-  const { metric } = await until(
-    'three active members',
-    async () => (await prometheus.query(`${expr} == 3`))[0] ?? null,
-  );
-  assert.deepEqual(metric, { namespace: 'compose', quorate_dev_cluster: 'demo' });
+  const { expr } = panelQueries('members', '1m').find(({ panel }) => panel === 'Voters up')!;
+  const { metric } = await until('three voters', async () => (await prometheus.query(`(${expr}) == 1`))[0] ?? null);
+  assert.deepEqual(metric, {
+    namespace: 'compose',
+    quorate_dev_cluster: 'demo',
+    running: '3',
+    total: '3',
+    text: '3 of 3',
+  });
 });
 
 test("Grafana's provisioning files refer to the Prometheus service and the mounted dashboard", async () => {

@@ -15,6 +15,7 @@ import { joinCluster, QuorateError } from '../../client/index.ts';
 import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
+import { expandLegend } from './dashboard-file.ts';
 import { panelQueries } from './panel-queries.ts';
 import { Prometheus, type Sample, type Target } from './prometheus.ts';
 
@@ -56,9 +57,7 @@ describe("the members' dashboard", () => {
     test(panel, async () => {
       for (const { expr, legend } of queries.filter((query) => query.panel === panel)) {
         const samples = await until(`data for ${expr}`, () => dataOf(prometheus!, expr), { timeoutMs: 20_000 });
-        const names = samples.map(({ metric }) =>
-          legend.replaceAll(/\{\{(\w+)\}\}/g, (_, label) => metric[label] ?? ''),
-        );
+        const names = samples.map(({ metric }) => expandLegend(legend, metric));
         for (const name of names) assert.match(name, /^(shop|staging)\/db\b/, expr);
         assert.deepEqual(names, [...new Set(names)], `two series of ${expr} have the same legend`);
       }

@@ -1,5 +1,9 @@
 {{- if .Values.dashboards.enabled }}
 {{- range $path, $_ := .Files.Glob "files/dashboards/*.json" }}
+{{- $json := $.Files.Get $path }}
+{{- with $.Values.prometheusRule.runbooks }}
+{{- $json = regexReplaceAll `docs/runbooks/(\w+)\.md` $json (printf "[${1}](%s${1}.md)" .) }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -17,6 +21,6 @@ metadata:
   {{- end }}
 data:
   quorate-{{ base $path }}: |
-    {{- $.Files.Get $path | nindent 4 }}
+    {{- $json | nindent 4 }}
 {{- end }}
 {{- end }}

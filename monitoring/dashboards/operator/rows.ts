@@ -1,76 +1,51 @@
-/** The operator dashboard: cluster state, actions, and the operator's own health. */
-import { graph, number, query } from './panels.ts';
-import type { Dashboard } from './types.ts';
+/** The collapsed rows of the operator dashboard: first its work on the clusters, then its own health. */
+import { graph, query, sparseGraph, withAlerts } from '../panels.ts';
+import type { Row } from '../types.ts';
+import { backupAge, CLUSTERS, countEvents } from './queries.ts';
 
-const CLUSTERS = 'namespace=~"$namespace",name=~"$cluster"';
 /** Restricts process metrics to operators, by joining on a metric that only operators export. */
 const OPERATORS = 'and on (instance) quorate_operator_leader';
 
-/** Counts clusters by condition. Only the elected operator exports conditions. */
-const clustersWith = (type: string, status: string, more = ''): string =>
-  `sum(quorate_operator_cluster_condition{${CLUSTERS},type="${type}",status="${status}"${more}}) or vector(0)`;
 const quantile = (q: number, histogram: string, by: string): string =>
   `histogram_quantile(${q}, sum by (${by}) (rate(${histogram}_bucket[$__rate_interval])))`;
-/** Events per five minutes. Omits the many series that are still at their initial 0. */
-const occurred = (by: string, counter: string): string =>
-  `sum by (${by}) (increase(${counter}[5m]) and ${counter} > 0)`;
 
-export const operatorDashboard: Dashboard = {
-  uid: 'quorate-operator',
-  title: 'Quorate / Operator',
-  description: 'The Quorate operator: cluster health, backups, actions and reconciliation.',
-  variables: [
-    { name: 'namespace', label: 'Namespace', query: 'label_values(quorate_operator_cluster_condition, namespace)' },
-    {
-      name: 'cluster',
-      label: 'Cluster',
-      query: 'label_values(quorate_operator_cluster_condition{namespace=~"$namespace"}, name)',
-    },
-  ],
-  rows: [
-    {
-      title: 'Clusters',
-      panels: [
-        number('Clusters', 'RaftClusters that the operator manages.', 'sum(quorate_operator_clusters)'),
-        number(
-          'Unavailable',
-          'Clusters without a quorum, excluding those with `replicas: 0`.',
-          clustersWith('Available', 'False', ',reason!="Hibernating"'),
-          { redFrom: 1 },
-        ),
-        number('Degraded', 'Clusters whose Degraded condition is True.', clustersWith('Degraded', 'True'), {
-          redFrom: 1,
-        }),
-        number(
-          'Inconsistent data',
-          'Clusters whose members have different data (CORRUPT alarm). Writes are rejected.',
-          clustersWith('DataConsistent', 'False'),
-          { redFrom: 1 },
-        ),
-        number(
-          'No progress',
-          'Clusters that have exceeded their progress deadline.',
-          clustersWith('Progressing', 'False'),
-          { redFrom: 1 },
-        ),
-        number('Blocking a drain', 'Clusters that block a node drain.', clustersWith('DrainBlocked', 'True'), {
-          redFrom: 1,
-        }),
-        number(
-          'Operator leaders',
-          'Should be 1, except for a few seconds during a failover.',
-          'sum(quorate_operator_leader)',
-          {
-            redBelow: 1,
-            redFrom: 2,
-          },
-        ),
-        graph(
-          'Clusters by readiness',
-          'none',
-          'Clusters by the status of their Ready condition.',
-          query('Ready={{state}}', 'sum by (state) (quorate_operator_clusters)'),
-        ),
+export const rows: readonly Row[] = [
+  {
+    title: 'Actions',
+    panels: [
+      sparseGraph(
+        'Actions',
+        'none',
+        'Actions on members, pods and volumes per five minutes.',
+        query('{{kind}}: {{outcome}}', countEvents('kind, outcome', 'quorate_operator_acts_total')),
+      ),
+      sparseGraph(
+        'Child object writes',
+        'none',
+        'Writes per five minutes. Should be 0 in a steady state; otherwise another controller is reverting ' +
+          "the operator's changes.",
+        query('{{verb}} {{kind}}', countEvents('verb, kind', 'quorate_operator_child_writes_total')),
+      ),
+      graph(
+        'Status updates and dropped events',
+        'none',
+        'Per five minutes.',
+        query('status', 'sum(increase(quorate_operator_status_writes_total[5m]))'),
+        query('events dropped', 'sum(increase(quorate_operator_events_dropped_total[5m]))'),
+      ),
+    ],
+  },
+  {
+    title: 'Conditions and certificates',
+    panels: [
+      graph(
+        'Clusters by readiness',
+        'none',
+        'Clusters by the status of their Ready condition.',
+        query('Ready={{state}}', 'sum by (state) (quorate_operator_clusters)'),
+      ),
+      withAlerts(
+        ['QuorateDisruptionBudgetMissing'],
         graph(
           'Conditions',
           'none',
@@ -78,117 +53,84 @@ export const operatorDashboard: Dashboard = {
             'DrainBlocked should be False.',
           query('{{type}}={{status}}', `sum by (type, status) (quorate_operator_cluster_condition{${CLUSTERS}})`),
         ),
-        graph(
-          'Members',
-          'none',
-          'Members of all clusters.',
-          query('{{role}}, ready={{ready}}', 'sum by (role, ready) (quorate_operator_members)'),
+      ),
+      graph(
+        'Members',
+        'none',
+        'Members of all clusters.',
+        query('{{role}}, ready={{ready}}', 'sum by (role, ready) (quorate_operator_members)'),
+      ),
+      graph(
+        'Certificates',
+        's',
+        'Time until the certificates expire. The operator renews its own well in advance.',
+        query(
+          '{{namespace}}/{{name}} {{certificate}}',
+          `min by (namespace, name, certificate) (quorate_operator_certificate_expiry_timestamp_seconds{${CLUSTERS}}) - time()`,
         ),
-        graph(
-          'Certificates',
-          's',
-          'Time until the certificates expire. The operator renews its own well in advance.',
-          query(
-            '{{namespace}}/{{name}} {{certificate}}',
-            `min by (namespace, name, certificate) (quorate_operator_certificate_expiry_timestamp_seconds{${CLUSTERS}}) - time()`,
-          ),
-        ),
-      ],
-    },
-    {
-      title: 'Backups',
-      panels: [
-        number(
-          'No verified backup',
-          'Clusters with no backup for two schedule periods, or whose latest backup failed. The BackedUp ' +
-            'condition shows the cause.',
-          clustersWith('BackedUp', 'False'),
-          { redFrom: 1 },
-        ),
-        number(
-          'Log not archived',
-          'Clusters with `spec.backup.continuous` whose log is not being archived. Point-in-time recovery does ' +
-            'not cover their latest writes.',
-          `count(max by (namespace, name) (quorate_operator_log_archived{${CLUSTERS}}) == 0) or vector(0)`,
-          { redFrom: 1 },
-        ),
+      ),
+    ],
+  },
+  {
+    title: 'Backups',
+    panels: [
+      withAlerts(
+        ['QuorateBackupOverdue'],
         graph(
           'Age of the latest verified backup',
           's',
           'How much data a restore of this backup would lose.',
-          query(
-            '{{namespace}}/{{name}}',
-            `time() - max by (namespace, name) (quorate_operator_backup_proved_timestamp_seconds{${CLUSTERS}})`,
-          ),
+          query('{{namespace}}/{{name}}', backupAge),
         ),
-        graph(
-          'Runs',
-          'none',
-          'Finished backups per hour, by outcome.',
-          query(
-            '{{namespace}}/{{name}} {{outcome}}',
-            `sum by (namespace, name, outcome) (increase(quorate_operator_backup_runs_total{${CLUSTERS}}[1h]))`,
-          ),
+      ),
+      sparseGraph(
+        'Runs',
+        'none',
+        'Finished backups per hour, by outcome.',
+        query(
+          '{{namespace}}/{{name}} {{outcome}}',
+          `sum by (namespace, name, outcome) (increase(quorate_operator_backup_runs_total{${CLUSTERS}}[1h]))`,
         ),
-      ],
-    },
-    {
-      title: 'Actions',
-      panels: [
-        graph(
-          'Actions',
-          'none',
-          'Actions on members, pods and volumes per five minutes.',
-          query('{{kind}}: {{outcome}}', occurred('kind, outcome', 'quorate_operator_acts_total')),
+      ),
+    ],
+  },
+  {
+    title: 'Reconciliations',
+    panels: [
+      graph(
+        'Reconciliations',
+        'ops',
+        'RaftCluster reconciliations, by result.',
+        query(
+          '{{result}}',
+          'sum by (result) (rate(quorate_operator_reconcile_duration_seconds_count[$__rate_interval]))',
         ),
-        graph(
-          'Child object writes',
-          'none',
-          'Writes per five minutes. Should be 0 in a steady state; otherwise another controller is reverting ' +
-            "the operator's changes.",
-          query('{{verb}} {{kind}}', occurred('verb, kind', 'quorate_operator_child_writes_total')),
-        ),
-        graph(
-          'Status updates and dropped events',
-          'none',
-          'Per five minutes.',
-          query('status', 'sum(increase(quorate_operator_status_writes_total[5m]))'),
-          query('events dropped', 'sum(increase(quorate_operator_events_dropped_total[5m]))'),
-        ),
-      ],
-    },
-    {
-      title: 'Reconciliations',
-      panels: [
-        graph(
-          'Reconciliations',
-          'ops',
-          'RaftCluster reconciliations, by result.',
-          query(
-            '{{result}}',
-            'sum by (result) (rate(quorate_operator_reconcile_duration_seconds_count[$__rate_interval]))',
-          ),
-        ),
-        graph(
-          'Reconciliation duration',
-          's',
-          'Includes requests to the members and the API server.',
-          query('p50', quantile(0.5, 'quorate_operator_reconcile_duration_seconds', 'le')),
-          query('p99', quantile(0.99, 'quorate_operator_reconcile_duration_seconds', 'le')),
-        ),
-        graph(
+      ),
+      graph(
+        'Reconciliation duration',
+        's',
+        'Includes requests to the members and the API server.',
+        query('p50', quantile(0.5, 'quorate_operator_reconcile_duration_seconds', 'le')),
+        query('p99', quantile(0.99, 'quorate_operator_reconcile_duration_seconds', 'le')),
+      ),
+      withAlerts(
+        ['QuorateReconcileFailing'],
+        sparseGraph(
           'Errors',
           'none',
           'Failed reconciliations and rejected object writes per five minutes, by error code. All are retried.',
-          query('{{error}}', occurred('error', 'quorate_operator_reconcile_errors_total')),
+          query('{{error}}', countEvents('error', 'quorate_operator_reconcile_errors_total')),
         ),
-        graph(
-          'Queue',
-          'none',
-          'RaftClusters that are queued or being reconciled.',
-          query('waiting {{pod}}', 'quorate_operator_queue_depth'),
-          query('running {{pod}}', 'quorate_operator_queue_running'),
-        ),
+      ),
+      graph(
+        'Queue',
+        'none',
+        'RaftClusters that are queued or being reconciled.',
+        query('waiting {{pod}}', 'quorate_operator_queue_depth'),
+        query('running {{pod}}', 'quorate_operator_queue_running'),
+      ),
+      withAlerts(
+        ['QuorateOperatorQueueStuck'],
         graph(
           'Queue wait time',
           's',
@@ -196,70 +138,73 @@ export const operatorDashboard: Dashboard = {
           query('p99', quantile(0.99, 'quorate_operator_queue_wait_seconds', 'le')),
           query('oldest in the queue', 'max(quorate_operator_queue_oldest_seconds)'),
         ),
-      ],
-    },
-    {
-      title: 'API server',
-      panels: [
-        graph(
-          'Requests',
-          'ops',
-          'Requests by verb and status code.',
-          query(
-            '{{verb}} {{code}}',
-            'sum by (verb, code) (rate(quorate_operator_kube_requests_total[$__rate_interval]))',
-          ),
+      ),
+    ],
+  },
+  {
+    title: 'API server',
+    panels: [
+      graph(
+        'Requests',
+        'ops',
+        'Requests by verb and status code.',
+        query(
+          '{{verb}} {{code}}',
+          'sum by (verb, code) (rate(quorate_operator_kube_requests_total[$__rate_interval]))',
         ),
-        graph(
-          'Request latency (p99)',
-          's',
-          'Excludes watches.',
-          query('{{verb}}', quantile(0.99, 'quorate_operator_kube_request_duration_seconds', 'verb, le')),
-        ),
-        graph(
-          'Throttled',
-          's',
-          'Seconds of throttling delay per five minutes.',
-          query('{{pod}}', 'increase(quorate_operator_kube_throttled_seconds_total[5m])'),
-        ),
-        graph(
-          'Watch idle time',
-          's',
-          'Time since the last message from the API server for each kind. Bookmarks arrive about once a minute.',
-          query('{{kind}}', 'max by (kind) (quorate_operator_cache_contact_age_seconds)'),
-        ),
-        graph(
-          'List and watch restarts',
-          'none',
-          'Restarts after a failure, per five minutes.',
-          query('{{kind}}', 'sum by (kind) (increase(quorate_operator_cache_failures_total[5m]))'),
-        ),
-        graph(
+      ),
+      graph(
+        'Request latency (p99)',
+        's',
+        'Excludes watches.',
+        query('{{verb}}', quantile(0.99, 'quorate_operator_kube_request_duration_seconds', 'verb, le')),
+      ),
+      sparseGraph(
+        'Throttled',
+        's',
+        'Seconds of throttling delay per five minutes.',
+        query('{{pod}}', 'increase(quorate_operator_kube_throttled_seconds_total[5m])'),
+      ),
+      graph(
+        'Watch idle time',
+        's',
+        'Time since the last message from the API server for each kind. Bookmarks arrive about once a minute.',
+        query('{{kind}}', 'max by (kind) (quorate_operator_cache_contact_age_seconds)'),
+      ),
+      sparseGraph(
+        'List and watch restarts',
+        'none',
+        'Restarts after a failure, per five minutes.',
+        query('{{kind}}', 'sum by (kind) (increase(quorate_operator_cache_failures_total[5m]))'),
+      ),
+      withAlerts(
+        ['QuorateOperatorNoLeader'],
+        sparseGraph(
           'Lease',
           'none',
           'The current leader, and failed attempts to acquire or renew the Lease per five minutes.',
           query('leader: {{pod}}', 'quorate_operator_leader'),
           query('failed: {{pod}}', 'increase(quorate_operator_lease_failures_total[5m])'),
         ),
-      ],
-    },
-    {
-      title: 'Process',
-      panels: [
-        graph(
-          'CPU',
-          'none',
-          'Cores in use.',
-          query('{{pod}}', `rate(process_cpu_seconds_total[$__rate_interval]) ${OPERATORS}`),
-        ),
-        graph('Memory', 'bytes', 'Resident memory.', query('{{pod}}', `process_resident_memory_bytes ${OPERATORS}`)),
-        graph(
-          'Event loop',
-          's',
-          'The longest stall between two scrapes, without the sampling interval of 10 ms.',
-          query('{{pod}}', `clamp_min(nodejs_eventloop_lag_max_seconds - 0.01, 0) ${OPERATORS}`),
-        ),
-      ],
-    },
-  ],
-};
+      ),
+    ],
+  },
+  {
+    title: 'Process',
+    panels: [
+      graph(
+        'CPU',
+        'none',
+        'Cores in use.',
+        query('{{pod}}', `rate(process_cpu_seconds_total[$__rate_interval]) ${OPERATORS}`),
+      ),
+      graph('Memory', 'bytes', 'Resident memory.', query('{{pod}}', `process_resident_memory_bytes ${OPERATORS}`)),
+      graph(
+        'Event loop',
+        's',
+        'The longest stall between two scrapes, without the sampling interval of 10 ms.',
+        query('{{pod}}', `clamp_min(nodejs_eventloop_lag_max_seconds - 0.01, 0) ${OPERATORS}`),
+      ),
+    ],
+  },
+];
