@@ -11,8 +11,10 @@ export async function diskSizeOf(directory: string): Promise<DiskSize> {
   return diskSizeIn(await statfs(directory));
 }
 
-/** Block counts are in units of `frsize`. On virtiofs, `bsize` is 256 times as large. */
-export function diskSizeIn({ bavail, blocks, frsize }: Pick<StatsFs, 'bavail' | 'blocks' | 'frsize'>): DiskSize {
+type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
+
+/** Block counts are in units of `frsize`, which early versions of Node 24 omit. On virtiofs, `bsize` is 256 times as large. */
+export function diskSizeIn({ bavail, blocks, bsize, frsize = bsize }: BlockCounts): DiskSize {
   return { freeBytes: bavail * frsize, sizeBytes: blocks * frsize };
 }
 
