@@ -1,14 +1,21 @@
 /** Finds the imports of a source file without compiling it. */
+import { parseSync, Visitor } from 'oxc-parser';
 
 export type Import = { readonly specifier: string; readonly line: number };
 
-/** Returns static imports (including type imports), re-exports and `import('…')` calls, in source order. */
+/** Returns static imports (including type imports), re-exports and `import('…')`, in source order. */
 export function importsOf(source: string): Import[] {
-  const code = source.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, (comment) => comment.replace(/[^\n]/g, ' '));
-  const pattern =
-    /^(?:import|export|\})[^'"`;]*?\bfrom\s*['"]([^'"]+)['"]|^import\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]/gm;
-  return [...code.matchAll(pattern)].map((match) => ({
-    specifier: (match[1] ?? match[2] ?? match[3])!,
-    line: code.slice(0, match.index).split('\n').length,
-  }));
+  const imports: Import[] = [];
+  const add = (node: { readonly start: number; readonly source: object | null }): void => {
+    if (node.source === null || !('value' in node.source) || typeof node.source.value !== 'string') return;
+    imports.push({ specifier: node.source.value, line: source.slice(0, node.start).split('\n').length });
+  };
+  new Visitor({
+    ImportDeclaration: add,
+    ImportExpression: add,
+    TSImportType: add,
+    ExportAllDeclaration: add,
+    ExportNamedDeclaration: add,
+  }).visit(parseSync('source.ts', source).program);
+  return imports;
 }
