@@ -35,7 +35,7 @@ jobs:
           - node/data-directory/log
           - node/server/auth node/store/auth
           - node/store/watch node/etcd/services/watch
-          - node/store/leases node/store/execute/execute-lease.ts node/server/leader/lease-*.ts
+          - node/store/leases node/store/execute/execute-lease.ts node/server/leader/lease-manager.ts node/server/leader/lease-renewals.ts
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
