@@ -28,8 +28,11 @@ RUN node tools/package/compile.ts /out
 COPY tools/image tools/image
 RUN node tools/package/packed-manifest.ts && npm prune --ignore-scripts --omit=dev && mv node_modules /out/ \
  && node tools/image/prune-modules.ts /out/node_modules && find /out/node_modules -type d -empty -delete
-# Copy the dynamic loader and the libraries that Node and the binding link to, preserving their paths.
+# Copied files keep the checkout's modes and line endings, which depend on its umask and its operating system.
 COPY tools/image/root /image
+RUN find /image -type f -exec sed -i 's/\r$//' {} + && find /image /out -type d -exec chmod 00755 {} + \
+ && find /image /out -type f -exec chmod 644 {} + && chmod 755 /image/usr/local/bin/*
+# Copy the dynamic loader and the libraries that Node and the binding link to, preserving their paths.
 RUN mkdir -p /image/etc/ssl/certs /image/usr/local/bin /image/tmp /image/data \
  && ldd /usr/local/bin/node /usr/bin/tini /out/node_modules/rocksdb-native/prebuilds/*/*.node \
     | awk '$2 == "=>" && $3 ~ /^\// { print $3 } $1 ~ /^\/.*ld-linux/ { print $1 }' | sort -u \
