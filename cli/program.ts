@@ -4,6 +4,7 @@
 import { Command } from 'commander';
 import { VERSION } from '../node/process/version.ts';
 import { UserError } from '../node/text/user-error.ts';
+import { explainBindingError } from './binding-error.ts';
 import { completionsOf, resolveWords, typedWords } from './command-line.ts';
 import { printLines } from './terminal/output.ts';
 import { type ErrorTexts, reportError } from './terminal/report-error.ts';
@@ -207,7 +208,7 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
     if (isCompleting) printLines(completionsOf(program, words).map((candidate) => candidate.join('\t')));
     else await program.parseAsync(resolveWords(program, words).args, { from: 'user' });
   } catch (error) {
-    reportError('quorate', error, errorTexts);
+    reportError('quorate', explainBindingError(error) ?? error, errorTexts);
   }
 }
 

@@ -29,6 +29,8 @@ export async function up(options: UpOptions): Promise<number> {
       `${dataDir} has members and no cluster.json, as a restore leaves it that was broken off: remove it and restore again, or choose another --data-dir`,
     );
   }
+  // If the binding does not load, fail once here instead of restarting every member forever.
+  await import('rocksdb-native');
   const lock = await lockDirectory(dataDir);
   try {
     await assertPortsFree(members, recorded === null);
