@@ -10,4 +10,4 @@ var launcher = require('./launch.cjs');
 var source = path.join(__dirname, '..', 'kubectl', 'main.ts');
 var program = fs.existsSync(source) ? source : path.join(__dirname, '..', 'dist', 'kubectl', 'main.js');
 
-launcher.launch(program, process.argv.slice(2), {});
+launcher.launch(program, process.argv.slice(2));

@@ -1,5 +1,5 @@
 /**
- * Runs a TypeScript file with the pinned Node: the Node version that npm installs as a dependency of this project. This
+ * Runs a TypeScript file with the pinned Node: the Node version that comes with a checkout and the npm package. This
  * launcher starts under whichever Node the user has. It uses old syntax, so that an old Node prints a clear error
  * instead of a syntax error.
  */
@@ -9,6 +9,7 @@ var childProcess = require('child_process');
 var fs = require('fs');
 var os = require('os');
 var path = require('path');
+var libatomic = require('./libatomic.cjs');
 
 var ROOT = path.join(__dirname, '..');
 var OLDEST_MAJOR = 24;
@@ -16,24 +17,28 @@ var OLDEST_MAJOR = 24;
 /** The properties of this machine. Tests substitute their own values. */
 function realHost() {
   return {
-    platform: process.platform,
     arch: process.arch,
     version: process.version,
     execPath: process.execPath,
     env: process.env,
+    canRunPinnedNode: canRunPinnedNode(process.platform, process.arch),
     pinnedNode: findPinnedNode(process.platform, process.arch),
     exists: fs.existsSync,
   };
 }
 
-/** The path of the pinned Node; null if this system cannot run it. */
+function canRunPinnedNode(platform, arch) {
+  // The pinned Node is linked against glibc, so it does not start on musl (Alpine). Yarn Plug'n'Play keeps it in a ZIP.
+  var loader = { arm64: '/lib/ld-linux-aarch64.so.1', x64: '/lib64/ld-linux-x86-64.so.2' }[arch];
+  return platform === 'linux' && loader !== undefined && fs.existsSync(loader) && !process.versions.pnp;
+}
+
+/** The path of the pinned Node; null if it is absent, or if this system cannot run it. */
 function findPinnedNode(platform, arch) {
-  // The pinned Node is linked against glibc: on musl (Alpine) it is installed but does not start.
-  var loader = arch === 'arm64' ? '/lib/ld-linux-aarch64.so.1' : '/lib64/ld-linux-x86-64.so.2';
-  if (platform === 'linux' && !fs.existsSync(loader)) return null;
+  if (!canRunPinnedNode(platform, arch)) return null;
   var name = 'node-' + platform + '-' + arch;
-  // The Node package is a sibling of this package if Quorate is installed as a dependency, and is inside it otherwise.
-  var directories = [path.join(ROOT, 'node_modules'), path.join(ROOT, '..')];
+  // npm installs it into a checkout, and the npm package contains it.
+  var directories = [path.join(ROOT, 'node_modules'), path.join(ROOT, 'dist')];
   var found = directories
     .map(function (directory) {
       return path.join(directory, name, 'bin', 'node');
@@ -53,7 +58,7 @@ function chooseNode(host) {
     return { node: sameFile(host.pinnedNode, host.execPath) ? null : host.pinnedNode };
   }
   if (Number(host.version.slice(1).split('.')[0]) >= OLDEST_MAJOR) return { node: null };
-  if (isPinnedFor(host.platform, host.arch)) {
+  if (host.canRunPinnedNode) {
     return {
       problem:
         'this is Node ' +
@@ -74,10 +79,6 @@ function chooseNode(host) {
   };
 }
 
-function isPinnedFor(platform, arch) {
-  return platform === 'linux' && (arch === 'x64' || arch === 'arm64');
-}
-
 function sameFile(a, b) {
   try {
     return fs.realpathSync(a) === fs.realpathSync(b);
@@ -86,66 +87,25 @@ function sameFile(a, b) {
   }
 }
 
-/**
- * Returns an error message if a library is missing, or null. The RocksDB binding links against libatomic, which a
- * minimal Debian lacks. Loading the binding is slow, so it is tried only if libatomic is in none of the usual
- * directories.
- */
-function findMissingLibrary(host, node) {
-  if (host.platform !== 'linux') return null;
-  var directories = ['/lib', '/lib64', '/usr/lib', '/usr/lib64'].concat((host.env.LD_LIBRARY_PATH || '').split(':'));
-  var triplet = (host.arch === 'arm64' ? 'aarch64' : 'x86_64') + '-linux-gnu';
-  directories.push('/lib/' + triplet, '/usr/lib/' + triplet);
-  var isThere = directories.some(function (directory) {
-    return directory !== '' && host.exists(directory + '/libatomic.so.1');
-  });
-  if (isThere) return null;
-  var message = (host.loadBinding || loadBinding)(node || host.execPath);
-  if (message === null) return null;
-  if (message.indexOf('libatomic') >= 0) {
-    return 'RocksDB needs the library libatomic.so.1, which is not installed. Run: ' + installLibatomic(host);
-  }
-  return 'cannot load the RocksDB binding (' + message + '). Run: npm install';
-}
-
-function installLibatomic(host) {
-  if (host.exists('/usr/bin/apt-get')) return 'sudo apt-get install -y libatomic1';
-  if (host.exists('/usr/bin/dnf')) return 'sudo dnf install -y libatomic';
-  if (host.exists('/usr/bin/zypper')) return 'sudo zypper install -y libatomic1';
-  if (host.exists('/sbin/apk')) return 'sudo apk add libatomic';
-  return 'your package manager to install libatomic';
-}
-
-/** The loader's error message if the binding does not load; otherwise null. */
-function loadBinding(node) {
-  // The system's error is at the end of the chain of causes.
-  var script =
-    'try { require("rocksdb-native") } catch (e) { while (e.cause) e = e.cause; console.log(e.message); process.exitCode = 1 }';
-  var result = childProcess.spawnSync(node, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
-  if (result.status === 0) return null;
-  if (result.error) return result.error.message;
-  // If Node itself needs the missing library, the script never runs, and the loader's message is on stderr.
-  return result.stdout.trim() || result.stderr.trim() || 'status ' + result.status;
-}
-
 /** The error message that prevents the launch; null if there is none. */
-function findProblem(host, needsRocksDb) {
-  var chosen = chooseNode(host);
-  if (chosen.problem) return chosen.problem;
-  return needsRocksDb ? findMissingLibrary(host, chosen.node) : null;
+function findProblem(host) {
+  if (!libatomic.isMissing(host)) return chooseNode(host).problem || null;
+  return (
+    'this program needs the library libatomic.so.1, which is not installed. Run: ' + libatomic.installCommand(host)
+  );
 }
 
 /**
  * @param {string} file absolute path of the program
  * @param {string[]} args its arguments
- * @param {{needsRocksDb?: boolean}} options
  */
-function launch(file, args, options) {
+function launch(file, args) {
   // As in cli/main.ts: this process may stay as the program's parent, and SIGUSR1 would open a debugger in it.
   process.on('SIGUSR1', function () {});
   process.on('SIGUSR2', function () {});
   var host = realHost();
-  var problem = findProblem(host, Boolean(options && options.needsRocksDb));
+  libatomic.usePrivateCopy(host);
+  var problem = findProblem(host);
   if (problem !== null) {
     process.stderr.write('quorate: ' + problem + '\n');
     process.exitCode = 1;
@@ -202,4 +162,4 @@ function runAsChild(node, args) {
   });
 }
 
-module.exports = { launch: launch, findProblem: findProblem, findPinnedNode: findPinnedNode };
+module.exports = { launch: launch, findProblem: findProblem, findPinnedNode: findPinnedNode, realHost: realHost };

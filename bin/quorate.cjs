@@ -10,9 +10,6 @@ var args = process.argv.slice(2);
 // When run through a symbolic link named etcd, act as etcd. The package does not install such a link, because it could
 // shadow a real etcd.
 if (path.basename(process.argv[1]) === 'etcd') args.unshift('etcd');
-// Only these commands need RocksDB. Client commands work without it.
-var opensStore = ['up', 'node', 'etcd'].indexOf(args[0]) >= 0 || (args[0] === 'snapshot' && args[1] === 'restore');
-var asksForHelp = args.indexOf('--help') >= 0 || args.indexOf('-h') >= 0;
 
 // A checkout has the source. The npm package has compiled code, because Node does not run TypeScript inside
 // node_modules.
@@ -21,7 +18,7 @@ var compiled = path.join(__dirname, '..', 'dist', 'cli', 'main.js');
 var program = fs.existsSync(source) ? source : compiled;
 
 if (fs.existsSync(program)) {
-  launcher.launch(program, args, { needsRocksDb: opensStore && !asksForHelp });
+  launcher.launch(program, args);
 } else {
   process.stderr.write(
     'quorate: this package was installed from a git URL with scripts disabled, so it was not built. ' +

@@ -9,6 +9,7 @@ import {
   missingPackages,
   packagesWithInstallScripts,
 } from './lock-file.ts';
+import { externalPackages } from './package/external-packages.ts';
 import { bundledOnly } from './package/packed-manifest.ts';
 
 const hint = 'run: node tools/run.cjs tools/fix-lock-file.ts';
@@ -25,6 +26,26 @@ test('no optional package requires a Node version, so that an older Node install
 
 test('no package runs an install script', () => {
   assert.deepEqual(packagesWithInstallScripts(JSON.parse(text) as LockFile), [], hint);
+});
+
+test('no package replaces the node that npm scripts run', () => {
+  const { packages } = JSON.parse(text) as LockFile;
+  for (const [place, { bin }] of Object.entries(packages)) assert.equal(bin?.['node'], undefined, `${place}: ${hint}`);
+});
+
+test('every downloaded package has an integrity hash', () => {
+  for (const [place, { link, integrity }] of Object.entries((JSON.parse(text) as LockFile).packages)) {
+    if (!place.startsWith('node_modules/') || link) continue;
+    assert.ok(integrity, `${place}: add the output of npm view NAME@VERSION dist.integrity`);
+  }
+});
+
+test('a package that the bundles load has one version, so that a checkout runs the same one', () => {
+  const { packages } = JSON.parse(text) as LockFile;
+  const copies = Object.keys(packages).filter(
+    (place) => !packages[place]!.dev && externalPackages.some((name) => place.endsWith(`/node_modules/${name}`)),
+  );
+  assert.deepEqual(copies, [], 'add an entry to overrides in package.json');
 });
 
 /** Yarn refuses to install anything if one package requires a newer Node than the installed one. */

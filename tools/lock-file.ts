@@ -7,12 +7,17 @@
  * - npm runs a package's install script if the lock file says that it has one. Our dependencies work without their
  *   scripts. If a system library is missing, such a script could fail the installation with an error from a package
  *   that the user has never heard of.
+ * - npm links the pinned Node into `node_modules/.bin` if the lock file lists its executable. Scripts would then start it
+ *   without the launcher, which provides libatomic.
  */
 
 type Package = {
   readonly version?: string;
   readonly dev?: boolean;
   readonly optional?: boolean;
+  readonly integrity?: string;
+  readonly link?: boolean;
+  readonly bin?: Record<string, string>;
   readonly engines?: unknown;
   readonly hasInstallScript?: boolean;
   readonly optionalDependencies?: Record<string, string>;
@@ -45,7 +50,7 @@ export function packagesWithInstallScripts(lock: LockFile): string[] {
 
 /**
  * Returns the lock file with a platform-specific entry for each missing package, no Node requirements on optional
- * packages, and no install scripts.
+ * packages, no install scripts, and no executable named `node`.
  */
 export function fixedLockFile(lock: LockFile): LockFile {
   const added = missingPackages(lock).map(({ name, version, dev }): [string, Package] => [
@@ -54,9 +59,10 @@ export function fixedLockFile(lock: LockFile): LockFile {
   ]);
   const restricted = new Set(engineRestrictedPackages(lock));
   const kept = Object.entries(lock.packages).map(([place, entry]): [string, Package] => {
-    const { hasInstallScript: _script, ...withoutScript } = entry;
-    const { engines: _engines, ...withoutEngines } = withoutScript;
-    return [place, restricted.has(place) ? withoutEngines : withoutScript];
+    const { hasInstallScript: _script, ...fixed } = entry;
+    if (restricted.has(place)) delete fixed.engines;
+    if (fixed.bin?.['node'] !== undefined) delete fixed.bin;
+    return [place, fixed];
   });
   const packages = [...kept, ...added].sort(([a], [b]) => a.localeCompare(b, 'en'));
   return { ...lock, packages: Object.fromEntries(packages) };

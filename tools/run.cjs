@@ -4,4 +4,4 @@
 var path = require('path');
 var launcher = require('../bin/launch.cjs');
 
-launcher.launch(path.resolve(process.argv[2]), process.argv.slice(3), {});
+launcher.launch(path.resolve(process.argv[2]), process.argv.slice(3));

@@ -29,13 +29,14 @@ test('the single-file binary builds reproducibly and runs with nothing on PATH, 
   });
   const [first, second] = programs.map((program) => readFileSync(program));
   assert.ok(first!.equals(second!));
-  const empty = { cwd: directory, env: { PATH: '' }, encoding: 'utf8' } as const;
+  const { LD_LIBRARY_PATH } = process.env;
+  const empty = { cwd: directory, env: { PATH: '', LD_LIBRARY_PATH }, encoding: 'utf8' } as const;
   assert.equal(execFileSync(programs[0]!, ['--version'], empty), `${version}\n`);
   assert.match(execFileSync(programs[0]!, ['plan', '--help'], empty), /kubectl quorate plan db --replicas=5/);
 
   await using server = await startTrustedServer();
   const status = promisify(execFile)(programs[0]!, ['status', `--kubeconfig=${server.kubeconfig}`], {
-    env: server.env,
+    env: { ...server.env, LD_LIBRARY_PATH },
   });
   await assert.rejects(status, /no RaftCluster found in namespace default/);
 });

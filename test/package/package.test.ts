@@ -8,6 +8,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { packPackages, type Tarballs } from '../../tools/package/pack.ts';
+import { bundledOnly } from '../../tools/package/packed-manifest.ts';
 import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { startTrustedServer } from '../kubectl/trusted-server.ts';
@@ -71,9 +72,17 @@ describe('the npm packages', {
     assert.match(licenses, /^@kubernetes\/client-node [\d.]+: Apache-2.0$/m);
   });
 
+  test('neither the bundled packages nor the pinned Node are installed as dependencies', () => {
+    for (const name of [...bundledOnly, `node-linux-${process.arch}`]) {
+      assert.ok(!existsSync(project.path(`node_modules/${name}`)), name);
+    }
+  });
+
   test('only the bundles of the operator and the plugin contain client-node', () => {
-    const containing = filesOf(tarballs.quorate).filter((file) =>
-      readFileSync(project.path(`node_modules/quorate/${file}`), 'utf8').includes('@kubernetes/client-node/dist/'),
+    const containing = filesOf(tarballs.quorate).filter(
+      (file) =>
+        !file.endsWith('/bin/node') &&
+        readFileSync(project.path(`node_modules/quorate/${file}`), 'utf8').includes('@kubernetes/client-node/dist/'),
     );
     assert.deepEqual(containing, ['dist/cli/commands/operator.js', 'dist/kubectl/main.js']);
   });

@@ -18,6 +18,7 @@ before(
     root = BareRoot.create();
     root.copyWorkTree(workTree, 'quorate');
     root.copyRegistryAccess();
+    root.setLibatomic('missing');
   },
   { timeout: 10 * minutes },
 );
@@ -33,32 +34,31 @@ function type(script: string, network: 'host' | 'loopback' = 'loopback', timeout
 
 test('the README names the commands and prerequisites that are tested here', () => {
   const readme = readFileSync(path.join(workTree, 'README.md'), 'utf8');
-  for (const words of [
-    'npm ci && npm start',
-    'npm ci && npm test',
-    "Debian 12's own `nodejs`",
-    'libatomic1',
-    'quorate put',
-  ]) {
+  for (const words of ['npm ci && npm start', 'npm ci && npm test', "Debian 12's own `nodejs`", 'quorate put']) {
     assert.ok(readme.includes(words), words);
   }
 });
 
-test('without libatomic1, npm ci succeeds without warnings, and npm start names the missing library in one line', () => {
-  root.change('mkdir "$1/hidden" && mv "$1"/usr/lib/*/libatomic.so.1* "$1/hidden"');
+test('without libatomic1, npm ci fetches it and succeeds without warnings', () => {
+  assert.match(type('test "$(id -u)" != 0; node --version'), /^v18\./);
+  const installed = type('npm ci', 'host', 6 * minutes);
+  assert.match(installed, /added \d+ packages/);
+  assert.match(installed, /libatomic1 was unpacked/);
+  assert.doesNotMatch(installed, /warn|error|vulnerab|deprecated/i);
+});
+
+test('without a Debian mirror, the setup succeeds, and npm start names the missing library in one line', () => {
+  type('mv node_modules/.lib ~/lib');
   try {
-    assert.match(type('test "$(id -u)" != 0; node --version'), /^v18\./);
-    const installed = type('npm ci', 'host', 6 * minutes);
-    assert.match(installed, /added \d+ packages/);
-    assert.doesNotMatch(installed, /warn|error|vulnerab|deprecated/i);
+    assert.match(type('npm run postprepare --silent'), /^quorate: .* cannot be downloaded \(apt-get: .*libatomic1\n$/);
     const { status, output } = root.run('cd ~/quorate; npm start --silent', 'loopback', minutes);
     assert.equal(
       output,
-      'quorate: RocksDB needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1\n',
+      'quorate: this program needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1\n',
     );
     assert.equal(status, 1);
   } finally {
-    root.change('mv "$1"/hidden/* "$1"/usr/lib/$(uname -m)-linux-gnu/');
+    type('mv -T ~/lib node_modules/.lib');
   }
 });
 

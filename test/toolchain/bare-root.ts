@@ -10,7 +10,7 @@ import path from 'node:path';
 import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 const SUITE = 'bookworm';
-/** The packages that the README requires. Debian's Node is an old version. */
+/** The packages that the README requires, and libatomic, which tests can hide. Debian's Node is an old version. */
 const PREREQUISITES = ['nodejs', 'npm', 'libatomic1', 'ca-certificates'];
 const options = [
   '--variant=minbase',
@@ -106,9 +106,11 @@ export class BareRoot {
     return { status: result.status, output: `${result.stdout}${result.stderr}` };
   }
 
-  /** Runs a script as root. `$1` is the directory of the root file system. */
-  change(script: string): void {
-    this.#asRoot(script, [this.#directory]);
+  /** Hides the library from the dynamic loader, or puts it back. */
+  setLibatomic(state: 'installed' | 'missing'): void {
+    const [visible, hidden] = ['"$1"/usr/lib/$(uname -m)-linux-gnu', '"$1"/root'];
+    const [from, to] = state === 'missing' ? [visible, hidden] : [hidden, visible];
+    this.#asRoot(`test -e ${to}/libatomic.so.1 || mv ${from}/libatomic.so.1* ${to}`, [this.#directory]);
   }
 
   remove(): void {

@@ -12,9 +12,9 @@ import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 import type { ArchiveEntry } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
+import { nodeFor } from '../package/node-binary.ts';
 import { type Bundle, bundle } from './bundle.ts';
 import { krewManifest, type PluginArchive } from './krew-manifest.ts';
-import { nodeFor } from './node-binary.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 

@@ -3,6 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { packagesIn } from './bundled-packages.ts';
+import { externalPackages } from './external-packages.ts';
 import { trimClientNode } from './trim-client-node.ts';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -29,19 +30,6 @@ export const entryPoints: readonly string[] = [
   'node/etcd/services/auth/bcrypt-thread.ts',
 ];
 
-/** The packages that are loaded from `node_modules`. */
-const external = [
-  'rocksdb-native',
-  // The bundles pass its objects and errors to each other.
-  'commander',
-  // These are large and often unused, and V8 keeps the whole source of a bundle in memory.
-  '@aws-sdk/*',
-  '@azure/*',
-  '@peculiar/x509',
-  'reflect-metadata',
-  'undici',
-];
-
 /** @returns the directories of the bundled packages, relative to the repository root */
 export async function bundleProgram(directory: string): Promise<readonly string[]> {
   const inputs = await Promise.all(entryPoints.map((entryPoint) => writeBundle(entryPoint, directory)));
@@ -62,7 +50,7 @@ async function writeBundle(entryPoint: string, directory: string): Promise<reado
     // An ES module would load every external package and built-in module up front.
     format: 'cjs',
     supported: { 'dynamic-import': false },
-    external,
+    external: [...externalPackages],
     plugins: [keepLayout(entryPoint), omitBodyParser, trimClientNode],
     legalComments: 'none',
     logLevel: 'error',

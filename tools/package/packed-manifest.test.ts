@@ -3,16 +3,17 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
+import { externalPackages } from './external-packages.ts';
 import { declareBundledIn } from './packed-manifest.ts';
 
-test('packing omits client-node from the dependencies, and then restores package.json exactly', async () => {
+test('packing keeps only the dependencies that are not bundled, and then restores package.json exactly', async () => {
   await using directory = await temporaryDirectory();
   const file = path.join(directory.path, 'package.json');
-  const dependencies = { '@kubernetes/client-node': '2', express: '5', 'openid-client': '6' };
-  const original = `${JSON.stringify({ dependencies, devDependencies: { knip: '6' } }, null, 2)}\n`;
+  const original = readFileSync(path.join(import.meta.dirname, '../../package.json'), 'utf8');
   writeFileSync(file, original);
   declareBundledIn('devDependencies', file);
-  assert.equal(JSON.parse(readFileSync(file, 'utf8')).dependencies['@kubernetes/client-node'], undefined);
+  const { dependencies, optionalDependencies } = JSON.parse(readFileSync(file, 'utf8'));
+  assert.deepEqual(Object.keys({ ...dependencies, ...optionalDependencies }).sort(), externalPackages.toSorted());
   declareBundledIn('dependencies', file);
   assert.equal(readFileSync(file, 'utf8'), original);
 });

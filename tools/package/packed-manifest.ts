@@ -1,12 +1,26 @@
 /**
- * Keeps the Kubernetes client from being installed with the npm package and the image, whose bundles contain it. It is
- * large, and it requires a newer Node than the package does, so Yarn would refuse the installation.
+ * Keeps the packages that the bundles contain from being installed with the npm package and the image.
  *
  * `node tools/package/packed-manifest.ts` edits the package.json in the working directory.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 
-export const bundledOnly: readonly string[] = ['@kubernetes/client-node', 'openid-client'];
+export const bundledOnly: readonly string[] = [
+  '@kubernetes/client-node',
+  'bcryptjs',
+  'croner',
+  'express',
+  'openid-client',
+  'pino',
+  'prom-client',
+  'protobufjs',
+  'stream-chain',
+  'stream-json',
+  'tar-stream',
+  'ws',
+  'yauzl',
+  'zod',
+];
 
 type Section = 'dependencies' | 'devDependencies';
 

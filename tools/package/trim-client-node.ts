@@ -2,18 +2,12 @@
 import path from 'node:path';
 import type { Plugin } from 'esbuild';
 
-const root = path.join(import.meta.dirname, '../..');
-
 export const trimClientNode: Plugin = {
   name: 'trim-client-node',
   setup(build) {
     // The library does not declare its modules free of side effects, so every generated API client would be bundled.
     build.onResolve({ filter: /^\..*\.js$/ }, ({ resolveDir, path: file }) =>
       /client-node[/\\]dist/.test(resolveDir) ? { path: path.join(resolveDir, file), sideEffects: false } : undefined,
-    );
-    // Use Quorate's undici, which provides the connection pools, instead of a second copy.
-    build.onResolve({ filter: /^undici$/ }, ({ importer, kind }) =>
-      importer.includes('node_modules') ? build.resolve('undici', { kind, resolveDir: root }) : undefined,
     );
     // The `debug` package imports supports-color if it is installed. Exclude it, so that the bundle does not depend on
     // whether another tool installed it.

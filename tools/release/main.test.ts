@@ -16,7 +16,7 @@ test('all release blockers are reported at once as plain messages, and nothing i
   const { status, stderr } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'main.ts'), ...args], {
     encoding: 'utf8',
     // Leave only git on PATH, which is needed to inspect the work tree.
-    env: { PATH: gitDirectory() },
+    env: { ...process.env, PATH: gitDirectory() },
   });
   assert.equal(status, 1);
   assert.match(stderr, /^go is not installed \(https:/m);

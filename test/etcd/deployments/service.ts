@@ -25,9 +25,11 @@ export class Service implements AsyncDisposable {
   #output = '';
 
   constructor(installed: Installed, command: readonly string[], variables: Readonly<Record<string, string>> = {}) {
-    const { PATH, NODE_COMPILE_CACHE } = process.env;
+    const { PATH, LD_LIBRARY_PATH, NODE_COMPILE_CACHE } = process.env;
     const path = installed === 'Quorate' && !testsRealEtcd ? `${links}${delimiter}${PATH}` : PATH;
-    this.#process = spawn(command[0]!, command.slice(1), { env: { PATH: path, NODE_COMPILE_CACHE, ...variables } });
+    this.#process = spawn(command[0]!, command.slice(1), {
+      env: { PATH: path, LD_LIBRARY_PATH, NODE_COMPILE_CACHE, ...variables },
+    });
     started.push(this.#process);
     for (const stream of [this.#process.stdout!, this.#process.stderr!]) {
       stream.on('data', (chunk) => (this.#output = `${this.#output}${chunk}`.slice(-3_000)));

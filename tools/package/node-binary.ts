@@ -22,13 +22,15 @@ export function nodeFor(platform: string, directory: string): NodeFiles {
 /** Downloads a package and verifies it against the hash in package-lock.json, as `npm ci` does. */
 function fetched(name: string, directory: string): string {
   const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
-  const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity?: string };
-  execFileSync('npm', ['pack', `${name}@${version}`, '--pack-destination', directory], { cwd: root, stdio: 'pipe' });
+  const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity: string };
+  // A script of `npm pack --dry-run` inherits that setting.
+  const options = ['--dry-run=false', '--prefer-offline', '--pack-destination', directory];
+  execFileSync('npm', ['pack', `${name}@${version}`, ...options], { cwd: root, stdio: 'pipe' });
   const file = readdirSync(directory).find((one) => one.startsWith(`${name}-`) && one.endsWith('.tgz'));
   if (file === undefined) throw new Error(`npm pack ${name}@${version} produced no tarball`);
   const archive = path.join(directory, file);
   const hash = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`;
-  if (integrity !== undefined && hash !== integrity)
+  if (hash !== integrity)
     throw new Error(
       `${name}@${version} does not match the integrity hash in package-lock.json: expected ${integrity}, got ${hash}`,
     );

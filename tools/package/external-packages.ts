@@ -1,0 +1,16 @@
+/** The packages that the bundles load from `node_modules`. They contain all others. */
+export const externalPackages: readonly string[] = [
+  'rocksdb-native',
+  // The bundles pass its objects and errors to each other.
+  'commander',
+  // The client library is not bundled, so this package is installed in any case.
+  'eventsource-parser',
+  // These are large and often unused, and V8 keeps the whole source of a bundle in memory.
+  '@aws-sdk/client-s3',
+  '@azure/identity',
+  '@azure/storage-blob',
+  '@peculiar/x509',
+  'reflect-metadata',
+  'undici',
+  'yaml',
+];
