@@ -74,3 +74,21 @@ function writerOf(scene: Scenario): (bytes: number) => Promise<void> {
     }
   };
 }
+
+test('a forwarded write that arrives inside a snapshot is not submitted again to the next leader', () =>
+  scenario({ founders: 3, machines: 3, maxLogBytes: MAX_LOG_BYTES }, async (scene) => {
+    const { network, world } = scene.cluster;
+    const leader = scene.leader()!;
+    const behind = scene.followers()[0]!;
+    const options = { timeoutMs: 30_000, proposer: BY_MEMBER };
+    network.block(leader.address, behind.address);
+    const reply = scene.ask(behind, (member) => member.propose(putOf('k', 'once', 0n), options));
+    await scene.until('the write is committed', () => scene.cluster.observers.oracle.model.revision === 2);
+    scene.cut(leader, behind);
+    for (let n = 0; n < 100; n++) await scene.propose(putOf('k', `${n}`.padEnd(1_000), 0n));
+    await scene.sleep(1_000);
+    scene.heal();
+    await scene.until('the snapshot is installed', () => world.counts.has('snapshot Installed') && scene.isSettled());
+    await scene.ask(leader, (member) => member.transferLeader(null, options));
+    assert.deepEqual(await reply, { code: 'outcome_unknown' });
+  }));

@@ -45,7 +45,7 @@ test('a batch encodes identically whether entry data is copied or written in pla
   fc.assert(
     fc.property(batches, fc.nat({ max: 45 }), (batch, copyBelowBytes) => {
       const measured = measureBatch(batch, copyBelowBytes);
-      const pieces = writeBatch(Buffer.alloc(measured.copiedBytes), measured, 7, 99);
+      const pieces = writeBatch(Buffer.alloc(measured.copiedBytes), measured, 7, 99, 0);
       assert.deepEqual(Buffer.concat(pieces), encode(batch));
       for (const { data } of batch.entries) assert.equal(pieces.includes(data), data.length >= copyBelowBytes);
     }),
@@ -55,7 +55,7 @@ test('a batch encodes identically whether entry data is copied or written in pla
 function encode(batch: Batch, sequence = 7, seed = 99): Buffer {
   const measured = measureBatch(batch);
   const bytes = Buffer.alloc(measured.bytes);
-  writeBatch(bytes, measured, sequence, seed);
+  writeBatch(bytes, measured, sequence, seed, 0);
   return bytes;
 }
 

@@ -88,7 +88,7 @@ export function writeBatch(
   measured: MeasuredBatch,
   sequence: number,
   seed: number,
-  offset = 0,
+  offset: number,
 ): readonly Uint8Array[] {
   const { batch, configuration, bytes, copyBelowBytes } = measured;
   const { kept, hardState, entries } = batch;

@@ -12,7 +12,7 @@ const SEED = 0;
 export function encodeLogChunk(entries: readonly Entry[], number: number): Buffer {
   const measured = measureBatch({ kept: null, hardState: null, configuration: null, entries });
   const piece = Buffer.allocUnsafe(measured.bytes);
-  writeBatch(piece, measured, number, SEED);
+  writeBatch(piece, measured, number, SEED, 0);
   return piece;
 }
 

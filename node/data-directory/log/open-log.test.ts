@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { FaultyDisk } from '../../../test/harness/faulty-disk.ts';
 import { SURVIVALS } from '../../../test/simulation/machine/disk.ts';
 import { randomFrom } from '../../raft/testing/random.ts';
+import { EntryKind } from '../../raft/types.ts';
 import type { Disk } from '../disk.ts';
 import { DataDamaged, LogFailed } from '../errors.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';
@@ -391,4 +392,24 @@ test('a failure to delete a truncated segment stops all further writes', async (
   await log.truncatePrefix({ index: 2, term: 1 });
   await log.giveUpArchive(0);
   await assert.rejects(append(3), /the log could not be written \(read-only file system\)/);
+});
+
+test('a torn batch with mostly zeros is discarded at any offset in its sector', async () => {
+  const options = { maxSegmentBytes: 1 << 14 };
+  const data = Buffer.alloc(2000);
+  for (let at = data.length - 1; at > 0; at -= 512) data[at] = 1;
+  for (let padding = 1; padding < 512; padding += 32) {
+    const disk = new MemoryDisk();
+    const { log } = await open(disk, options);
+    for (const [at, bytes] of [Buffer.alloc(padding, 1), data].entries()) {
+      const entries = [{ index: at + 1, term: 1, kind: EntryKind.Normal, data: bytes }];
+      await log.append({ hardState: { term: 1, vote: 0, commit: 0 }, entries, configuration: null });
+    }
+    await log.close();
+    const file = await disk.open(`${DIRECTORY}/${(await disk.list(DIRECTORY))[0]}`, 'write');
+    await file.write([Buffer.alloc(512)], 1536);
+    const torn = await open(disk, options);
+    assert.equal(torn.restored.entries.length, 1);
+    await torn.log.close();
+  }
 });

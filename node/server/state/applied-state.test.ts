@@ -5,8 +5,9 @@ import type { DataDirectory, DurableConfiguration, RaftLog } from '../../data-di
 import { type Entry, EntryKind } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
-import type { Engine } from '../../store/engine.ts';
+import type { Engine, EngineSnapshot } from '../../store/engine.ts';
 import { NO_CLIENTS } from '../../store/execute/responses.ts';
+import { currentKeyOf } from '../../store/layout/row-keys.ts';
 import { Store } from '../../store/store.ts';
 import { applyAll, bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
 import { LogWriter } from '../disk/log-writer.ts';
@@ -28,7 +29,11 @@ async function bootstrapped(
     {
       id: 1,
       mustReapplyThrough: 0,
-      directory: { engine, installSnapshot: () => stateAt(9) } as unknown as DataDirectory,
+      directory: {
+        engine,
+        installSnapshot: () => stateAt(9),
+        openSnapshot: (rows: EngineSnapshot) => rows,
+      } as unknown as DataDirectory,
       clusterId: 'c1',
       clock,
       observer: { ...silentObserver, ...observed },
@@ -97,6 +102,20 @@ test('erasing history completes only once the history of a large delete is erase
   await state.erased();
   const rows = engine.rows.filter(({ key }) => `${key}`.startsWith('h'));
   assert.equal(rows.length, 1);
+  await state.stop();
+});
+
+test('a snapshot has no key of a large delete that was applied while the snapshot was opened', async () => {
+  const { store, state } = await bootstrapped();
+  await applyAll(
+    store,
+    Array.from({ length: 30 }, (_, n) => entry(2 + n, put(`k${n}`, 'x'))),
+  );
+  const opening = state.openSnapshot(1);
+  state.apply([{ ...logged(32, 0), data: encodeProposal(entry(32, del('k', 'l')).proposal!) }]);
+  const rows = (await opening) as unknown as EngineSnapshot;
+  assert.equal(store.appliedIndex, 32);
+  assert.equal(await rows.get(currentKeyOf('k7')), null);
   await state.stop();
 });
 

@@ -76,7 +76,7 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
       void path
         .submit(put(key, LARGE_BYTES), { timeoutMs: 1000, isWanted, proposer: BY_MEMBER })
         .catch(() => undefined),
-    forward: (key: string, valueBytes = 1, from = FOLLOWER) => {
+    forward: (key: string, valueBytes = 1, from = FOLLOWER, term = TERM) => {
       sequence += 1;
       const command = put(key, valueBytes);
       const data = encodeProposal({
@@ -87,7 +87,7 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
         proposer: BY_MEMBER,
         command,
       });
-      path.forwarded(from, { kind: 'ForwardedProposals', term: TERM, proposals: [{ sequence, data }] });
+      path.forwarded(from, { kind: 'ForwardedProposals', term, proposals: [{ sequence, data }] });
     },
     /** Hands over the queued writes and returns the resulting proposals. */
     handOver: (): string[] => {
@@ -97,6 +97,15 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
     },
   };
 }
+
+test('a write that was forwarded for an earlier term is refused, because its member submits it again', () => {
+  const { forward, handOver, sent } = setUp();
+  forward('late', 1, FOLLOWER, TERM - 1);
+  assert.deepEqual(handOver(), []);
+  assert.deepEqual(sent, [
+    { to: FOLLOWER, frame: { kind: 'ForwardRefused', term: TERM - 1, sequences: [1], reason: 'NotLeader' } },
+  ]);
+});
 
 test('while batches are in flight, forwarded and local writes join the next batch and neither starves', () => {
   const { path, submit, forward, handOver } = setUp();

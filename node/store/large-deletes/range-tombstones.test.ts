@@ -41,3 +41,15 @@ test('a put into a deleted range waits for one step, however many snapshots wait
   await Promise.all([subject.apply(put('b', 'again')), ...settled]);
   assert.equal(store.isSettled, true);
 });
+
+test('compaction waits for the events of a range tombstone, so that it erases the deleted versions', async () => {
+  const subject = await storeWithKeys();
+  const { engine, store } = subject;
+  await subject.applyAll([del('a', 'z'), put('z', 'v')]);
+  await subject.apply({ kind: 'Compact', revision: store.revision });
+  while (await store.compactStep(100));
+  assert.equal(store.isSettled, false);
+  await store.settle();
+  while (await store.compactStep(100));
+  assert.equal(engine.rows.filter(({ key }) => `${key}`.startsWith('h')).length, 1);
+});

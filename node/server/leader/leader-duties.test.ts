@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { REPLICATION_FORMAT } from '../../formats/data-formats.ts';
+import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import type { ReplicationChange } from '../../store/replication/state.ts';
+import { PATIENT, startTestCluster, TEST_CLUSTER_ID, type TestMachine } from '../testing/test-cluster.ts';
+
+const IDEMPOTENT = { idempotency: { key: 'once', fingerprint: Buffer.alloc(32) } };
+const OTHER = '00000000000000c2';
+const RESUMPTIONS: Record<string, readonly ReplicationChange[]> = {
+  'an unfence': [{ kind: 'Unfence', successor: OTHER, attempt: 1 }],
+  'a failover': [{ kind: 'FailOver', source: OTHER, incomplete: false }],
+  'a promotion': [
+    { kind: 'Resume', epoch: 1 },
+    { kind: 'Promote', epoch: 1, revision: 1 },
+  ],
+};
+for (const [name, changes] of Object.entries(RESUMPTIONS)) {
+  test(`a lease gets its full TTL after ${name}, but not again after a retry`, async (t) => {
+    const [machine] = (await startTestCluster(t, 1)).machines as [TestMachine];
+    const { member } = machine;
+    const options = { ...PATIENT, proposer: BY_MEMBER };
+    const replicate = async (change: ReplicationChange, more = {}): Promise<void> =>
+      assert.equal(
+        (await member.propose({ kind: 'Replicate', change, wallMs: 1 }, { ...options, ...more })).kind,
+        'Follow',
+      );
+    const readHoursLeft = async (): Promise<number> =>
+      Math.round((await member.timeToLive(7n, options)).remainingSeconds / 3600);
+    await member.raiseFormat(REPLICATION_FORMAT, options);
+    await member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 3 * 3600 }, options);
+    await replicate({ kind: 'Fence', cluster: TEST_CLUSTER_ID, successor: OTHER, attempt: 1 });
+    machine.aheadMs += 3_600_000;
+    for (const change of changes) await replicate(change, change === changes.at(-1) ? IDEMPOTENT : {});
+    assert.equal(await readHoursLeft(), 3);
+    machine.aheadMs += 120_000;
+    await replicate(changes.at(-1)!, IDEMPOTENT);
+    assert.ok((await member.timeToLive(7n, options)).remainingSeconds <= 3 * 3600 - 120);
+  });
+}
