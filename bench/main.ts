@@ -10,6 +10,7 @@ import { measureCaches } from './caches.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';
 import { compareWithEtcd } from './etcd/measure.ts';
 import { measureFailovers } from './failover.ts';
+import { findMissingPrograms, measureFaults, parseFaults } from './faults/measure.ts';
 import { fill } from './fill.ts';
 import { measureIdle } from './idle.ts';
 import type { Load } from './large/load.ts';
@@ -48,6 +49,22 @@ program
   .description('measure write downtime when the leader crashes or stops responding')
   .option('--rounds <n>', 'failovers per failure type', parsePositive, 10)
   .action(({ rounds }: { rounds: number }) => measureGaps(rounds));
+
+program
+  .command('faults')
+  .description('compare with etcd while one member has a lasting fault; requires Linux, etcd, iptables and strace')
+  .option(
+    '--seconds <n>',
+    'duration of each of the four runs per fault; the second half is measured',
+    parsePositive,
+    40,
+  )
+  .option('--only <names>', 'comma-separated faults (default: all eight)', parseFaults)
+  .action(({ seconds, only }: { seconds: number; only?: readonly string[] }) => {
+    const missing = findMissingPrograms();
+    if (missing.length > 0) program.error(`error: ${missing.join(', ')} not found: install them, or add them to PATH`);
+    return measureFaults(seconds * 1000, only);
+  });
 
 program
   .command('idle')

@@ -1,0 +1,57 @@
+/** Compares what clients of Quorate and etcd get while one of three members has a fault that never ends. */
+import { execFile, spawnSync } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { InvalidArgumentError } from 'commander';
+import { inNamespaces } from '../../test/etcd/namespaces.ts';
+import { etcdVersion } from '../etcd/version.ts';
+import { markdownTable } from '../markdown-table.ts';
+import { shippedProgram } from '../program.ts';
+import { FAULTS } from './faults.ts';
+import type { Run } from './run.ts';
+
+export function parseFaults(text: string): string[] {
+  const names = text.split(',');
+  if (names.every((name) => Object.hasOwn(FAULTS, name))) return names;
+  throw new InvalidArgumentError(`The faults are ${Object.keys(FAULTS).join(', ')}.`);
+}
+
+export function findMissingPrograms(): string[] {
+  const programs = ['etcd', 'ip', 'iptables', 'nsenter', 'strace', 'unshare'];
+  return programs.filter((program) => spawnSync(program, ['--version']).error !== undefined);
+}
+
+export async function measureFaults(
+  durationMs: number,
+  faults: readonly string[] = Object.keys(FAULTS),
+): Promise<void> {
+  const servers = { Quorate: [process.execPath, shippedProgram(), 'etcd'], etcd: ['etcd'] };
+  const rows: string[][] = [];
+  for (const fault of faults) {
+    const row = [`\`${fault}\`: ${FAULTS[fault]!.description}`];
+    for (const role of ['leader', 'follower'] as const) {
+      for (const [name, server] of Object.entries(servers)) {
+        row.push(`${Math.round(100 * (await measureShare({ server, role, fault, durationMs })))}%`);
+        console.error(`${name}, ${fault} on the ${role}: ${row.at(-1)}`);
+      }
+    }
+    rows.push(row);
+  }
+  console.log(`Share of the clients' rate in the last ${durationMs / 2000} s, beside etcd ${etcdVersion()}:\n`);
+  console.log(markdownTable(['Fault', 'On the leader: Quorate', 'etcd', 'On a follower: Quorate', 'etcd'], rows));
+}
+
+async function measureShare(run: Omit<Run, 'directory'>): Promise<number> {
+  const directory = await mkdtemp(join(tmpdir(), 'faults-'));
+  const script = join(import.meta.dirname, 'run.ts');
+  const [program, ...args] = inNamespaces([process.execPath, script, JSON.stringify({ ...run, directory })]);
+  // The members must not use a proxy from the environment, and only root may take iptables' default lock.
+  const env = { PATH: process.env['PATH'], XTABLES_LOCKFILE: join(directory, 'xtables.lock') };
+  try {
+    return Number((await promisify(execFile)(program, args, { env })).stdout);
+  } finally {
+    await rm(directory, { recursive: true, maxRetries: 20 });
+  }
+}
