@@ -19,3 +19,9 @@ test('requests bypass caches, and responses forbid caching', async (t) => {
     assert.match((await result!).headers.get('cache-control') ?? '', /^no-store(?:, no-transform)?$/);
   }
 });
+
+test('the exception with which Next.js stops prerendering passes through unchanged', async () => {
+  const stop = Object.assign(new Error('no-store fetch'), { digest: 'DYNAMIC_SERVER_USAGE' });
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'], fetch: () => Promise.reject(stop) });
+  await assert.rejects(client.get('a'), (error) => error === stop);
+});

@@ -229,6 +229,8 @@ export class Caller {
       return { ...failureOfResponse(error, response.headers.get('retry-after')), isLeaving };
     } catch (exception) {
       signal?.throwIfAborted();
+      // Next.js throws this to stop prerendering, and must catch it to render the route on demand instead.
+      if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
       return { ...failureOfException(controller.signal.aborted ? tooLate : exception, endpoint), isLeaving: false };
     } finally {
       clearTimeout(timer);
