@@ -1,29 +1,37 @@
 /** `quorate import` */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
-import { QuorateError } from '../../client/errors.ts';
-import type { KeyValue } from '../../client/key-value.ts';
+import type { Client } from '../../client/client.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
-import { batchesOf, existingOf } from '../import/batches.ts';
-import { type Entry, entriesOf, type Renaming } from '../import/entries.ts';
-import { recordsOf } from '../import/records.ts';
+import { batchesOf, EntryFailure, readExisting } from '../import/batches.ts';
+import type { Entry, Warn } from '../import/entry.ts';
+import { FORMATS, type Format, openEntries } from '../import/formats.ts';
+import { decideOutcome, isWrite, type Outcome, type Policy } from '../import/outcome.ts';
+import { preflight } from '../import/preflight.ts';
+import { type Renaming, renameEntries } from '../import/renaming.ts';
 import { chunksOf, openSource } from '../import/source.ts';
+import { forecastSpace } from '../import/space-forecast.ts';
+import { surveyEntries } from '../import/survey.ts';
 import { connectRunner } from '../rewind/connect-runner.ts';
+import type { StepRunner } from '../rewind/step-runner.ts';
 import { stepsOf } from '../rewind/steps.ts';
-import { Progress, printOutcome } from '../terminal/output.ts';
+import { Progress, printOutcome, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 
-type Options = ConnectionOptions & Renaming & { dryRun?: true; overwrite?: true; includeLeased?: true };
-
-/** What the import does with a key. `kept`: the key exists with a different value. */
-type Outcome = 'created' | 'overwritten' | 'unchanged' | 'kept' | 'skipped';
+type Options = ConnectionOptions & Renaming & Policy & { dryRun?: true; format?: Format };
 
 export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('<FILE>', 'the file to import; - for standard input')
-      .option('--dry-run', 'list what would change, and write nothing')
+      .addOption(
+        new Option(
+          '--format <FORMAT>',
+          'read the file as one object or a .env file, instead of detecting its format',
+        ).choices(FORMATS),
+      )
+      .option('--dry-run', 'run the checks and list what would change, but change no key')
       .option('--overwrite', 'replace keys that exist with a different value')
       .option('--to-prefix <PREFIX>', 'import the keys under this prefix, in place of --from-prefix')
       .option('--from-prefix <PREFIX>', 'the prefix that --to-prefix replaces (default: that of the export, or none)')
@@ -31,11 +39,18 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
-Reads the output of quorate export, quorate get --json, etcdctl get -w json or consul kv export. The whole file is
-validated before the first write. The keys are written in several transactions; after an interruption, run the same
-command again. Without --overwrite, a key that exists with a different value is kept and listed, and the exit code is 1.
+Reads these formats:
+  - a JSON or YAML object; nested names are joined with /, and values stay as typed
+  - a .env file
+  - lines such as {"key":"config/color","value":"green"}
+  - the output of quorate export, quorate get --json, etcdctl get -w json or consul kv export
+
+The whole file, the size of its values and your permissions are checked before the first write. The keys are written in
+several transactions; after an interruption, run the same command again. Without --overwrite, a key that exists with a
+different value is kept and listed, and the exit code is 1.
 
 Examples:
+  quorate import settings.yaml --to-prefix config/
   quorate import config.jsonl --dry-run
   quorate import config.jsonl --to-prefix staging/ --overwrite
   consul kv export app/ | quorate import -`,
@@ -52,70 +67,80 @@ async function importKeys(file: string, options: Options): Promise<void> {
     throw new UserError('standard input cannot hold both the keys and the credentials: pass one of them as a file', 2);
   await using source = await openSource(file);
   const name = file === '-' ? 'standard input' : file;
-  const entries = () => entriesOf(recordsOf(chunksOf(source), name), name, options);
+  const read = await openEntries(() => chunksOf(source), name, options.format);
   const progress = new Progress();
-  const total = await survey(entries(), progress);
+  try {
+    await importEntries((warn) => renameEntries(read(warn), name, options, warn), options, progress);
+  } finally {
+    progress.clear();
+  }
+}
+
+async function importEntries(
+  read: (warn?: Warn) => AsyncIterable<Entry>,
+  options: Options,
+  progress: Progress,
+): Promise<void> {
+  const survey = await surveyEntries(read, progress);
   const { client, runner } = await connectRunner(options);
   const counts: Record<Outcome, number> = { created: 0, overwritten: 0, unchanged: 0, kept: 0, skipped: 0 };
   let doneCount = 0;
-  for await (const batch of batchesOf(entries())) {
-    const changes = [];
-    const appliedBefore = runner.appliedCount;
-    try {
-      for (const [index, existing] of (await existingOf(client, batch)).entries()) {
-        const entry = batch[index]!;
-        const outcome = outcomeOf(entry, existing, options);
-        counts[outcome]++;
-        if (outcome === 'kept' || (options.dryRun && outcome !== 'unchanged')) {
-          progress.clear();
-          printOutcome(options, { outcome, ...jsonField('key', entry.key) }, [outcome, entry.key]);
-        }
-        if (outcome !== 'created' && outcome !== 'overwritten') continue;
-        changes.push({
-          ...entry,
-          modRevision: existing?.modRevision ?? 0,
-          past: { valueBytes: entry.value, lease: null },
-        });
-      }
-      if (!options.dryRun) for await (const step of stepsOf(changes, null)) await runner.apply(step);
-    } catch (error) {
-      const { key, position } = changes[runner.appliedCount - appliedBefore] ?? batch[0]!;
-      if (error instanceof QuorateError || error instanceof UserError)
-        progress.done(`stopped at key '${printable(key)}' (${position}) after writing ${runner.appliedCount} keys`);
-      throw error;
+  const report = ({ key }: Entry, outcome: Outcome): void => {
+    counts[outcome]++;
+    if (outcome === 'kept' || (options.dryRun && outcome !== 'unchanged')) {
+      progress.clear();
+      printOutcome(options, { outcome, ...jsonField('key', key) }, [outcome, key]);
     }
-    doneCount += batch.length;
-    progress.show(`${options.dryRun ? 'compared' : 'imported'} ${doneCount} of ${total} keys`);
+    progress.show(`${options.dryRun ? 'compared' : 'imported'} ${++doneCount} of ${survey.total} keys`);
+  };
+  try {
+    const predictions = preflight(client, read(), survey, options);
+    if (options.dryRun) {
+      const countWrite = await forecastSpace(client, printWarning);
+      for await (const prediction of predictions) {
+        if (isWrite(prediction.outcome)) countWrite(prediction);
+        report(prediction.entry, prediction.outcome);
+      }
+    } else {
+      let checkedCount = 0;
+      for await (const _ of predictions) progress.show(`checked ${++checkedCount} of ${survey.total} keys`);
+      for await (const batch of batchesOf(read())) await writeBatch(client, runner, batch, options, report);
+    }
+  } catch (error) {
+    if (!(error instanceof EntryFailure)) throw error;
+    const where = `at key '${printable(error.entry.key)}' (${error.entry.position})`;
+    progress.done(
+      options.dryRun ? `the import would stop ${where}` : `stopped ${where} after writing ${runner.appliedCount} keys`,
+    );
+    throw error.cause;
   }
   progress.clear();
   printOutcome(options, { ...counts, dry_run: options.dryRun === true }, summaryOf(counts, options));
   if (counts.kept > 0) process.exitCode = 1;
 }
 
-/** Validates the whole input, and returns the number of keys. */
-async function survey(entries: AsyncIterable<Entry>, progress: Progress): Promise<number> {
-  let [total, flaggedCount, emptyCount] = [0, 0, 0];
-  try {
-    for await (const { value, hasFlags } of entries) {
-      if (hasFlags) flaggedCount++;
-      if (value.length === 0) emptyCount++;
-      progress.show(`validated ${++total} keys`);
-    }
-  } finally {
-    progress.clear();
+/** Reads the keys again, because they may have changed since the preflight. */
+async function writeBatch(
+  client: Client,
+  runner: StepRunner,
+  batch: readonly Entry[],
+  policy: Policy,
+  report: (entry: Entry, outcome: Outcome) => void,
+): Promise<void> {
+  const changes = [];
+  for (const [index, existing] of (await readExisting(client, batch)).entries()) {
+    const entry = batch[index]!;
+    const outcome = decideOutcome(entry, existing?.valueBytes ?? null, policy);
+    report(entry, outcome);
+    const past = { valueBytes: entry.value, lease: null };
+    if (isWrite(outcome)) changes.push({ ...entry, modRevision: existing?.modRevision ?? 0, past });
   }
-  if (flaggedCount > 0) progress.done(`warning: Consul's flags are not imported (keys with flags: ${flaggedCount})`);
-  if (total > 0 && emptyCount === total)
-    progress.done('warning: all values are empty, as in the output of --keys-only');
-  return total;
-}
-
-function outcomeOf(entry: Entry, existing: KeyValue | null, { overwrite, includeLeased }: Options): Outcome {
-  // Without its lease, the key of a lock or a session would never expire.
-  if (entry.isLeased && !includeLeased) return 'skipped';
-  if (existing === null) return 'created';
-  if (entry.value.equals(existing.valueBytes)) return 'unchanged';
-  return overwrite ? 'overwritten' : 'kept';
+  const appliedBefore = runner.appliedCount;
+  try {
+    for await (const step of stepsOf(changes, null)) await runner.apply(step);
+  } catch (error) {
+    throw new EntryFailure(changes[runner.appliedCount - appliedBefore]!, error);
+  }
 }
 
 function summaryOf(

@@ -1,13 +1,14 @@
-/** Groups entries into batches, and reads the keys that they would replace. */
+/** Groups entries into batches, and queries the cluster about a batch. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { KeyValue } from '../../client/key-value.ts';
 import { isTransientError } from '../../client/retry.ts';
-import { operation } from '../../client/transaction.ts';
+import { operation, type TxnResult } from '../../client/transaction.ts';
+import type { ApiTxn } from '../../client/types.ts';
 import { MAX_BYTES, MAX_OPERATIONS } from '../rewind/steps.ts';
-import type { Entry } from './entries.ts';
+import type { Entry } from './entry.ts';
 
-const READ_ATTEMPTS = 3;
+const ATTEMPTS = 3;
 
 /** A key that repeats starts a new batch, because a transaction cannot write a key twice. */
 export async function* batchesOf(entries: AsyncIterable<Entry>): AsyncGenerator<Entry[]> {
@@ -26,20 +27,44 @@ export async function* batchesOf(entries: AsyncIterable<Entry>): AsyncGenerator<
   if (batch.size > 0) yield [...batch.values()];
 }
 
-/** Reads the keys in one transaction if the members' limits allow it, and otherwise in halves. */
-export async function existingOf(client: Client, batch: readonly Entry[], attempt = 1): Promise<(KeyValue | null)[]> {
+/** A failure, and the entry at which the import stopped. */
+export class EntryFailure extends Error {
+  readonly entry: Entry;
+
+  constructor(entry: Entry, cause: unknown) {
+    super(`cannot import the entry on ${entry.position}`, { cause });
+    this.entry = entry;
+  }
+}
+
+/** @throws {EntryFailure} */
+export async function readExisting(client: Client, batch: readonly Entry[]): Promise<(KeyValue | null)[]> {
+  const results = await queryBatch(client, batch, (part) => ({ then: part.map(({ key }) => operation.get(key)) }));
+  return results.map((result) => (result.kind === 'get' ? (result.get.items[0] ?? null) : null));
+}
+
+/**
+ * Runs a transaction that changes nothing. If the members reject it, runs it in halves, which either fit into their
+ * limits or lead to the entry at fault.
+ * @throws {EntryFailure}
+ */
+export async function queryBatch(
+  client: Client,
+  batch: readonly Entry[],
+  build: (part: readonly Entry[]) => ApiTxn,
+  attempt = 1,
+): Promise<readonly TxnResult[]> {
   try {
-    // Without an idempotency key, the read needs no log entry. The client then does not retry a lost response.
-    const { results } = await client.txn(
-      { then: batch.map(({ key }) => operation.get(key)) },
-      { idempotencyKey: null },
-    );
-    return results.map((result) => (result.kind === 'get' ? (result.get.items[0] ?? null) : null));
+    // Without an idempotency key, a read needs no log entry. The client then does not retry a lost response.
+    return (await client.txn(build(batch), { idempotencyKey: null })).results;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    if (isTransientError(error) && attempt < READ_ATTEMPTS) return existingOf(client, batch, attempt + 1);
-    if (batch.length === 1 || (error.code !== 'invalid_request' && error.code !== 'too_large')) throw error;
+    if (isTransientError(error) && attempt < ATTEMPTS) return queryBatch(client, batch, build, attempt + 1);
+    const mayHalfPass =
+      error.code === 'invalid_request' || error.code === 'too_large' || error.code === 'permission_denied';
+    if (batch.length === 1 || !mayHalfPass) throw new EntryFailure(batch[0]!, error);
     const half = Math.ceil(batch.length / 2);
-    return [...(await existingOf(client, batch.slice(0, half))), ...(await existingOf(client, batch.slice(half)))];
+    const first = await queryBatch(client, batch.slice(0, half), build);
+    return [...first, ...(await queryBatch(client, batch.slice(half), build))];
   }
 }

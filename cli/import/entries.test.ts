@@ -1,43 +1,13 @@
 import assert from 'node:assert/strict';
-import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import { entriesOf, type Renaming } from './entries.ts';
-import { recordsOf } from './records.ts';
-
-/** Returns `KEY=VALUE` for each entry. The result must not depend on where the chunks end. */
-async function read(input: string | Buffer, renaming: Renaming = {}): Promise<string[]> {
-  const bytes = Buffer.from(input);
-  const readIn = async (size: number): Promise<string[]> => {
-    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
-      bytes.subarray(at * size, (at + 1) * size),
-    );
-    const shown: string[] = [];
-    for await (const { key, value, isLeased, hasFlags } of entriesOf(
-      recordsOf(Readable.from(chunks), 'f'),
-      'f',
-      renaming,
-    ))
-      shown.push(`${key.toString()}=${value.toString()}${isLeased ? ' leased' : ''}${hasFlags ? ' flags' : ''}`);
-    return shown;
-  };
-  const whole = await readIn(1 << 20);
-  assert.deepEqual(await readIn(3), whole);
-  return whole;
-}
+import type { Renaming } from './renaming.ts';
+import { read, readWarnings, savings } from './testing/read.ts';
 
 const ITEMS = '{"key":"a/1","value":"\ufeffgrüße\\r\\n"}\n{"key_base64":"YS8y","value":"","lease":"7"}\n';
 const EXPORT = `{"quorate_export":1,"prefix":"a/","revision":3}\n${ITEMS}{"quorate_export_end":true}\n`;
 const VALUE = Buffer.from('\ufeffgrüße\r\n').toString('base64');
 const ETCD = `{"header":{"cluster_id":14841639068965178418,"revision":3},"kvs":[{"key":"YS8x","value":"${VALUE}"},{"key":"YS8y","lease":7587862072907184151}],"count":2}\n`;
 const CONSUL = `[\n\t{\n\t\t"key": "a/1",\n\t\t"flags": 0,\n\t\t"value": "${VALUE}"\n\t},\n\t{"key": "a/2", "flags": 42, "value": ""}\n]\n`;
-
-const savings: Readonly<Record<string, (text: string) => Buffer>> = {
-  'UTF-8': (text) => Buffer.from(text),
-  'a byte order mark and CRLF': (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`),
-  'UTF-16, as PowerShell redirects it': (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
-  'big-endian UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le').swap16(),
-  'blank lines and no final newline': (text) => Buffer.from(`\n${text.replaceAll('\n', ' \n\n').trimEnd()}`),
-};
 
 for (const [how, save] of Object.entries(savings)) {
   test(`every format is read with ${how}`, async () => {
@@ -81,10 +51,47 @@ test('a mistake is reported with its position', async () => {
     ['{"key":"a","value":"b","value_base64":"Yw=="}', /not both/],
     [ETCD.replace('YS8y', 'a b'), /f, line 1, entry 2: 'key' is not base64/],
     ['[{"key":"YQ==","value":"YQ=="}]', /entry 1: 'flags' is missing.* add "flags": 0/],
-    ['"text"', /expected an object/],
+    [`${ITEMS}"text"`, /expected an object/],
     [Buffer.from('\n\n{"key":"a","value":"grüße"}', 'latin1'), /f, line 3: the text is not valid UTF-8/],
     [EXPORT.replace(':1,', ':2,'), /newer version/],
     [`${EXPORT.split('\n')[0]}\n${EXPORT}`, /line 2: .* the previous one is truncated/],
   ];
   for (const [input, message] of mistakes) await assert.rejects(read(input), message);
+});
+
+test("Consul's entries are decoded, also without their array", async () => {
+  assert.deepEqual(await read('{"key":"a","flags":0,"value":"Z3JlZW4="}'), ['a=green']);
+  assert.deepEqual(await read('[{"key":"a","flags":0,"value_base64":"Z3JlZW4"}]'), ['a=green']);
+  const withDirectory = '[{"key":"a/","flags":0,"value":null},{"key":"a/b","flags":0,"value":"NQ==","note":""}]';
+  assert.deepEqual(await read(withDirectory, { fromPrefix: 'a/', toPrefix: '' }), ['b=5']);
+});
+
+for (const [input, message] of [
+  ['[{"key":"a","flags":0,"Value":"NQ=="}]', /'value' is missing, and 'Value' is unknown/],
+  ['[{"key":"a","flags":0,"value":"green"}]', /'value' is not base64/],
+  ['[{"key":"a","flags":0,"value":""},{"key":"a","flags":0,"value":"","namespace":"b"}]', /entry 2: .*namespaces/],
+  ['{"key":"YS8x","create_revision":2,"mod_revision":2,"version":1,"value":"/w=="}', /jq -s/],
+  ['{"create_revision":2,"key":"YS8x","mod_revision":2,"value":"NQ==","version":1}', /jq -s/],
+  ['{"key":"YS8x","create_revision":2,"mod_revision":2,"version":1}', /jq -s/],
+  ['{"key":"a","value":"1","key":"b","value":"2"}', /'key' appears twice/],
+  ['{"Key":"a","Value":"1"}', /'key' is missing.*--format json/],
+  ['{"header":{"cluster_id":1},"members":[]}', /'key' is missing/],
+] as const) {
+  test(`ambiguous input is rejected: ${input}`, () => assert.rejects(read(input), message));
+}
+
+test('text that only resembles base64 stays text', async () => {
+  const listed = '{"key":"YS8x","value":"NQ==","create_revision":2,"mod_revision":2,"version":1}';
+  assert.deepEqual(await read(listed), ['YS8x=NQ==']);
+  for (const text of [listed, '{"key":"city","value":"Rome"}', EXPORT, ETCD, CONSUL])
+    assert.equal(await readWarnings(text, { toPrefix: 'b/' }), '');
+});
+
+test('input that is valid but probably a mistake causes a warning', async () => {
+  assert.match(await readWarnings('{"key":"a","value":"Z3JlZW4="}'), /look like base64/);
+  assert.match(await readWarnings('{"key":"a","value":"b","port":1}'), /unknown fields.*--format json/);
+  assert.match(await readWarnings(ETCD.replace('"count"', '"more":true,"count"')), /partial/);
+  assert.match(await readWarnings(EXPORT, { toPrefix: 'b' }), /^'a\/1' becomes 'b1'.*$/);
+  assert.match(await readWarnings(ETCD, { toPrefix: 'b' }), /becomes 'ba\/1'/);
+  assert.match(await readWarnings(ETCD, { fromPrefix: 'a', toPrefix: 'b/' }), /becomes 'b\/\/1'/);
 });

@@ -1,5 +1,5 @@
-/** The input of an import, which is read twice: first to validate it, and then to write its keys. */
-import { createReadStream } from 'node:fs';
+/** The input of an import, which is read several times: to validate it, to check its writes, and to write. */
+import { createReadStream, existsSync } from 'node:fs';
 import { type FileHandle, mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +11,8 @@ const CHUNK_BYTES = 64 * 1024;
 
 /** Opens a file. Standard input (`-`) and other pipes are first copied to a temporary file without a name. */
 export async function openSource(file: string): Promise<FileHandle> {
+  if (file.startsWith('@') && !existsSync(file))
+    throw new UserError(`${file} does not exist: specify the file without Consul's '@'`);
   const status = file === '-' ? null : await stat(file);
   if (status?.isDirectory()) throw new UserError(`${file} is a directory: specify a file`);
   if (status?.isFile()) return open(file);

@@ -5,12 +5,34 @@ import { UserError } from '../../node/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import { fitsTransaction, type Step, transactionOf, type Write } from './steps.ts';
 
+/** Members accept 64 KiB for the URL and the headers together. */
+const MAX_URL_KEY_BYTES = 60 * 1024;
+
 /**
  * @returns the revision of the step
  * @throws UserError naming the keys that have changed, in which case the step is not applied
  */
-export function runStep(client: Client, step: Step): Promise<number> {
-  return fitsTransaction(step) ? runTogether(client, step) : putAlone(client, step[0]!);
+export async function runStep(client: Client, step: Step): Promise<number> {
+  const change = step[0]!;
+  if (step.length > 1 || change.past === null || !fitsUrl(change.key)) return runTogether(client, step);
+  if (!fitsTransaction(step)) return putAlone(client, change);
+  return runTogether(client, step).catch((error: unknown) => {
+    // The members' limit can be below the default.
+    if (error instanceof QuorateError && error.code === 'too_large') return putAlone(client, change);
+    throw error;
+  });
+}
+
+/** The lowest `--max-request-size` at which `runStep` can write the value. A transaction has the key three times. */
+export function countRequestBytes(key: Uint8Array, value: Uint8Array): number {
+  return value.length + (fitsUrl(key) ? 0 : 3 * key.length);
+}
+
+function fitsUrl(key: Uint8Array): boolean {
+  const escaped = Buffer.from(key)
+    .toString('latin1')
+    .replace(/[^\w.~-]/g, '%XX');
+  return escaped.length <= MAX_URL_KEY_BYTES;
 }
 
 async function runTogether(client: Client, step: Step): Promise<number> {

@@ -12,6 +12,10 @@ export function printJson(value: unknown): void {
   printLines([JSON.stringify(value)]);
 }
 
+export function printWarning(text: string): void {
+  process.stderr.write(`warning: ${escapeHidden(text, process.stderr.isTTY)}\n`);
+}
+
 /** Prints the result of a command. @param line a sentence, or the fields of a tab-separated line */
 export function printOutcome({ json }: { readonly json?: true }, value: object, line: string | readonly Bytes[]): void {
   if (json) printJson(value);

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import fc from '../../test/fast-check.ts';
+import { read, savings } from './testing/read.ts';
+
+const files = [
+  '{\n\t"db": {\n\t\t"version": 1.10,\n\t\t"tls": "no"\n\t},\n\t"none": "",\n\t"id": "007",\n\t"header": "grüße\\n#"\n}\n',
+  '# Settings\ndb:\n  version: 1.10 # pinned\n  tls: no\nnone:\nid: 007\nheader: "grüße\\n#"\n',
+  '# Settings\ndb/version=1.10 # pinned\nexport db/tls = no\nnone=\nid=\'007\'\nheader="grüße\\n#"\n',
+];
+
+for (const [how, save] of Object.entries(savings)) {
+  test(`JSON, YAML and .env give the same keys with ${how}`, async () => {
+    for (const text of files)
+      assert.deepEqual(await read(save(text)), ['db/version=1.10', 'db/tls=no', 'none=', 'id=007', 'header=grüße\n#']);
+  });
+}
+
+test('a JSON object has the text that JSON.parse reads', async () => {
+  const text = fc.oneof(fc.string({ minLength: 1 }), fc.string({ unit: 'binary', minLength: 1 }));
+  await fc.assert(
+    fc.asyncProperty(
+      fc.dictionary(text, text, { minKeys: 1 }),
+      fc.constantFrom('', ' ', '\t'),
+      async (object, indent) => {
+        const expected = Object.entries(object).map((pair) => pair.join('='));
+        assert.deepEqual(await read(indent + JSON.stringify(object, null, indent), { format: 'json' }), expected);
+      },
+    ),
+  );
+});
+
+test('long numbers, multiline values and single quotes are exact', async () => {
+  assert.deepEqual(await read('{"a":12345678901234567890,"b":1E3}'), ['a=12345678901234567890', 'b=1E3']);
+  assert.deepEqual(await read('a: |\r\n  x\r\n  y\r\n'), ['a=x\ny\n']);
+  assert.deepEqual(await read('A="x\r\nB=y"\r\nC=\'$x #\\n\'\r\nD=C:\\new'), ['A=x\nB=y', 'C=$x #\\n', 'D=C:\\new']);
+});
+
+test('aliases and merge keys are resolved', async () => {
+  const text = 'a: &a {x: &one 1, y: 2}\nb:\n  y: *one\n  <<: [*a, {x: 3}]\n';
+  assert.deepEqual(await read(text), ['a/x=1', 'a/y=2', 'b/x=1', 'b/y=1']);
+});
+
+test('--format and the file name decide where the content cannot', async () => {
+  const entry = '{"key":"a","value":"b"}';
+  assert.deepEqual(await read(entry, { format: 'json' }), ['key=a', 'value=b']);
+  for (const name of ['prod.env', 'keys.yaml']) assert.deepEqual(await read(entry, { name }), ['a=b']);
+  assert.deepEqual(await read('{a: b}', { name: 'F.YML' }), ['a=b']);
+  await assert.rejects(read('a = [1]', { name: 'f.toml' }), /unknown format/);
+});
+
+test('ambiguous and unsupported input is rejected with its cause', async () => {
+  const mistakes: [string | Buffer, RegExp][] = [
+    ['a: 1\nb: [1]', /line 2: 'b' is a list/],
+    ['{"a":null}', /'a' is null/],
+    ['a: #fff\nb: 1', /'#' starts a comment/],
+    ['a: !vault x', /tag/],
+    ['a: &a {b: *a}', /alias without an earlier anchor/],
+    ['a: {{ x }}', /quote|no value/],
+    ['a:\n\u00a0 b: 1', /invisible character/],
+    ['a:\n\tb: 1', /line 2: invalid YAML/],
+    ['a: 1\na: 2', /line 2: 'a' appears twice/],
+    ['a/b: 1\na:\n  b: 2', /line 3: key 'a\/b' is already set on line 1/],
+    ['a: 1\n---\nb: 2', /second document/],
+    ['{"a":1}\n{"b":2}', /line 2: a second JSON value/],
+    ['# keys\n{"key": "a", "value": "b"}', /starts with a comment/],
+    ['// keys\n{"a": 1}', /starts with a comment/],
+    ['```json\n{"a": 1}\n```', /code fence/],
+    ['{"a": 1,}', /trailing comma/],
+    ['a:\n  b:\u00a01\n  c: 2', /no-break space/],
+    ['a:\n  b:\u00a01', /no-break space/],
+    ['{}', /has no keys/],
+    ['A="1\n2"\nB', /line 3: expected NAME=VALUE/],
+    ['A=1\nA=2', /already set on line 1/],
+    ['A=pass#word', /'#'/],
+    ['A="$HOME"', /does not expand/],
+    ['A="a\\"b"', /backslash/],
+    ['A="open\nB="2"', /no closing quote/],
+    [Buffer.from('A=café', 'latin1'), /not UTF-8/],
+    ['key,value\na,1\n', /unknown format.*put KEY < FILE/],
+    ['app/color\ngreen\n', /etcdctl get -w json/],
+    ['[section]\na=1', /import reads/],
+    [gzipSync('{}'), /gzip: decompress/],
+    [Buffer.alloc(32), /snapshot restore/],
+  ];
+  for (const [input, message] of mistakes) await assert.rejects(read(input), message, String(input));
+});
+
+test('an object that is too large for memory is rejected', async () => {
+  await assert.rejects(read('a: 1\n'.repeat(1_000_000)), /exceeds 4 MiB/);
+  const levels = Array.from({ length: 40 }, (_, n) => `n${n + 1}: &n${n + 1} {a: *n${n}, b: *n${n}}\n`);
+  await assert.rejects(read(`n0: &n0 {}\n${levels.join('')}`), /too large once its aliases/);
+});
