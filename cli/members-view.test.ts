@@ -82,3 +82,17 @@ test('queries each discovered member once', async () => {
     ],
   );
 });
+
+test('a member with the readiness checks of etcd is judged like any other', async () => {
+  const judge = async (checks: string, more: Partial<ApiStatus> = {}) => {
+    await using member = await FakeMember.start((response, asked) =>
+      asked.path === '/readyz'
+        ? void response.writeHead(503).end(checks)
+        : json(200, { ...status, ...more })(response, asked),
+    );
+    return (await viewMembers(createClient({ endpoints: [member.url] })))[0]!.problem;
+  };
+  assert.equal(await judge('[+]linearizable_read ok\n[-]non_learner failed: not supported for learner\n'), null);
+  assert.equal(await judge('[-]serializable_read failed: the disk hangs\n'), 'the disk hangs');
+  assert.match((await judge('[-]data_corruption failed: alarm\n', { corrupt_members: [2] }))!, /different keys/);
+});

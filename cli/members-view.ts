@@ -10,6 +10,11 @@ export type MemberView = {
   readonly problem: string | null;
 };
 
+const READINESS_TIMEOUT_MS = 3_000;
+
+/** Checks that only `quorate etcd` has. A learner is healthy, and the status describes corruption better. */
+const IGNORED_CHECKS: ReadonlySet<string> = new Set(['non_learner', 'data_corruption']);
+
 /** Queries the endpoints, and any other members that they know. */
 export async function viewMembers(client: Client): Promise<MemberView[]> {
   const asked = await client.statuses();
@@ -27,6 +32,8 @@ export async function viewMembers(client: Client): Promise<MemberView[]> {
 
 async function withProblem(client: Client, one: EndpointStatus): Promise<MemberView> {
   const { endpoint } = one;
+  if ('error' in one && one.error.code === 'unauthenticated')
+    return { endpoint, status: null, problem: `${one.error.message}; check --user` };
   if ('error' in one)
     return {
       endpoint,
@@ -40,16 +47,20 @@ async function withProblem(client: Client, one: EndpointStatus): Promise<MemberV
       status,
       problem: `parked: ${status.reason}${status.message === undefined ? '' : `, ${status.message}`}`,
     };
-  const problem = await notReady(client.at(endpoint));
+  const problem = await findReadinessProblem(client.at(endpoint), status);
   return { endpoint, status, problem: problem ?? dataProblemOf(status) };
 }
 
-async function notReady(member: Client): Promise<string | null> {
+async function findReadinessProblem(member: Client, { leader = 0 }: ApiStatus): Promise<string | null> {
+  const signal = AbortSignal.timeout(READINESS_TIMEOUT_MS);
   try {
-    const failed = (await member.readiness({ signal: AbortSignal.timeout(3_000) })).checks.find(({ ok }) => !ok);
+    const { checks } = await member.readiness({ signal });
+    const failed = checks.find(({ name, ok }) => !ok && !IGNORED_CHECKS.has(name));
     return failed === undefined ? null : (failed.message ?? failed.name);
   } catch (error) {
-    return (error as Error).message;
+    if (!signal.aborted) return (error as Error).message;
+    // The checks of `quorate etcd` include a read, which waits for a leader.
+    return leader === 0 ? 'no leader is known' : `the readiness check took more than ${READINESS_TIMEOUT_MS / 1000} s`;
   }
 }
 

@@ -75,7 +75,9 @@ async function add(url: string, options: AddOptions): Promise<void> {
   const newMember = client.at(url);
   const { name } = await newMember.status().catch((error: unknown) => {
     if (!(error instanceof QuorateError) || error.code !== 'unreachable') throw error;
-    throw new UserError(`the new member does not respond; start it before you add it: ${error.message}`);
+    throw new UserError(
+      `the new member does not respond; start it before you add it: ${error.message}. For a quorate etcd member, run etcdctl member add first instead`,
+    );
   });
   const progress = new Progress();
   const id = await joinCluster(client, newMember, {

@@ -24,6 +24,8 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
+To recover a quorate etcd member, restart it with --force-new-cluster instead.
+
 Examples:
   quorate recover http://127.0.0.1:2381                        dry run: show which members would be dropped
   quorate recover http://127.0.0.1:2381 --others-are-stopped`,

@@ -13,7 +13,7 @@ export function define(command: Command): void {
         'after',
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
-The exit code is 1 if any member is unhealthy.
+The newest revision of any member follows the table. The exit code is 1 if any member is unhealthy.
 
 Examples:
   quorate status
@@ -26,12 +26,17 @@ Examples:
 async function status(options: ConnectionOptions): Promise<void> {
   const views = await viewMembers(await connect(options));
   if (options.json) printJson(views);
-  else printLines([...renderTable(statusHeaders, statusRows(views)), ...replicationLines(views)]);
+  else printLines([...renderTable(statusHeaders, statusRows(views)), ...summarizeCluster(views)]);
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
 
-function replicationLines(views: readonly MemberView[]): string[] {
+/** These lines follow the table, because scripts read its columns by position. */
+function summarizeCluster(views: readonly MemberView[]): string[] {
   const statuses = views.flatMap(({ status: one }) => one ?? []);
   const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
-  return line === null ? [] : ['', line];
+  const revisions = statuses.flatMap(({ revision }) => revision ?? []);
+  const lines = [revisions.length === 0 ? null : `revision ${Math.max(...revisions)}`, line].filter(
+    (one) => one !== null,
+  );
+  return lines.length === 0 ? [] : ['', ...lines];
 }
