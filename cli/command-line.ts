@@ -12,6 +12,11 @@ export function resolveWords(
   program: Command,
   args: readonly string[],
 ): { args: string[]; path: string[]; command: Command; rest: string[] } {
+  if (args[0] === 'help') {
+    // Commander's help command considers only the first name.
+    const topic = resolveWords(program, args.slice(1));
+    if (topic.path.length > 1) return { ...topic, args: [...topic.path, '--help'] };
+  }
   const path: string[] = [];
   const moved: string[] = [];
   const rest = [...args];
@@ -43,23 +48,30 @@ export function typedWords(words: readonly string[]): string[] {
     .filter(Boolean);
 }
 
-/** Returns the completions of the last word, each as a name and a description. */
-export function completionsOf(program: Command, words: readonly string[]): [string, string][] {
+/** Each candidate is a name and a description. */
+type Completions = { readonly candidates: (readonly [string, string])[]; readonly acceptsPath: boolean };
+
+/** Returns the completions of the last word. */
+export function completeWord(program: Command, words: readonly string[]): Completions {
   const current = words.at(-1) ?? '';
   const before = typedWords(words);
   const { command, rest } = resolveWords(program, before[0] === 'help' ? before.slice(1) : before);
   const help = command.createHelp();
   const options = [...help.visibleOptions(command), ...(command.commands.length > 0 ? connectionOptions : [])];
   const takingValue = (word = '') => options.find(({ long, required }) => required && long === word.replace(/=$/, ''));
-  const choices = (names: readonly string[] = []) => names.map((name): [string, string] => [name, '']);
-  const candidates = (): [string, string][] => {
-    const pending = takingValue(rest.at(-1));
-    if (pending !== undefined) return choices(pending.argChoices);
-    if (current.startsWith('-')) return options.map(({ long, description }) => [long ?? '', description]);
-    if (command.commands.length > 0)
-      return help.visibleCommands(command).map((inner) => [inner.name(), help.subcommandDescription(inner)]);
-    const given = rest.filter((word, index) => !word.startsWith('-') && takingValue(rest[index - 1]) === undefined);
-    return choices(command.registeredArguments[given.length]?.argChoices);
-  };
-  return candidates().filter(([name]) => name.startsWith(current));
+  const offer = (all: Completions['candidates'], placeholder = ''): Completions => ({
+    candidates: all.filter(([name]) => name.startsWith(current)),
+    // Bash also passes redirections, and the flags of quorate etcd are not among the definitions.
+    acceptsPath:
+      /FILE|DIR|PATH|DESTINATION/.test(placeholder) || /[<>]$/.test(rest.at(-1) ?? '') || command.name() === 'etcd',
+  });
+  const choices = (names: readonly string[] = []) => names.map((name) => [name, ''] as const);
+  const pending = takingValue(rest.at(-1)) ?? takingValue(/^--.*?=/.exec(current)?.[0]);
+  if (pending !== undefined) return offer(choices(pending.argChoices), pending.flags);
+  if (current.startsWith('-')) return offer(options.map(({ long, description }) => [long ?? '', description]));
+  if (command.commands.length > 0)
+    return offer(help.visibleCommands(command).map((inner) => [inner.name(), help.subcommandDescription(inner)]));
+  const given = rest.filter((word, index) => !word.startsWith('-') && takingValue(rest[index - 1]) === undefined);
+  const argument = command.registeredArguments[given.length];
+  return offer(choices(argument?.argChoices), argument?.name());
 }

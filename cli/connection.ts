@@ -5,8 +5,10 @@ import type { Client } from '../client/client.ts';
 import type { ClientOptions } from '../client/options.ts';
 import type { ClientTls } from '../client/tls.ts';
 import { UserError } from '../node/text/user-error.ts';
+import { describeIgnoredVariables } from './etcdctl-equivalents.ts';
 import { askPassword, readPassword } from './password.ts';
 import { readDocument } from './terminal/input.ts';
+import { printWarning } from './terminal/output.ts';
 import { parseDurationMs, parseEndpointsOrAddresses, parseUser, type User } from './terminal/values.ts';
 
 /** The client URLs of the first three members of `quorate up`. */
@@ -50,6 +52,8 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
   return command.hook('preAction', (_, acting) => {
+    const isGiven = (option: string) => (acting.getOptionValueSource(option) ?? 'default') !== 'default';
+    for (const warning of describeIgnoredVariables(process.env, isGiven)) printWarning(warning);
     preferCommandLine(acting);
     addSchemes(acting);
   });

@@ -5,9 +5,10 @@ import { Command } from 'commander';
 import { VERSION } from '../node/process/version.ts';
 import { UserError } from '../node/text/user-error.ts';
 import { explainBindingError } from './binding-error.ts';
-import { completionsOf, resolveWords, typedWords } from './command-line.ts';
+import { completeWord, resolveWords, typedWords } from './command-line.ts';
 import { printLines } from './terminal/output.ts';
 import { type ErrorTexts, reportError } from './terminal/report-error.ts';
+import { addUsageAdvice } from './usage-advice.ts';
 
 type Definition = {
   readonly name: string;
@@ -18,6 +19,8 @@ type Definition = {
 
 const KEYS = 'Keys and values:';
 const CLUSTER = 'Cluster:';
+const ACCESS = 'Access and quotas:';
+const RECOVERY = 'Backup and recovery:';
 const RUN = 'Run:';
 
 const definitions: readonly Definition[] = [
@@ -73,7 +76,7 @@ const definitions: readonly Definition[] = [
   },
   {
     name: 'import',
-    summary: 'load keys exported from Quorate, etcd or Consul',
+    summary: 'load keys from JSON, YAML, a .env file or an export',
     group: KEYS,
     load: () => import('./commands/import.ts'),
   },
@@ -128,44 +131,44 @@ const definitions: readonly Definition[] = [
   {
     name: 'auth',
     summary: 'enable or disable authentication',
-    group: CLUSTER,
+    group: ACCESS,
     load: () => import('./commands/auth.ts'),
   },
-  { name: 'user', summary: 'manage users', group: CLUSTER, load: () => import('./commands/user.ts') },
+  { name: 'user', summary: 'manage users', group: ACCESS, load: () => import('./commands/user.ts') },
   {
     name: 'limit',
     summary: 'manage per-prefix quotas',
-    group: CLUSTER,
+    group: ACCESS,
     load: () => import('./commands/limit.ts'),
   },
   {
     name: 'role',
     summary: 'manage roles and their permissions',
-    group: CLUSTER,
+    group: ACCESS,
     load: () => import('./commands/role.ts'),
   },
   {
     name: 'recover',
     summary: 'recover from permanent quorum loss',
-    group: CLUSTER,
+    group: RECOVERY,
     load: () => import('./commands/recover.ts'),
   },
   {
     name: 'backup',
     summary: 'manage verified backups and point-in-time recovery',
-    group: CLUSTER,
+    group: RECOVERY,
     load: () => import('./commands/backup.ts'),
   },
   {
     name: 'follow',
     summary: 'replicate from etcd or another cluster, for migration or as a standby',
-    group: CLUSTER,
+    group: RECOVERY,
     load: () => import('./commands/follow.ts'),
   },
   {
     name: 'snapshot',
     summary: 'save, verify and restore snapshot files',
-    group: CLUSTER,
+    group: RECOVERY,
     load: () => import('./commands/snapshot.ts'),
   },
   {
@@ -204,9 +207,15 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
     const words = isCompleting ? args.slice(1) : args;
     const { path, rest } = resolveWords(await quorateProgram(() => false), isCompleting ? typedWords(words) : words);
     const wanted = path[0] ?? rest.find((word) => definitions.some(({ name }) => name === word));
-    const program = await quorateProgram((name) => name === wanted);
-    if (isCompleting) printLines(completionsOf(program, words).map((candidate) => candidate.join('\t')));
-    else await program.parseAsync(resolveWords(program, words).args, { from: 'user' });
+    const program: Command = await quorateProgram(
+      (name) => name === wanted,
+      (message) => addUsageAdvice(message, resolveWords(program, words)),
+    );
+    if (isCompleting) {
+      const { candidates, acceptsPath } = completeWord(program, words);
+      printLines(candidates.map((candidate) => candidate.join('\t')));
+      if (!acceptsPath && candidates.length === 0) process.exitCode = 1;
+    } else await program.parseAsync(resolveWords(program, words).args, { from: 'user' });
   } catch (error) {
     reportError('quorate', explainBindingError(error) ?? error, errorTexts);
   }
@@ -216,14 +225,20 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
  * @param isWanted whether to load a command's arguments and options; commands that are not loaded only appear in the
  * help
  */
-export async function quorateProgram(isWanted: (name: string) => boolean): Promise<Command> {
+export async function quorateProgram(
+  isWanted: (name: string) => boolean,
+  explainError = (message: string): string => message,
+): Promise<Command> {
   const program = new Command('quorate')
     .description('A replicated key-value store with the etcd v3 API.')
     .version(VERSION.quorate, '--version', 'print the version of this program')
     .helpCommand('help [COMMAND]', 'show help for a command')
     .addHelpText('after', examples)
     .exitOverride()
-    .configureOutput({ writeErr: (text) => void process.stderr.write(text.replace(/^error: /, 'quorate: ')) })
+    .configureOutput({
+      outputError: (message, write) => write(explainError(message)),
+      writeErr: (text) => void process.stderr.write(text.replace(/^error: /, 'quorate: ')),
+    })
     .showHelpAfterError('(use --help for usage)');
   for (const { name, summary, group, load } of definitions) {
     const command = program

@@ -2,9 +2,10 @@
 import type { Command } from 'commander';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { printJson, printLines } from '../terminal/output.ts';
+import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parseWhole } from '../terminal/values.ts';
+import { suggestPrefix } from '../usage-advice.ts';
 
 type Options = ConnectionOptions & { prefix?: true; all?: true; ifRevision?: number; prev?: true };
 
@@ -40,6 +41,8 @@ async function del(key: string | undefined, options: Options): Promise<void> {
     : options.prefix
       ? await client.deletePrefix(key!, { prev })
       : await client.delete(key!, { ifRevision, prev });
+  const advice = response.deleted > 0 || options.all || options.prefix ? null : suggestPrefix(key!);
+  if (advice !== null) printWarning(`key '${printable(key!)}' not found; ${advice}`);
   if (options.json) return printJson(response);
   printLines([
     `deleted ${response.deleted} at revision ${response.revision}`,

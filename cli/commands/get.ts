@@ -6,6 +6,7 @@ import { addConnectionOptions, type ConnectionOptions, connect } from '../connec
 import { printJson, printLines, printValue } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parsePositive } from '../terminal/values.ts';
+import { suggestPrefix } from '../usage-advice.ts';
 
 type Options = ConnectionOptions & {
   prefix?: true;
@@ -52,7 +53,10 @@ async function get(key: string | undefined, options: Options): Promise<void> {
     if (options[other] !== undefined) throw new UserError('--keys-only, --count and --limit require --prefix', 2);
   }
   const item = await client.get(key!, readOptions(options));
-  if (item === null) throw new UserError(`key '${printable(key!)}' not found`);
+  if (item === null) {
+    const advice = suggestPrefix(key!);
+    throw new UserError(`key '${printable(key!)}' not found${advice === null ? '' : `; ${advice}`}`);
+  }
   if (options.json) printJson(item);
   else printValue(item.valueBytes);
 }

@@ -76,7 +76,7 @@ async function add(url: string, options: AddOptions): Promise<void> {
   const { name } = await newMember.status().catch((error: unknown) => {
     if (!(error instanceof QuorateError) || error.code !== 'unreachable') throw error;
     throw new UserError(
-      `the new member does not respond; start it before you add it: ${error.message}. For a quorate etcd member, run etcdctl member add first instead`,
+      `the new member does not respond; start it before you add it (for quorate etcd, use etcdctl member add): ${error.message}`,
     );
   });
   const progress = new Progress();

@@ -1,8 +1,9 @@
 /** `quorate put` */
+import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
-import { printJson, printLines } from '../terminal/output.ts';
+import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parseLease, parseWhole } from '../terminal/values.ts';
 
@@ -32,6 +33,10 @@ Examples:
 
 async function put(key: string, value: string | undefined, options: Options): Promise<void> {
   const bytes = value === undefined || value === '-' ? await readInput('-') : value;
+  if (typeof bytes !== 'string' && bytes.length === 0)
+    printWarning("standard input is empty, so the value is empty; if you intend that, pass '' as the value");
+  if (value?.startsWith('@') && existsSync(value.slice(1)))
+    printWarning(`the value is the text '${value}'; to store the file, use quorate put KEY < ${value.slice(1)}`);
   const client = await connect(options);
   const { lease, ifRevision, ifAbsent, prev } = options;
   const { revision, previous } = await client.put(key, bytes, { lease, ifRevision, ifAbsent, prev });

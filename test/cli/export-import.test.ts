@@ -85,6 +85,64 @@ test('with --overwrite, the last of two entries for a key wins', async () => {
   assert.equal((await cluster.client.get('twice'))?.value, '2');
 });
 
+test('a dry run predicts the outcome of a repeated key, and creates no revision', async () => {
+  const file = ['1', '1', '2'].map((value) => JSON.stringify({ key: 'thrice', value })).join('');
+  const { revision } = await cluster.client.status();
+  const summary = /1 created, 0 overwritten, 1 unchanged, 1 kept/;
+  assert.match((await cluster.run(['import', '-', '--dry-run'], file)).stdout, summary);
+  assert.equal((await cluster.client.status()).revision, revision);
+  assert.match((await cluster.run(['import', '-'], file)).stdout, summary);
+});
+
+/** Asserts that the import and its dry run fail alike. */
+async function assertRefused(args: readonly string[], input: string, message: RegExp): Promise<void> {
+  for (const mode of [['--dry-run'], []]) {
+    const { code, stderr } = await cluster.run(['import', '-', ...args, ...mode], input);
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, message);
+  }
+}
+
+test('a listing without values erases nothing', async () => {
+  await cluster.client.put('full', 'green');
+  const ofEtcd = `{"kvs":[{"key":"${btoa('full/new')}","value":"NQ=="}]}{"kvs":[{"key":"${btoa('full')}"}]}`;
+  for (const listing of [ofEtcd, await ok(['get', '--prefix', 'full', '--keys-only', '--json'])])
+    await assertRefused(['--overwrite'], listing, /key 'full'.*\nquorate: .*without --keys-only/);
+  assert.equal(await ok(['get', '--prefix', 'full']), 'full\tgreen\n');
+  await ok(['import', '-', '--overwrite'], '{"key":"full","value":""}');
+  assert.equal((await cluster.client.get('full'))?.value, '');
+});
+
+test("a value above the members' limit stops the import before the first write", async (t) => {
+  const { url } = await startTestApi(t, { limits: { maxRequestBytes: 2048 } });
+  const file = (bytes: number) => linesFor('a/', 200) + JSON.stringify({ key: 'big', value: 'x'.repeat(bytes) });
+  await assertRefused([`--endpoints=${url}`], file(2049), /key 'big' \(line 201\).*\nquorate: .*--max-request-size/);
+  assert.equal(await createClient({ endpoints: [url] }).count(), 0);
+  assert.match(await ok(['import', '-', `--endpoints=${url}`], file(2048)), /^201 created/);
+});
+
+test('a likely mistake gets the next step', async () => {
+  const cases: [string[], number, RegExp][] = [
+    [['put', 'blank'], 0, /^warning: standard input is empty/],
+    [['put', 'blank', ''], 0, /^$/],
+    [['put', 'blank', `@${root}/LICENSE`], 0, /quorate put KEY </],
+    [['import', '@keys.json'], 1, /without Consul's '@'/],
+    [['get', 'nothing/'], 1, /add --prefix/],
+    [['del', 'nothing/*'], 0, /add --prefix/],
+    [['watch', 'k', '--rev=1'], 2, /^quorate: unknown option '--rev=1': use --start-revision\n/],
+  ];
+  for (const [args, expectedCode, message] of cases) {
+    const { code, stderr } = await cluster.run(args);
+    assert.match(stderr, message);
+    assert.equal(code, expectedCode, stderr);
+  }
+  const env = { ...cluster.env, ETCDCTL_ENDPOINTS: cluster.endpoints[0]!, ETCDCTL_USER: 'me:secret' };
+  assert.equal(
+    (await run(['get', 'blank'], { env })).stderr,
+    'warning: quorate ignores ETCDCTL_USER: use QUORATE_USER\n',
+  );
+});
+
 test('a truncated export writes nothing', async () => {
   const { code, stderr } = await cluster.run(
     ['import', '-'],
@@ -97,6 +155,12 @@ test('a truncated export writes nothing', async () => {
 
 test('an import that a quota stops can be repeated', async () => {
   await cluster.client.setLimit('team/', { keys: 200 });
+  const predicted = await cluster.run(['import', '-', '--dry-run'], linesFor('team/', 300));
+  assert.equal(predicted.code, 1);
+  assert.match(
+    predicted.stderr,
+    /^the import would stop at key 'team\/1200' \(line 201\)\nquorate: .*quota of 200 keys/,
+  );
   const stopped = await cluster.run(['import', '-'], linesFor('team/', 300));
   assert.equal(stopped.code, 1);
   assert.match(
@@ -208,6 +272,7 @@ test('a user exports and imports within its permissions', async () => {
     'user add app:secret',
     'role add app',
     'role grant-permission app readwrite app/ --prefix',
+    'role grant-permission app read config/ --prefix',
     'user grant-role app app',
     'auth enable',
   ])
@@ -216,6 +281,12 @@ test('a user exports and imports within its permissions', async () => {
   await writeFile(file, linesFor('app/', 2));
   await ok(['import', file, '--user=app:secret']);
   assert.match(await ok(['export', 'app/', '--user=app:secret']), /"app\/1001"/);
+  const readOnly = (value: string) => `${linesFor('app/more/', 200)}{"key":"config/color","value":"${value}"}`;
+  await assertRefused(['--user=app:secret', '--overwrite'], readOnly('red'), /key 'config\/color' \(line 201\)/);
+  assert.equal(
+    await ok(['import', '-', '--user=app:secret'], readOnly('green')),
+    '200 created, 0 overwritten, 1 unchanged\n',
+  );
   const { code, stderr } = await cluster.run(['import', file, '--to-prefix=other/', '--user=app:secret']);
   assert.equal(code, 1);
   assert.match(
