@@ -30,6 +30,7 @@ export type RaftRequest =
   | { readonly kind: 'ClusterVersion'; readonly version: string };
 
 const HEADER = 100;
+const V2_METHODS = new Set(['PUT', 'POST', 'DELETE', 'QGET', 'SYNC']);
 
 /**
  * The field numbers of the requests that do not affect the imported data: reads, logins, member attributes, downgrade
@@ -46,10 +47,9 @@ export function decodeRaftRequest(data: Buffer): { readonly request: RaftRequest
   if (data.length === 0) return null;
   const fields = new ProtoFields(data);
   if (!fields.delimited.has(HEADER)) {
-    // Without a header, this is a v2 API request. etcd 3.5 uses those internally, to publish its version and member
-    // attributes under /0.
-    if (['SYNC', 'QGET'].includes(fields.text(2)) || fields.text(3).startsWith('/0/')) return null;
-    throw new NotReplayable('it is a write of the v2 API, whose keys are never imported');
+    // The keys of the v2 API are never imported. import/inspect.ts decides whether they may be discarded.
+    if (V2_METHODS.has(fields.text(2))) return null;
+    throw new NotReplayable('it has no header, and is not a request of the v2 API');
   }
   const header = new ProtoFields(fields.bytes(HEADER));
   const [field, body] = [...fields.delimited].find(([number]) => number !== HEADER) ?? [0, data];

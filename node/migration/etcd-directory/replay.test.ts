@@ -53,6 +53,11 @@ test('the v2 requests with which etcd 3.5 publishes its member and version are a
   assert.equal((await replayed([message({ 1: 5, 2: 'PUT', 3: '/0/version', 4: '3.5.0' })])).revision, 1);
 });
 
+test('writes of the v2 API are skipped, because its keys are never imported', async () => {
+  const writes = ['PUT', 'POST', 'DELETE'].map((method) => message({ 1: 5, 2: method, 3: '/1/key' }));
+  assert.equal((await replayed([request(4, PUT), ...writes])).revision, 2);
+});
+
 test('a nested put without permission has no effect in etcd 3.7', async () => {
   const entries = [...ENABLE_AUTH, request(6, NESTED_PUT, 'guest')];
   assert.equal((await replayed(entries, '3.7.0')).revision, 1);
@@ -83,7 +88,7 @@ test('an entry whose effect cannot be reproduced is refused with its index and t
     [[request(77, {})], 'unknown type 77'],
     [[request(8, { 1: 10, 2: -1n })], 'negative lease ID -1'],
     [[request(1100, { 1: 'user', 2: 'plain' })], 'without a valid hash'],
-    [[message({ 1: 5, 2: 'PUT', 3: '/1/key' })], 'v2 API'],
+    [[message({ 1: 5, 4: message(PUT) })], 'no header'],
     [[Buffer.from([0x0a, 0x05])], 'ends in the middle'],
     [[message({ 6: putAndDelete, 100: '' })], 'twice'],
     [[...ENABLE_AUTH, request(6, NESTED_PUT, 'guest')], 'only some etcd releases permit'],
