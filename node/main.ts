@@ -27,6 +27,7 @@ import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
 import { VERSION } from './process/version.ts';
 import { systemClock } from './runtime/clock.ts';
+import { installDnsFallback } from './runtime/dns-fallback.ts';
 import { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
 import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
@@ -96,6 +97,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
  * both cases, nothing is left running.
  */
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
+  installDnsFallback();
   const mode = startModeOf(config);
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
   let member: LocalMember | undefined;

@@ -60,6 +60,12 @@ export function isSessionOver(error: unknown): error is QuorateError {
   return error.code === 'follower' || error.code === 'revision_mismatch' || isSessionOver(error.cause);
 }
 
+/** Whether the standby or this machine lacks disk space or file descriptors, which an administrator can free. */
+export function isShortage(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ['no_space', 'ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE'].includes((error as NodeJS.ErrnoException).code ?? '');
+}
+
 export function isTransient(error: unknown): boolean {
   if (error instanceof SourceUnavailable || error instanceof SourceCompacted) return true;
   // `auth_outdated`: a request ran while the users were being copied. `compacted`: the standby compacted its history

@@ -191,3 +191,19 @@ test('a follower whose certificate the standby rejects reports the cause and the
   const standby = { followed: () => Promise.reject(denied) } as unknown as Client;
   await assert.rejects(run({ standby }), { name: 'FollowError', message: /users of its source.*--token-file/ });
 });
+
+for (const [cause, error] of [
+  ['a full standby', new QuorateError('no_space', 'nearly full')],
+  ['a full local disk', Object.assign(new Error('no space'), { code: 'ENOSPC' })],
+  ['a lack of file descriptors', Object.assign(new Error('too many open files'), { code: 'EMFILE' })],
+] as const) {
+  test(`following outlasts ${cause}, but a switchover does not wait for it`, async (t) => {
+    const { run } = await setUp(t);
+    const stop = new AbortController();
+    const source = { connect: () => Promise.reject(error) } as unknown as FollowOptions['source'];
+    const sleep = t.mock.fn(async (_ms: number) => stop.abort());
+    assert.equal(await run({ source, mode: 'Follow', clock: { ...systemClock, sleep }, signal: stop.signal }), null);
+    assert.equal(sleep.mock.calls[0]!.arguments[0], 30_000);
+    await assert.rejects(run({ source }), error);
+  });
+}

@@ -17,6 +17,7 @@ import {
   HistoriesDiffer,
   isRefusal,
   isSessionOver,
+  isShortage,
   isTransient,
   SourceCompacted,
   SourceIncomplete,
@@ -47,6 +48,8 @@ export type FollowOptions = {
 export type FollowResult = Switched & { readonly isSourceQuorate: boolean };
 
 const RETRY_MS = 1000;
+/** Each attempt may download a snapshot of the source. */
+const SHORTAGE_RETRY_MS = 30_000;
 const CONSENT_POLL_MS = 5_000;
 /** Another `quorate follow` process counts as gone after this long without a heartbeat. */
 const IDLE_MS = 20_000;
@@ -94,14 +97,14 @@ class Follower {
         const { message } = error as Error;
         const isNew = message !== this.#lastProblem;
         if (isNew && !isSessionOver(error)) await this.#report(message);
-        const awaitsConsent = error instanceof ConsentRequired && mode === 'Follow';
-        if (awaitsConsent) this.#unverified = error;
-        else if (!isTransient(error) && !isSessionOver(error)) throw explainLockout(error);
+        const delayMs = chooseRetryDelayMs(error, mode);
+        if (delayMs === null) throw explainLockout(error);
+        if (error instanceof ConsentRequired) this.#unverified = error;
         this.#hasConnected ||= error instanceof SourceIncomplete;
         if (!this.#hasConnected && clock.nowMs() >= deadlineMs) throw new FollowError(message);
         if (isNew) onMessage(`${message}; retrying`);
         this.#lastProblem = message;
-        await clock.sleep(awaitsConsent ? CONSENT_POLL_MS : RETRY_MS, signal);
+        await clock.sleep(delayMs, signal);
       }
     }
     return null;
@@ -267,6 +270,14 @@ class Follower {
     const problem = message.slice(0, MAX_REPORTED_CHARACTERS);
     await changeIfSupported(this.#options.standby, { kind: 'Report', problem }).catch(() => undefined);
   }
+}
+
+/** Returns null to give up. A switchover does not wait for an administrator, because one is watching it. */
+function chooseRetryDelayMs(error: unknown, mode: FollowOptions['mode']): number | null {
+  if (isTransient(error) || isSessionOver(error)) return RETRY_MS;
+  if (mode !== 'Follow') return null;
+  if (error instanceof ConsentRequired) return CONSENT_POLL_MS;
+  return isShortage(error) ? SHORTAGE_RETRY_MS : null;
 }
 
 /** Whether a copy may overwrite the standby's keys without further proof that the source has not been restored. */

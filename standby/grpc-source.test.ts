@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
+import { SourceUnavailable } from './error.ts';
 import { GrpcConnection, type Method } from './grpc-connection.ts';
 import { type GrpcSourceOptions, grpcSource } from './grpc-source.ts';
 
@@ -58,4 +59,23 @@ test('wrong or missing credentials are errors for the user that name the flag', 
     connectTo(t, null, () => fail(Code.PermissionDenied, 'etcdserver: permission denied')),
     expected,
   );
+});
+
+test('unusable credential files are an error at the start, and only an outage during a renewal', async (t) => {
+  t.mock.method(GrpcConnection, 'open', async () => ({ call: async () => REPLY }) as unknown as GrpcConnection);
+  const missing = new Error('no such file');
+  let tls: object | null = null;
+  const credentials = async () => ({ tls: tls ?? assert.fail(missing), adminToken: null });
+  const source = grpcSource({
+    endpoints: ['https://127.0.0.1:1'],
+    credentials,
+    user: null,
+  } as unknown as GrpcSourceOptions);
+  await assert.rejects(source.connect(), missing);
+  for (const broken of [null, { key: 'half written' }]) {
+    tls = {};
+    await source.connect();
+    tls = broken;
+    await assert.rejects(source.connect(), SourceUnavailable);
+  }
 });

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { open, rm } from 'node:fs/promises';
 import type { SecureClientSessionOptions } from 'node:http2';
 import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import { FollowError, SourceCompacted, SourceIncomplete, SourceUnavailable } from './error.ts';
@@ -66,7 +67,8 @@ const TIME_TO_LIVE = method('Lease', 'LeaseTimeToLive');
 const AUTH_STATUS = method('Auth', 'AuthStatus');
 const AUTHENTICATE = method('Auth', 'Authenticate');
 
-export function grpcSource(options: GrpcSourceOptions): Source {
+export function grpcSource(given: GrpcSourceOptions): Source {
+  const options = { ...given, credentials: tolerateRenewals(given.credentials) };
   const { endpoints, admin, usesClientCertificate } = options;
   let preferred = 0;
   const connectTo = async (endpoint: string): Promise<SourceConnection> => {
@@ -95,6 +97,22 @@ export function grpcSource(options: GrpcSourceOptions): Source {
         }
       }
     },
+  };
+}
+
+/** During a renewal, a file can be missing, or the key can belong to another certificate. */
+function tolerateRenewals(read: GrpcSourceOptions['credentials']): GrpcSourceOptions['credentials'] {
+  let hasWorked = false;
+  return async () => {
+    try {
+      const credentials = await read();
+      createSecureContext(credentials.tls);
+      hasWorked = true;
+      return credentials;
+    } catch (error) {
+      if (!hasWorked) throw error;
+      throw new SourceUnavailable(`cannot use the credentials for the source: ${(error as Error).message}`);
+    }
   };
 }
 

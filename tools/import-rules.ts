@@ -29,6 +29,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'node/formats/',
       'node/process/disk-size.ts',
+      'node/process/out-of-files.ts',
       'node/process/sync-file.ts',
       'node/store/',
       'node/raft/types.ts',

@@ -239,3 +239,10 @@ test('the base backup of a standby is retried until its copy is complete', async
   await followUntil(async () => (await catalog.records()).length > 0);
   assert.equal(takeBackup.mock.callCount(), 2);
 });
+
+test("a member's internal error only delays archiving", async (t) => {
+  const { takeBackup, messages, followUntil } = await start(t, { a: { first: 1, last: 3 } });
+  takeBackup.mock.mockImplementationOnce(() => Promise.reject(new QuorateError('internal', 'too many open files')));
+  await followUntil(async () => messages.some((line) => line.endsWith('is complete')));
+  assert.equal(takeBackup.mock.callCount(), 2);
+});

@@ -1,6 +1,7 @@
 /** `quorate backup follow` */
 import { openDestination } from '../../backup/destination/open.ts';
 import { archiveLog } from '../../backup/log/archiver.ts';
+import { installDnsFallback } from '../../node/runtime/dns-fallback.ts';
 import { interruption } from '../interruption.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import type { BackupOptions } from './options.ts';
@@ -11,6 +12,7 @@ import { noRetries } from './retry-policies.ts';
 export type FollowOptions = BackupOptions & { healthPort?: number };
 
 export async function follow(options: FollowOptions): Promise<void> {
+  installDnsFallback();
   const { client, keys, take } = await prepareBackup(options);
   const destination = await openDestination(options.to, { ...options, retryPolicy: noRetries });
   const signal = interruption();

@@ -157,6 +157,7 @@ async function withSource(
   use: (source: Source) => Promise<void>,
 ): Promise<void> {
   const { grpcSource } = await import('../../standby/grpc-source.ts');
+  (await import('../../node/runtime/dns-fallback.ts')).installDnsFallback();
   const access = await sourceAccessOf(options);
   const admin = await connect(connectionTo(endpoints, options.timeout, access));
   const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));

@@ -1,7 +1,9 @@
 /** `Disk` on the real file system. No system call runs on the main thread, so a hung disk cannot freeze the process. */
 
 import { type FileHandle, mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { diskSizeOf } from '../process/disk-size.ts';
+import { isOutOfFiles } from '../process/out-of-files.ts';
 import { syncFile, syncFileData } from '../process/sync-file.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { SyncThread } from './sync-thread.ts';
@@ -19,15 +21,18 @@ const OPEN_FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const;
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
+/** After a minute, the descriptors have probably leaked, and only a restart frees them. */
+const DESCRIPTOR_WAIT = { attempts: 1200, intervalMs: 50 };
+
 export const systemDisk: Disk = {
-  open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE)),
-  list: async (directory) => (await readdir(directory)).sort(),
+  open: async (path, mode) => new SystemFile(await withDescriptor(() => open(path, OPEN_FLAGS[mode], FILE_MODE))),
+  list: async (directory) => (await withDescriptor(() => readdir(directory))).sort(),
   rename,
   remove: unlink,
-  removeDirectory: (directory) => rm(directory, { recursive: true, force: true }),
+  removeDirectory: (directory) => withDescriptor(() => rm(directory, { recursive: true, force: true })),
   makeDirectory: async (directory) => void (await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })),
   syncDirectory: async (directory) => {
-    const handle = await open(directory, 'r');
+    const handle = await withDescriptor(() => open(directory, 'r'));
     try {
       await syncFile(handle);
     } finally {
@@ -36,6 +41,18 @@ export const systemDisk: Disk = {
   },
   freeBytes: async (directory) => (await diskSizeOf(directory)).freeBytes,
 };
+
+/** Waits for a free file descriptor. Unlike a failed write or sync, a failed open is safe to repeat. */
+async function withDescriptor<T>(operation: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await operation();
+    } catch (error) {
+      if (!isOutOfFiles(error) || attempt === DESCRIPTOR_WAIT.attempts) throw error;
+      await sleep(DESCRIPTOR_WAIT.intervalMs);
+    }
+  }
+}
 
 let durableWrites = 0;
 let syncThread: SyncThread | null = null;

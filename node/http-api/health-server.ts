@@ -64,6 +64,8 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
     server.once('error', reject);
     server.listen({ ...options.listen, backlog: LISTEN_BACKLOG }, resolve);
   });
+  // A failed accept, for example without a free file descriptor, loses only that connection.
+  server.on('error', () => {});
   return {
     address: server.address() as AddressInfo,
     watch: (ready) => {

@@ -13,7 +13,17 @@ const RETRY_MS = 10;
 /** How long an exiting process waits for a stalled reader, if the descriptor is nonblocking. */
 const MAX_FLUSH_MS = 1000;
 
-type Destination = { write(lines: string): void; flushSync(): void };
+const NEWLINE = 0x0a;
+
+/** Consecutive lines that an output has lost. */
+type Gap = { readonly count: number; readonly reason: string };
+
+export type Destination = {
+  write(lines: string): void;
+  flushSync?(): void;
+  /** The listener is called when an output works again after it has lost lines. */
+  onGap?(listener: (gap: Gap) => void): void;
+};
 
 /** A destination that writes every line to each of the file descriptors. */
 export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): Destination {
@@ -27,22 +37,28 @@ export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): D
     flushSync: () => {
       for (const output of outputs) output.flushSync();
     },
+    onGap: (listener) => {
+      for (const output of outputs) output.reportGap = listener;
+    },
   };
 }
 
 class LogOutput {
+  reportGap: (gap: Gap) => void = () => {};
   readonly #descriptor: number;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #isWriting = false;
-  #isClosed = false;
+  #gap: Gap | null = null;
+  /** Where the written output ends. A line is torn if its rest was dropped. */
+  #end: 'LineEnd' | 'MidLine' | 'TornLine' = 'LineEnd';
 
   constructor(descriptor: number) {
     this.#descriptor = descriptor;
   }
 
   write(lines: string): void {
-    if (this.#isClosed || this.#waitingBytes + lines.length > MAX_WAITING_BYTES) return;
+    if (this.#waitingBytes + lines.length > MAX_WAITING_BYTES) return this.#widenGap(1, 'the output is too slow');
     this.#wait(Buffer.from(lines));
     if (this.#isWriting) return;
     this.#isWriting = true;
@@ -52,21 +68,22 @@ class LogOutput {
 
   /** Writes the buffered lines synchronously, unless the reader has stopped. */
   flushSync(): void {
-    let bytes = this.#take();
     const deadlineMs = performance.now() + MAX_FLUSH_MS;
-    while (bytes.length > 0 && !this.#isClosed) {
+    while (this.#waitingBytes > 0) {
+      const bytes = this.#take();
       try {
-        bytes = bytes.subarray(writeSync(this.#descriptor, bytes));
+        this.#advance(bytes, writeSync(this.#descriptor, bytes));
       } catch (error) {
-        if (!isFull(error) || performance.now() > deadlineMs) this.#isClosed = true;
-        else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+        if (!isFull(error) || performance.now() > deadlineMs) return this.#drop(bytes, error as Error);
+        this.#wait(bytes, 'First');
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
       }
     }
   }
 
   #writeWaiting(): void {
     const bytes = this.#take();
-    if (bytes.length === 0 || this.#isClosed) this.#isWriting = false;
+    if (bytes.length === 0) this.#isWriting = false;
     else if (isNonblocking(this.#descriptor)) this.#writeDirectly(bytes);
     else write(this.#descriptor, bytes, (error, written) => this.#wrote(bytes, error, written));
   }
@@ -81,15 +98,37 @@ class LogOutput {
   }
 
   #wrote(bytes: Buffer, error: Error | null, written: number): void {
-    if (error !== null && !isFull(error)) {
-      this.#isClosed = true;
+    if (error !== null && isFull(error)) {
+      this.#wait(bytes, 'First');
+      // The timer must not keep an otherwise idle process alive. At exit, the remaining lines are flushed with a timeout.
+      setTimeout(() => this.#writeWaiting(), RETRY_MS).unref();
       return;
     }
-    const rest = error === null ? bytes.subarray(written) : bytes;
-    if (rest.length > 0) this.#wait(rest, 'First');
-    // The timer must not keep an otherwise idle process alive. At exit, the remaining lines are flushed with a timeout.
-    if (error === null) this.#writeWaiting();
-    else setTimeout(() => this.#writeWaiting(), RETRY_MS).unref();
+    if (error === null) this.#advance(bytes, written);
+    else this.#drop(bytes, error);
+    this.#writeWaiting();
+  }
+
+  #advance(bytes: Buffer, written: number): void {
+    if (written > 0) this.#end = bytes[written - 1] === NEWLINE ? 'LineEnd' : 'MidLine';
+    if (written < bytes.length) return this.#wait(bytes.subarray(written), 'First');
+    const gap = this.#gap;
+    // In a full buffer, the report would be dropped too.
+    if (gap === null || this.#waitingBytes > MAX_WAITING_BYTES / 2) return;
+    this.#gap = null;
+    this.reportGap(gap);
+  }
+
+  /** The next line tries again, because the cause, such as a full disk, may have ended. */
+  #drop(bytes: Buffer, { message }: Error): void {
+    let count = 0;
+    for (let at = bytes.indexOf(NEWLINE, 1); at >= 0; at = bytes.indexOf(NEWLINE, at + 1)) count += 1;
+    this.#widenGap(count, message);
+    if (this.#end === 'MidLine') this.#end = 'TornLine';
+  }
+
+  #widenGap(count: number, reason: string): void {
+    this.#gap = { count: (this.#gap?.count ?? 0) + count, reason };
   }
 
   #wait(bytes: Buffer, place: 'First' | 'Last' = 'Last'): void {
@@ -99,6 +138,9 @@ class LogOutput {
   }
 
   #take(): Buffer {
+    if (this.#end === 'TornLine' && this.#waitingBytes > 0 && this.#waiting[0]![0] !== NEWLINE) {
+      this.#waiting.unshift(Buffer.of(NEWLINE));
+    }
     const bytes = Buffer.concat(this.#waiting);
     this.#waiting = [];
     this.#waitingBytes = 0;

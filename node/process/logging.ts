@@ -2,9 +2,9 @@
  * Structured logging: one JSON line per named event. Event names are stable, because users search and alert on them. A
  * line never contains a user's values. Keys appear only in the fields `key` and `range_end`, which bug reports omit.
  */
-import { type DestinationStream, type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
+import { type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import type { Observer } from '../server/observer.ts';
-import { logOutputs } from './log-output.ts';
+import { type Destination, logOutputs } from './log-output.ts';
 
 export type Logger = {
   readonly log: Observer['log'];
@@ -19,16 +19,20 @@ export type LoggerOptions = {
   /** Adds `ts` and `msg`, which log collectors that are configured for etcd expect. */
   readonly hasEtcdFields?: boolean;
   /** Defaults to standard error. */
-  readonly destination?: DestinationStream & { flushSync?(): void };
+  readonly destination?: Destination;
 };
 
-export function createLogger({ level, member, hasEtcdFields, destination: stream }: LoggerOptions): Logger {
+export function createLogger({
+  level,
+  member,
+  hasEtcdFields,
+  destination: stream = logOutputs(),
+}: LoggerOptions): Logger {
   const { lines, flush } = openLines(level, { member }, stream);
-  return {
-    log: (severity, event, fields) =>
-      lines[severity](hasEtcdFields ? { ...etcdFields(event), ...fields } : fields, event),
-    flush,
-  };
+  const log: Logger['log'] = (severity, event, fields) =>
+    lines[severity](hasEtcdFields ? { ...etcdFields(event), ...fields } : fields, event);
+  stream.onGap?.(({ count, reason }) => log('warn', 'log_lines_dropped', { count, reason }));
+  return { log, flush };
 }
 
 function etcdFields(event: string): { readonly ts: string; readonly msg: string } {
@@ -44,7 +48,7 @@ function etcdFields(event: string): { readonly ts: string; readonly msg: string 
 export function openLines(
   level: LoggerOptions['level'],
   base: Readonly<Record<string, string>> | null,
-  stream: NonNullable<LoggerOptions['destination']> = logOutputs(),
+  stream: Destination = logOutputs(),
 ): { readonly lines: PinoLogger; readonly flush: () => void } {
   const lines = pino(
     {

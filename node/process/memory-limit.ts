@@ -5,6 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
+import { isOutOfFiles } from './out-of-files.ts';
 
 export type MemoryLimit = {
   readonly bytes: number;
@@ -33,11 +34,6 @@ export function memoryLimit(givenBytes: number | null = null, root = '/'): Memor
     }
   }
   return lowest;
-}
-
-/** Whether an error means that the process or the system has no free file descriptor. */
-export function isOutOfFiles(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE');
 }
 
 /** The directories of this process's cgroup and of its parents, for one controller. */

@@ -2,9 +2,14 @@
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { systemClock } from '../runtime/clock.ts';
+import { LastAnswers } from '../runtime/last-answers.ts';
 import { reverseNames } from './reverse-names.ts';
 
 export type AllowedNames = { readonly by: 'CommonName' | 'Hostname'; readonly names: readonly string[] };
+
+/** With slow DNS, every caller would otherwise give up its handshake before the lookups end. */
+const dnsMatches = new LastAnswers<boolean>(systemClock);
 
 export function allowedNamesProblem(certificate: X509Certificate, { by, names }: AllowedNames): string | null {
   if (by === 'Hostname') {
@@ -31,16 +36,21 @@ export async function callerAddressProblem(certificate: X509Certificate, remote:
   const dnsNames = alternativeNames(certificate, 'DNS');
   if (dnsNames.length === 0 && alternativeNames(certificate, 'IP Address').length === 0) return null;
   if (isValidFor(certificate, address)) return null;
+  if (await dnsMatches.get(JSON.stringify([address, dnsNames]), () => matchesByDns(dnsNames, address))) return null;
+  return `the certificate is for ${described(certificate)}, but the connection comes from ${address}`;
+}
+
+async function matchesByDns(dnsNames: readonly string[], address: string): Promise<boolean> {
   // One lookup at a time, because lookups share the thread pool with disk writes.
   for (const name of dnsNames.filter((one) => !one.startsWith('*.'))) {
     const found = await lookup(name, { all: true }).catch(() => []);
-    if (found.some((one) => one.address === address)) return null;
+    if (found.some((one) => one.address === address)) return true;
   }
   for await (const hostname of dnsNames.length === 0 ? [] : reverseNames(address)) {
     if (dnsNames.some((name) => (name.startsWith('*.') ? hostname.endsWith(name.slice(1)) : name === hostname)))
-      return null;
+      return true;
   }
-  return `the certificate is for ${described(certificate)}, but the connection comes from ${address}`;
+  return false;
 }
 
 /** Whether a subject alternative name matches the host. A wildcard matches one label. */

@@ -27,6 +27,7 @@ export type DialAttempt = {
 
 /**
  * The TCP connect timeout. While a deleted pod's name still resolves to its old address, packets to it get no response.
+ * A lookup that outlasts it serves a later attempt (runtime/dns-fallback.ts).
  */
 const CONNECT_TIMEOUT_MS = 2000;
 
@@ -46,12 +47,14 @@ export function dial(
   const { address, otherAddresses: _, usesTls, ...expected } = peer;
   let isOver = false;
   let wasReached = false;
+  let isResolving = false;
   let socket: Socket | null = null;
   const timer = options.clock.after(options.handshakeTimeoutMs, () => {
     fail(`no handshake within ${options.handshakeTimeoutMs} ms`);
   });
   const connectTimer = options.clock.after(CONNECT_TIMEOUT_MS, () => {
-    if (socket?.connecting === true) fail(`no connection within ${CONNECT_TIMEOUT_MS} ms`);
+    if (isResolving) fail(`the DNS lookup of ${address} takes more than ${CONNECT_TIMEOUT_MS} ms`);
+    else if (socket?.connecting === true) fail(`no connection within ${CONNECT_TIMEOUT_MS} ms`);
   });
   const over = (): boolean => {
     if (isOver) return false;
@@ -93,6 +96,10 @@ export function dial(
   };
   try {
     socket = openSocket(options, address, calledFrom, greet, usesTls);
+    isResolving = !options.usesUnixSockets && calledFrom === null && isIP(parseAddress(address).host) === 0;
+    socket.once('lookup', () => {
+      isResolving = false;
+    });
     socket.once('connect', () => {
       wasReached = true;
     });

@@ -56,6 +56,8 @@ export class ReloadingTls {
   readonly #options: SecureContextOptions;
   readonly #outgoing: ReloadingTls;
   #signature: string;
+  /** The last failed reload, which is logged once and not for each connection. */
+  #failure: string | null = null;
   #loaded: LoadedFiles;
   /** Incremented on every reload, so that each server applies each change once. */
   #generation = 1;
@@ -192,17 +194,22 @@ export class ReloadingTls {
   }
 
   #refresh(): void {
+    let signature = '';
     try {
-      const signature = signatureOf(this.#files);
+      signature = signatureOf(this.#files);
       if (signature === this.#signature) return;
-      // Record the change even if the reload fails, to warn once per change and not once per connection.
-      this.#signature = signature;
       this.#loaded = readMaterial(this.#files, this.#options);
+      // Only now, because a failure can end without a change to the files, for example after a chmod.
+      this.#signature = signature;
+      this.#failure = null;
       this.#generation += 1;
       this.#log.info({ cert: this.#files.certPath }, 'tls_files_reloaded');
     } catch (error) {
       // During a renewal, the certificate and key may briefly not match. Keep using the old pair until they do.
-      this.#log.warn({ cert: this.#files.certPath, reason: (error as Error).message }, 'tls_files_not_reloaded');
+      const reason = (error as Error).message;
+      if (this.#failure === signature + reason) return;
+      this.#failure = signature + reason;
+      this.#log.warn({ cert: this.#files.certPath, reason }, 'tls_files_not_reloaded');
     }
   }
 }

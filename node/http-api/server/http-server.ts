@@ -121,6 +121,8 @@ export async function startHttpServer({ api, listen, tls, http2, admission }: Ht
       resolve();
     });
   });
+  // A failed accept, for example without a free file descriptor, loses only that connection.
+  server.on('error', () => {});
   return {
     address: server.address() as AddressInfo,
     close: (deadlineMs) => closeServer(servers, sockets, api, http2, deadlineMs),
