@@ -116,7 +116,7 @@ export const LIMITS = {
     'bytes',
     '`--min-free-space` and the backend quota',
     'Writes that grow the store are rejected.',
-    'Delete keys, compact and defragment, or expand the volume or the quota.',
+    'Free up space on the full disk, or expand the volume or the quota. To shrink the store, delete keys, compact and defragment.',
   ),
 } as const;
 

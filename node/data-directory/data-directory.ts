@@ -372,7 +372,7 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   freeBytes(): Promise<number> {
-    return this.#options.disk.freeBytes(this.#options.directory);
+    return this.#options.disk.freeBytes(join(this.#options.directory, RECORD_NAME));
   }
 
   close(): Promise<void> {
@@ -492,6 +492,7 @@ class OpenDataDirectory implements DataDirectory {
       truncatePrefix: (base) => log.truncatePrefix(base),
       read: (from, through) => log.read(from, through),
       giveUpArchive: (bytes) => log.giveUpArchive(bytes),
+      reserveSpace: (freeBytes) => log.reserveSpace(freeBytes),
       get sizeBytes() {
         return log.sizeBytes;
       },

@@ -27,12 +27,14 @@ export async function lockDataDirectory(directory: string): Promise<DirectoryLoc
     database.exec('BEGIN EXCLUSIVE');
   } catch (error) {
     database?.close();
-    if ((error as { errcode?: number }).errcode === SQLITE_BUSY) throw new DataDirectoryInUse(directory);
+    const { errcode } = error as { errcode?: number };
+    if (errcode === SQLITE_BUSY) throw new DataDirectoryInUse(directory);
     // If the directory is read-only or owned by another user, SQLite reports only that it cannot open a file. Open the
     // file directly to get the system error.
     await (await open(path, 'a')).close();
     // The disk is full or failing. SQLite's error does not name the file.
-    throw Object.assign(new Error(`cannot lock ${path}: ${(error as Error).message}`), { syscall: 'fcntl' });
+    const code = errcode === SQLITE_FULL ? 'ENOSPC' : 'EIO';
+    throw Object.assign(new Error(`cannot lock ${path}: ${(error as Error).message}`), { syscall: 'fcntl', code });
   }
   held.add(database);
   const release = async (): Promise<void> => {
@@ -45,6 +47,7 @@ export async function lockDataDirectory(directory: string): Promise<DirectoryLoc
 const held = new Set<DatabaseSync>();
 
 const SQLITE_BUSY = 5;
+const SQLITE_FULL = 13;
 
 /**
  * Creates a directory and its parents, accessible only to this user. Node's recursive mkdir loops forever where it

@@ -35,5 +35,6 @@ export interface Disk {
   makeDirectory(directory: string): Promise<void>;
   /** Makes creations, renames and removals in the directory durable. */
   syncDirectory(directory: string): Promise<void>;
-  freeBytes(directory: string): Promise<number>;
+  /** The free space of the file system that holds this file or directory. */
+  freeBytes(path: string): Promise<number>;
 }

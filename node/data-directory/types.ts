@@ -166,6 +166,8 @@ export interface RaftLog {
   readonly archiveBytes: number;
   /** Deletes retained segments, oldest first, until `bytes` are freed. Resolves with the number of bytes freed. */
   giveUpArchive(bytes: number): Promise<number>;
+  /** Allocates sparse segments if the disk's free space is running low. Never rejects. */
+  reserveSpace(freeBytes: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -297,6 +299,7 @@ export interface DataDirectory {
   openSnapshotOfFiles(
     headerOf: (state: EngineReader) => Promise<SnapshotHeader | null>,
   ): Promise<SnapshotToSend | null>;
+  /** Rejects with ENOENT if the directory or its contents were deleted. */
   freeBytes(): Promise<number>;
   close(): Promise<void>;
 }

@@ -140,6 +140,7 @@ function diskParts(
     observer,
     freeBytes: () => directory.freeBytes(),
     giveUpArchive: (bytes) => directory.log.giveUpArchive(bytes),
+    reserveSpace: (freeBytes) => directory.log.reserveSpace(freeBytes),
     lowBytes: options.limits.minFreeBytes,
     resumeBytes: options.limits.resumeFreeBytes,
   });

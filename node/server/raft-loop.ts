@@ -243,10 +243,12 @@ export class RaftLoop implements ComponentEvents {
     leadership.tick();
     if (space.isLow) this.#reportLowSpace();
     space.tick();
-    truncator.tick();
     this.components.scrubber.tick();
     this.components.forks.tick();
     peers.tick(nowMs);
+    // These create files, and their failure would end the process that has the last copy of the data.
+    if (space.isDirectoryDeleted) return;
+    truncator.tick();
     state.runHousekeeping(space.isLow);
   }
 

@@ -7,6 +7,7 @@ import { isVoter } from '../store/membership.ts';
 import { isIncomplete, PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
+import { DIRECTORY_DELETED } from './disk/space-guard.ts';
 import { isQuorumCritical } from './leader/membership-guard.ts';
 import {
   type MemberStatus,
@@ -148,7 +149,8 @@ export function buildReadiness(phase: Phase): ApiReadiness {
 }
 
 /** While its storage is stalled, a member can serve neither writes nor linearizable reads. */
-function storageCheck({ log, state }: Replica): ApiReadiness['checks'][number] {
+function storageCheck({ log, state, space }: Replica): ApiReadiness['checks'][number] {
+  if (space.isDirectoryDeleted) return { name: 'storage', ok: false, message: DIRECTORY_DELETED };
   const { stalledMs } = log.stall;
   if (stalledMs !== null) {
     const message = `the disk has stalled: a write to the Raft log has not completed for ${stalledMs} ms`;

@@ -29,8 +29,18 @@ export async function lockOwnDirectory(directory: string, { etcdImport }: Config
   return lockDataDirectory(directory).catch((error: unknown) => {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     const owner = ownerHint(error);
-    // Another user's directory probably holds the data, so a different --data-dir would start an empty store.
-    const remedy = owner === '' ? 'choose another with --data-dir' : 'run as the owner, or change the owner';
+    const remedy =
+      owner === ''
+        ? chooseRemedy(error as NodeJS.ErrnoException, hasIdentity || hasDataToImport)
+        : 'run as the owner, or change the owner';
     throw new ConfigError([`cannot use the data directory ${directory} (${error.message}${owner}): ${remedy}`]);
   });
+}
+
+/** A member that has data must not be sent to another directory, where it would start with an empty store. */
+function chooseRemedy({ code }: NodeJS.ErrnoException, hasData: boolean): string {
+  if (code === 'ENOSPC' || code === 'EDQUOT') return 'free up space on its disk, or expand the volume';
+  return hasData || code === 'EIO'
+    ? 'check that its disk is writable and has free space'
+    : 'choose another with --data-dir';
 }

@@ -21,6 +21,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
     'A new leader could not read the times of past revisions, so automatic compaction counts from now.',
   data_dir_not_set: 'The data is in the default directory. In a container, check that it is on a volume.',
   data_dir_suspicious: 'The path of the data directory looks like a mistake.',
+  data_directory_deleted:
+    'The data directory was deleted. The member rejects writes, and stays up so that you can save a snapshot.',
   disk_low: 'Free space is below the minimum, so the member rejects writes that add data.',
   disk_not_measured: 'The member could not read the free space of its volume.',
   disk_recovered: 'The disk responds again, or has enough free space again.',
@@ -50,6 +52,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   limit_exceeded: 'A client reached one of the [resource limits](limits.md).',
   listener_without_tls: 'Certificate checks are configured, but these URLs do not use TLS.',
   login_failed: 'A login was rejected.',
+  log_lines_dropped: 'A log output works again, after it lost lines because it failed or was too slow.',
   member_not_renamed: "The membership could not be updated with this member's name.",
   members_differ: "The leader found that these members' data differs from the others'.",
   membership_changed: 'The member applied a new membership.',

@@ -199,7 +199,7 @@ async function reopen(
   const file = await disk.open(path, 'write');
   await file.write([bytes.subarray(last.offset, last.end)], last.offset);
   await file.sync();
-  return { number, file, seed, sizeBytes, position: scan.end };
+  return { number, file, seed, sizeBytes, position: scan.end, allocatedBytes: 0 };
 }
 
 async function readWhole({ disk }: LogOptions, path: string): Promise<Buffer> {

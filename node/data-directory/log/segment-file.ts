@@ -1,6 +1,7 @@
 /** Naming and preallocation of the Raft log's segment files. */
 import { dirname, join } from 'node:path';
 import type { Disk, DiskFile } from '../disk.ts';
+import { isDiskFull } from '../errors.ts';
 import type { Incarnation } from '../types.ts';
 import { LOG_FORMAT } from './batch-codec.ts';
 import { batchSeed, encodeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header.ts';
@@ -33,10 +34,14 @@ export type OpenSegment = {
   readonly sizeBytes: number;
   /** Offset at which the next batch begins. */
   position: number;
+  /** The file may be sparse after this offset and after `position`. */
+  allocatedBytes: number;
 };
 
 /** Below this much free space, the log needs the reservation, so that deletes and votes succeed on a full disk. */
 const AMPLE_FREE_SEGMENTS = 64;
+/** Below this much, a late reservation would take the space that RocksDB needs. */
+const SCARCE_FREE_SEGMENTS = 4;
 
 const NAME = /^(\d{10})\.segment$/;
 
@@ -73,6 +78,7 @@ export async function prepareSegment(
   const file = await openOrCreate(disk, path);
   let header: Buffer;
   let sizeBytes: number;
+  let allocatedBytes: number;
   try {
     const presentBytes = await file.size();
     sizeBytes = Math.max(maxSegmentBytes, presentBytes);
@@ -81,6 +87,8 @@ export async function prepareSegment(
     const isSparse = expectsLargeBatches && (await disk.freeBytes(directory)) >= AMPLE_FREE_SEGMENTS * sizeBytes;
     if (isSparse) await file.truncate(sizeBytes);
     else await fillWithZeros(file, Math.max(SEGMENT_HEADER_BYTES, presentBytes), sizeBytes, isAwaited);
+    // The length of an earlier process's file says nothing about its allocation.
+    allocatedBytes = isSparse || presentBytes > SEGMENT_HEADER_BYTES ? 0 : sizeBytes;
     await file.sync();
     await disk.syncDirectory(directory);
   } catch (error) {
@@ -89,7 +97,30 @@ export async function prepareSegment(
     await disk.remove(path).catch(() => {});
     throw error;
   }
-  return { number, file, seed: batchSeed(header), sizeBytes, position: SEGMENT_HEADER_BYTES };
+  return { number, file, seed: batchSeed(header), sizeBytes, position: SEGMENT_HEADER_BYTES, allocatedBytes };
+}
+
+/** Whether sparse segments should get their space now. */
+export function isAllocationDue({ maxSegmentBytes }: LogOptions, freeBytes: number): boolean {
+  return freeBytes < AMPLE_FREE_SEGMENTS * maxSegmentBytes && freeBytes >= SCARCE_FREE_SEGMENTS * maxSegmentBytes;
+}
+
+/**
+ * Writes zeros over the next part of a segment that may be sparse. No append may run at the same time.
+ * @returns false if the disk is full
+ */
+export async function allocateStep(segment: OpenSegment): Promise<boolean> {
+  const from = Math.max(segment.position, segment.allocatedBytes);
+  const to = Math.min(from + ZEROS.length, segment.sizeBytes);
+  try {
+    if (from < to) await segment.file.write([ZEROS.subarray(0, to - from)], from);
+  } catch (error) {
+    if (isDiskFull(error)) return false;
+    throw error;
+  }
+  await segment.file.sync();
+  segment.allocatedBytes = to;
+  return true;
 }
 
 export async function makeLogDirectory(disk: Disk, directory: string): Promise<void> {

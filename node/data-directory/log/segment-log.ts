@@ -5,13 +5,22 @@
  * The first error stops all writes. A failed write or fsync is never retried, because the kernel may have dropped the
  * dirty pages and report the next fsync as successful.
  */
+
+import { isOutOfFiles } from '../../process/out-of-files.ts';
 import type { Entry, HardState } from '../../raft/types.ts';
 import { LogFailed } from '../errors.ts';
 import type { DurableConfiguration, LogBatch, LogPosition, RaftLog } from '../types.ts';
 import { type Batch, measureBatch, writeBatch } from './batch-codec.ts';
 import { LogArchive } from './log-archive.ts';
 import { type LogState, nextState } from './replay.ts';
-import { type LogOptions, makeLogDirectory, type OpenSegment, prepareSegment } from './segment-file.ts';
+import {
+  allocateStep,
+  isAllocationDue,
+  type LogOptions,
+  makeLogDirectory,
+  type OpenSegment,
+  prepareSegment,
+} from './segment-file.ts';
 import { SEGMENT_HEADER_BYTES } from './segment-header.ts';
 import type { Inventory } from './segment-inventory.ts';
 
@@ -38,7 +47,8 @@ export class SegmentLog implements RaftLog {
   #sequenceAtSwitch: number | null = null;
   #failure: LogFailed | null = null;
   #isClosed = false;
-  #lastWrite: Promise<void> = Promise.resolve();
+  #allocating: Promise<void> | null = null;
+  #lastWrite: Promise<unknown> = Promise.resolve();
   readonly #archive: LogArchive;
   /**
    * The index of the last bootstrap, snapshot installation or recovery. Entries on disk up to this index may not be the
@@ -98,6 +108,29 @@ export class SegmentLog implements RaftLog {
     return this.#archive.free(bytes);
   }
 
+  reserveSpace(freeBytes: number): Promise<void> {
+    if (!isAllocationDue(this.#options, freeBytes)) return Promise.resolve();
+    this.#allocating ??= this.#allocate()
+      // The next append reports a failure.
+      .catch(() => {})
+      .finally(() => {
+        this.#allocating = null;
+      });
+    return this.#allocating;
+  }
+
+  /** Works in steps, between which appends continue and may close the segment. */
+  async #allocate(): Promise<void> {
+    for (const segment of [this.#active, await this.#reserve?.catch(() => null)]) {
+      while (segment && segment.allocatedBytes < segment.sizeBytes) {
+        const hasAdvanced = await this.#serialize(
+          async () => segment.number >= this.#active!.number && allocateStep(segment),
+        );
+        if (!hasAdvanced) break;
+      }
+    }
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#lastWrite;
@@ -108,11 +141,15 @@ export class SegmentLog implements RaftLog {
   }
 
   #enqueue(make: (state: LogState) => Batch): Promise<void> {
+    return this.#serialize(() => this.#write(make(this.#state)));
+  }
+
+  #serialize<T>(operation: () => Promise<T>): Promise<T> {
     const write = this.#lastWrite.then(async () => {
       if (this.#failure !== null) throw this.#failure;
       if (this.#isClosed) throw new Error('the log is closed');
       try {
-        await this.#write(make(this.#state));
+        return await operation();
       } catch (error) {
         throw this.#failed(error);
       }
@@ -199,8 +236,8 @@ function withState(batch: Batch, before: LogState): Batch {
   };
 }
 
-/** Allows a retry of the preallocation after ENOSPC, because space may have been freed. Any other error is fatal. */
+/** Allows a retry of the preallocation if space or descriptors may have been freed. Any other error is fatal. */
 function retryWhenFull(error: NodeJS.ErrnoException): null {
-  if (error.code === 'ENOSPC') return null;
+  if (error.code === 'ENOSPC' || error.code === 'EDQUOT' || isOutOfFiles(error)) return null;
   throw error;
 }

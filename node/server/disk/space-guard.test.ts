@@ -19,6 +19,7 @@ function startGuard(disk: { freeBytes: number; archiveBytes: number }) {
       disk.freeBytes += freed;
       return freed;
     },
+    reserveSpace: async () => {},
     lowBytes: 100,
     resumeBytes: 150,
   });
@@ -41,4 +42,27 @@ test('the log archive is trimmed before any write is rejected', async () => {
   disk.freeBytes = 20;
   assert.equal(await isGrowthRefused(), true);
   assert.equal(disk.archiveBytes, 0);
+});
+
+test('the directory counts as deleted after two misses in a row, and then stays so', async (t) => {
+  const clock = new ManualClock();
+  const outcomes = ['EIO', 'EIO', 'ENOENT', 500, 'ENOENT', 20, 'ENOENT', 'ENOENT', 600];
+  const reserveSpace = t.mock.fn(async (_freeBytes: number) => {});
+  const freeBytes = async (): Promise<number> => {
+    const code = outcomes.shift();
+    return typeof code === 'number' ? code : assert.fail(Object.assign(new Error(code), { code }));
+  };
+  const limits = { lowBytes: 100, resumeBytes: 150, giveUpArchive: async () => 0 };
+  const guard = new SpaceGuard({ self: 1, clock, observer: silentObserver, freeBytes, reserveSpace, ...limits });
+  for (let count = 1; count <= 9; count += 1) {
+    clock.advance(1000);
+    guard.tick();
+    await setImmediate();
+    assert.equal(guard.isDirectoryDeleted, count >= 8);
+  }
+  assert.equal(guard.isGrowthRefused, false);
+  assert.deepEqual(
+    reserveSpace.mock.calls.flatMap((call) => call.arguments),
+    [500, 20],
+  );
 });

@@ -10,6 +10,12 @@ const MEASURE_EVERY_MS = 500;
 /** A report expires unless it is repeated within this time, because the member is then down or has free space again. */
 const REPORT_VALID_MS = 2000;
 
+/** On a network file system, a file can be missing for a moment while it is replaced. */
+const MISSES_UNTIL_DELETED = 2;
+
+export const DIRECTORY_DELETED =
+  "this member's data directory was deleted, so it rejects writes, and loses its data when it stops: unless other members have the data, save a snapshot now";
+
 export type SpaceGuardDependencies = {
   readonly self: MemberId;
   readonly clock: Clock;
@@ -17,6 +23,7 @@ export type SpaceGuardDependencies = {
   readonly freeBytes: () => Promise<number>;
   /** Frees space that only the log archive uses. Resolves to the number of bytes freed. */
   readonly giveUpArchive: (bytes: number) => Promise<number>;
+  readonly reserveSpace: (freeBytes: number) => Promise<void>;
   readonly lowBytes: number;
   /** The free space at which writes that grow the store are accepted again. It exceeds `lowBytes` to avoid flapping. */
   readonly resumeBytes: number;
@@ -26,6 +33,8 @@ export class SpaceGuard {
   readonly #deps: SpaceGuardDependencies;
   readonly #reports = new Map<MemberId, number>();
   #isLow = false;
+  #missCount = 0;
+  #loggedError = '';
   #isMeasuring = false;
   #lastMeasuredMs = Number.NEGATIVE_INFINITY;
 
@@ -36,6 +45,11 @@ export class SpaceGuard {
   /** Whether this member's own disk is low on space. */
   get isLow(): boolean {
     return this.#isLow;
+  }
+
+  /** Stays true, because files that are copied back are not the ones that this process has open. */
+  get isDirectoryDeleted(): boolean {
+    return this.#missCount >= MISSES_UNTIL_DELETED;
   }
 
   get isGrowthRefused(): boolean {
@@ -59,15 +73,12 @@ export class SpaceGuard {
 
   tick(): void {
     const nowMs = this.#deps.clock.nowMs();
-    if (this.#isMeasuring || nowMs - this.#lastMeasuredMs < MEASURE_EVERY_MS) return;
+    if (this.#isMeasuring || this.isDirectoryDeleted || nowMs - this.#lastMeasuredMs < MEASURE_EVERY_MS) return;
     this.#isMeasuring = true;
     this.#lastMeasuredMs = nowMs;
     this.#freeBytes().then(
       (freeBytes) => this.#measured(freeBytes),
-      (error: unknown) => {
-        this.#isMeasuring = false;
-        this.#deps.observer.log('warn', 'disk_not_measured', { error: String(error) });
-      },
+      (error: NodeJS.ErrnoException) => this.#noteFailure(error),
     );
   }
 
@@ -89,9 +100,26 @@ export class SpaceGuard {
     return free < resumeBytes ? free + (await giveUpArchive(resumeBytes - free)) : free;
   }
 
+  #noteFailure(error: NodeJS.ErrnoException): void {
+    const { observer } = this.#deps;
+    this.#isMeasuring = false;
+    if (error.code === 'ENOENT') this.#missCount += 1;
+    if (this.isDirectoryDeleted) {
+      // No further measurement could end the refusal of the other members' writes.
+      this.#isLow = false;
+      observer.log('error', 'data_directory_deleted', { message: DIRECTORY_DELETED });
+    } else if (String(error) !== this.#loggedError) {
+      this.#loggedError = String(error);
+      observer.log('warn', 'disk_not_measured', { error: this.#loggedError });
+    }
+  }
+
   #measured(freeBytes: number): void {
     const { lowBytes, resumeBytes, observer } = this.#deps;
     this.#isMeasuring = false;
+    this.#missCount = 0;
+    this.#loggedError = '';
+    void this.#deps.reserveSpace(freeBytes);
     const isLow = freeBytes < (this.#isLow ? resumeBytes : lowBytes);
     if (isLow !== this.#isLow) {
       observer.log(isLow ? 'error' : 'info', isLow ? 'disk_low' : 'disk_recovered', { free_bytes: freeBytes });

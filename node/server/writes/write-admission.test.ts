@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { ENABLED_AT_FORMAT, FORMAT, PRESCAN_FORMAT } from '../../formats/data-formats.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
@@ -89,4 +90,16 @@ test('a write above the limit on key indexes keeps the data format', async (t) =
   const txn = putsOf(200);
   await assert.rejects(codeOf({ ...txn, failure: [put('k'.repeat(600), 'value')] }), { code: 'overloaded' });
   assert.equal(format(), FORMAT);
+});
+
+test('every member names the member whose disk is nearly full', async (t) => {
+  const { machines } = await startTestCluster(t, 3);
+  const members = machines.map(({ member }) => member);
+  const leader = members.find(({ replica }) => replica!.leader.isSelf)!;
+  const full = members.find((member) => member !== leader)!.replica!;
+  t.mock.getter(full.space, 'isLow', () => true);
+  await until(() => leader.replica!.space.isGrowthRefused);
+  const message = new RegExp(`^the disk of member m${full.id} is nearly full`);
+  for (const member of members)
+    await assert.rejects(member.propose(put('k', 'v'), OPTIONS), { code: 'no_space', message });
 });

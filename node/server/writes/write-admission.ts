@@ -7,6 +7,7 @@ import type { Engine } from '../../store/engine.ts';
 import { asTxn } from '../../store/execute/prescan.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
+import { DIRECTORY_DELETED } from '../disk/space-guard.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';
 import type { Replica } from '../replica.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
@@ -17,6 +18,7 @@ import { assertIndexesFit, putsLongKey } from './long-keys.ts';
 import { prescanWrite } from './prescan-write.ts';
 import { QuotaGuard } from './quota-guard.ts';
 import { type Submitter, submitInTurn, withStoreCost } from './write-cost.ts';
+import { noSpace } from './write-errors.ts';
 
 type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock' | 'random' | 'observer'> & {
   /** @throws RequestError if the member does not serve requests */
@@ -31,12 +33,15 @@ type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock
  */
 const RAISING_KINDS: ReadonlySet<Command['kind']> = new Set(['Txn', 'SetLimit', 'Follow', 'Replicate']);
 
+const NAMING_TIMEOUT_MS = 500;
+
 export class WriteAdmission {
   readonly quotas: QuotaGuard = new QuotaGuard();
   readonly #member: Member;
   readonly #deps: WriteAdmissionDependencies;
   readonly #leaseLimit = new LeaseLimit();
   readonly #backendQuota: BackendQuota | null;
+  #fullMembers: Promise<string[]> | null = null;
 
   constructor(member: Member, dependencies: WriteAdmissionDependencies) {
     this.#member = member;
@@ -55,6 +60,7 @@ export class WriteAdmission {
     const prescanning = this.#prescan(command, requested);
     let options = prescanning === null ? requested : { ...requested, ...(await prescanning) };
 
+    if (serving().space.isDirectoryDeleted) throw new RequestError('not_ready', DIRECTORY_DELETED);
     const { store } = serving().state;
     if (store !== null && command.kind === 'LeaseGrant') {
       const { clients, memory } = this.#member.admission;
@@ -79,9 +85,26 @@ export class WriteAdmission {
         if (refusal !== null) options = { ...options, scanCost: preferred.scanCostWithout ?? 0 };
       }
       return await this.#submitInTurn(command, options);
+    } catch (error) {
+      throw error instanceof RequestError && error.code === 'no_space' ? noSpace(await this.#nameFullMembers()) : error;
     } finally {
       releaseQuotas?.();
     }
+  }
+
+  /** Only the leader knows them, and its refusal carries no names. Concurrent writes share one call. */
+  #nameFullMembers(): Promise<string[]> {
+    this.#fullMembers ??= this.#member
+      .membersWithoutSpace({ timeoutMs: NAMING_TIMEOUT_MS })
+      .then((ids) => {
+        const members = this.#deps.serving().state.membership?.members ?? [];
+        return members.filter(({ id }) => ids.includes(id)).map(({ name }) => name);
+      })
+      .catch(() => [])
+      .finally(() => {
+        this.#fullMembers = null;
+      });
+    return this.#fullMembers;
   }
 
   /**

@@ -45,10 +45,13 @@ function unappliedLimit(): RequestError {
   );
 }
 
-export function noSpace(): RequestError {
+/** @param names the members that are low on space, if known */
+export function noSpace(names: readonly string[] = []): RequestError {
+  const owner = names.length === 0 ? 'a member' : `member ${names[0]}`;
+  const subject = names.length > 1 ? `the disks of members ${names.join(', ')} are` : `the disk of ${owner} is`;
   return new RequestError(
     'no_space',
-    "a member's disk is nearly full: deletes and compaction still work; free up space or expand the volume",
+    `${subject} nearly full: deletes and compaction still work; free up space there or expand the volume`,
   );
 }
 

@@ -39,6 +39,7 @@ export function observedDirectory(
     },
     read: (from, through) => directory.log.read(from, through),
     giveUpArchive: (bytes) => directory.log.giveUpArchive(bytes),
+    reserveSpace: (freeBytes) => directory.log.reserveSpace(freeBytes),
     get sizeBytes() {
       return directory.log.sizeBytes;
     },
