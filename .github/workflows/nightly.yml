@@ -18,7 +18,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments: [--seeds 10000, --liveness --seeds 5000, --operator --seeds 3000, --standby --seeds 10000, --backups --seeds 2000]
+        arguments:
+          [
+            --seeds 10000,
+            --liveness --seeds 5000,
+            --operator --seeds 3000,
+            --standby --seeds 10000,
+            --backups --seeds 2000,
+          ]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { HealthReport } from '../peers/member-calls.ts';
 import { DelayMeter } from './delay-meter.ts';
 import {
   addEvidence,
@@ -10,7 +11,6 @@ import {
   type Evidence,
   estimateVoterDelayMs,
   findCandidates,
-  type HealthReport,
 } from './handover-policy.ts';
 
 /** One round with equal gaps between its ticks, and one write per tick. */

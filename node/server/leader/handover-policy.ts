@@ -3,6 +3,7 @@
  * from below and a successor's from above, so that any doubt keeps the leader.
  */
 import type { MemberId } from '../../raft/types.ts';
+import type { HealthReport } from '../peers/member-calls.ts';
 
 /** One member's mean delays in one round. */
 export type Delays = {
@@ -16,14 +17,6 @@ export type Delays = {
 };
 
 export type Slowness = { readonly reason: 'SlowDisk' | 'ProcessPauses'; readonly delayMs: number };
-
-/** A voter's response to a slow leader. */
-export type HealthReport = {
-  readonly delayMs: number;
-  readonly appliedIndex: number;
-  /** The round-trip time to each connected peer. */
-  readonly peers: readonly { readonly id: MemberId; readonly roundTripMs: number }[];
-};
 
 /** A voter, and the delay that writes would have under it. */
 export type Candidate = { readonly id: MemberId; readonly delayMs: number };

@@ -9,6 +9,7 @@ import type { SpaceGuard } from '../disk/space-guard.ts';
 import type { HandoverReason, Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
 import type { Calls } from '../peers/calls.ts';
+import type { HealthReport } from '../peers/member-calls.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 import { DelayMeter } from './delay-meter.ts';
@@ -21,7 +22,6 @@ import {
   type Evidence,
   estimateVoterDelayMs,
   findCandidates,
-  type HealthReport,
   type Slowness,
 } from './handover-policy.ts';
 import type { Leadership } from './leadership.ts';
@@ -103,7 +103,8 @@ export class Handover {
     this.#lastCall = { round: this.#round, attempts };
     const delayMs = this.#delays === null ? null : estimateVoterDelayMs(this.#delays);
     const isStalled = state.isStalled || log.stall.stalledMs !== null;
-    if (delayMs === null || isStalled || space.isLow || this.#isStopped || options.isDraining?.()) return null;
+    const isStopping = this.#isStopped || options.isDraining?.();
+    if (delayMs === null || isStalled || isStopping || space.isLow || space.isDirectoryDeleted) return null;
     const connected = peers
       .states()
       .flatMap(({ id, isConnected, leastRoundTripMs: roundTripMs }) =>

@@ -11,7 +11,6 @@ import type { MemberId, Position } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { CompactionChecksum } from '../../store/history/compaction.ts';
 import type { MembershipChange, Proposer } from '../../store/types.ts';
-import type { HealthReport } from '../leader/handover-policy.ts';
 
 type Call<Body, Reply> = { readonly body: Body; readonly response: Reply };
 /** A call with an effect, which the leader rejects with `auth_outdated` as the store rejects a command. */
@@ -19,6 +18,14 @@ type ProposedCall<Body, Reply> = Call<Body & { readonly proposer: Proposer }, Re
 
 /** Members of release 0.1.0 ignore `isThrottled`. */
 export type HashRequest = { readonly revision: number; readonly isThrottled?: boolean };
+
+/** A voter's response to a slow leader. */
+export type HealthReport = {
+  readonly delayMs: number;
+  readonly appliedIndex: number;
+  /** The round-trip time to each connected peer. */
+  readonly peers: readonly { readonly id: MemberId; readonly roundTripMs: number }[];
+};
 
 export type MemberCalls = {
   // Calls to the leader.
