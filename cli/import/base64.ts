@@ -28,6 +28,14 @@ export function judgeAppearance(fields: JsonFields): Appearance {
   return encodesText(value) ? 'Base64Value' : 'Text';
 }
 
+/** What a nonempty value is, if it may or may not be encoded. Words such as `true` are also valid base64. */
+export type ValueEncoding = 'Base64' | 'Text' | 'Either';
+
+export function classifyValue(value: string): ValueEncoding {
+  if (encodesText(value)) return 'Base64';
+  return decodeBase64(value) === null ? 'Text' : 'Either';
+}
+
 function isBase64(text: string): boolean {
   return Buffer.from(text, 'base64').toString('base64') === text;
 }

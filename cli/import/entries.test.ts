@@ -66,6 +66,18 @@ test("Consul's entries are decoded, also without their array", async () => {
   assert.deepEqual(await read(withDirectory, { fromPrefix: 'a/', toPrefix: '' }), ['b=5']);
 });
 
+test("Consul's entries are not decoded a second time", async () => {
+  const lines = (...values: string[]) => values.map((value) => JSON.stringify({ key: 'a', flags: 0, value })).join('');
+  assert.deepEqual(await read(lines('8080', '', 'green')), ['a=8080', 'a=', 'a=green']);
+  assert.deepEqual(await read(lines('', 'NQ==')), ['a=', 'a=5']);
+  for (const values of [
+    ['8080', 'true'],
+    ['NQ==', 'green'],
+    ['/w==', 'NQ=='],
+  ])
+    await assert.rejects(read(lines(...values)), /base64 or text.*jq -s/);
+});
+
 for (const [input, message] of [
   ['[{"key":"a","flags":0,"Value":"NQ=="}]', /'value' is missing, and 'Value' is unknown/],
   ['[{"key":"a","flags":0,"value":"green"}]', /'value' is not base64/],

@@ -1,7 +1,7 @@
 /** Converts the JSON records of Quorate, etcdctl and Consul to the keys and values to import. Pure. */
 import { UserError } from '../../node/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
-import { type Appearance, decodeBase64, judgeAppearance } from './base64.ts';
+import { type Appearance, classifyValue, decodeBase64, judgeAppearance, type ValueEncoding } from './base64.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
 import type { JsonFields, JsonRecord } from './records.ts';
 
@@ -40,6 +40,8 @@ class RecordConverter {
   readonly #warn: Warn;
   /** One line can look like base64 by chance, so only the appearance of all lines counts. */
   readonly #appearances = new Set<Appearance>();
+  /** The filter that took Consul's entries out of their array may also have decoded their values. */
+  readonly #consulEncodings = new Set<ValueEncoding>();
   #position = '';
   /** The prefix of the export that has begun and not ended. */
   #exportPrefix: Buffer | null = null;
@@ -72,7 +74,7 @@ class RecordConverter {
     } else {
       const isConsul = place === 'Array' || ('flags' in fields && this.#exportPrefix === null);
       const entry =
-        place === 'Kvs' ? this.#readEtcd(fields) : isConsul ? this.#readConsul(fields) : this.#readLine(fields);
+        place === 'Kvs' ? this.#readEtcd(fields) : isConsul ? this.#readConsul(fields, place) : this.#readLine(fields);
       const isSet = (field: string) => Number(fields[field] ?? 0) !== 0;
       return { ...entry, position, isLeased: isSet('lease'), hasFlags: isSet('flags') };
     }
@@ -83,6 +85,13 @@ class RecordConverter {
     if (this.#position === '') throw new UserError(`${this.#name} is empty; ${FORMAT_ADVICE}`);
     if (this.#exportPrefix !== null)
       this.#fail('the export is truncated, because its last line is missing: export the keys again');
+    const encodings = this.#consulEncodings;
+    if (encodings.has('Base64') ? encodings.size > 1 : encodings.has('Either') && !encodings.has('Text')) {
+      throw new UserError(
+        `${this.#name}: the values of the lines with Consul's 'flags' could be base64 or text. ` +
+          `For base64, wrap the lines with jq -s '.'; for text, filter them with jq 'del(.flags)'`,
+      );
+    }
     if (this.#appearances.has('Text')) return;
     if (this.#appearances.has('EtcdEntry'))
       this.#fail(`${ETCD_ADVICE}. If they are text, filter them with jq '{key, value, lease}'`);
@@ -97,7 +106,7 @@ class RecordConverter {
     return { key, value: this.#readOptionalValue(fields), listingId: this.#listingId };
   }
 
-  #readConsul(fields: JsonFields): Omit<Entry, 'position'> {
+  #readConsul(fields: JsonFields, place: JsonRecord['place']): Omit<Entry, 'position'> {
     // Only Consul's field tells that the keys of an array are text and its values are base64.
     if (!('flags' in fields)) {
       this.#fail(
@@ -112,7 +121,13 @@ class RecordConverter {
         `keys of the Consul namespaces '${this.#consulNamespace}' and '${namespace}' could collide: import each namespace with its own --to-prefix`,
       );
     }
-    const entry = { key: this.#readField(fields, 'key', 'Text'), value: this.#readOptionalValue(fields) };
+    const key = this.#readField(fields, 'key', 'Text');
+    if (place === 'Document' && typeof fields['value'] === 'string' && fields['value'] !== '') {
+      const encoding = classifyValue(fields['value']);
+      this.#consulEncodings.add(encoding);
+      if (encoding !== 'Base64') return { key, value: this.#readField(fields, 'value', 'Text') };
+    }
+    const entry = { key, value: this.#readOptionalValue(fields) };
     return entry.value.length === 0 && 'value' in fields ? entry : { ...entry, listingId: this.#listingId };
   }
 

@@ -55,6 +55,7 @@ test('ambiguous and unsupported input is rejected with its cause', async () => {
     ['a: 1\nb: [1]', /line 2: 'b' is a list/],
     ['{"a":null}', /'a' is null/],
     ['a: #fff\nb: 1', /'#' starts a comment/],
+    ['a: &Xy7\nb: 1', /'&' starts an anchor/],
     ['a: !vault x', /tag/],
     ['a: &a {b: *a}', /alias without an earlier anchor/],
     ['a: {{ x }}', /quote|no value/],

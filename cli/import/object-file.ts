@@ -75,13 +75,15 @@ class ObjectReader {
     return tree;
   }
 
-  #readScalar({ source, type, tag, comment, range: [offset] }: Scalar.Parsed, subject: string): string {
+  #readScalar({ source, type, tag, anchor, comment, range: [offset] }: Scalar.Parsed, subject: string): string {
     if (!source.isWellFormed()) this.#fail(offset, `${subject} has an unpaired surrogate`);
     if (type !== 'PLAIN' || tag !== undefined) return source;
     if (/^(?:~|null|Null|NULL)$/.test(source))
       this.#fail(offset, `${subject} is null: remove it, or write "" or "${source}"`);
     if (source === '' && /^[^\s#]/.test(comment ?? ''))
       this.#fail(offset, `${subject} is empty, because '#' starts a comment: quote the value`);
+    if (source === '' && anchor !== undefined)
+      this.#fail(offset, `${subject} is empty, because '&' starts an anchor: quote the value`);
     // Pasted text can have no-break spaces, which look like indentation but are not.
     if (/^[\s\u200b\u2018\u201c]/.test(source))
       this.#fail(offset, `${subject} starts with an invisible character or a typographic quote: retype or quote it`);

@@ -15,15 +15,16 @@ export async function surveyEntries(read: (warn: Warn) => AsyncIterable<Entry>, 
   const warnings = new Set<string>();
   const [seen, repeated] = [new KeyFilter(), new KeyFilter()];
   const listingHasValues = new Map<number | undefined, boolean>();
-  let [total, flaggedCount] = [0, 0];
+  let [total, flaggedCount, emptyCount] = [0, 0, 0];
   for await (const { key, value, hasFlags, listingId } of read((message) => warnings.add(message))) {
     if (hasFlags) flaggedCount++;
+    if (value.length === 0) emptyCount++;
     (seen.mayHave(key) ? repeated : seen).add(key);
     if (listingId !== undefined && !listingHasValues.get(listingId)) listingHasValues.set(listingId, value.length > 0);
     progress.show(`validated ${++total} keys`);
   }
   if (flaggedCount > 0) warnings.add(`Consul's flags are not imported (keys with flags: ${flaggedCount})`);
-  if ([...listingHasValues.values()].includes(false))
+  if ((total > 0 && emptyCount === total) || [...listingHasValues.values()].includes(false))
     warnings.add('all values are empty, as in the output of --keys-only');
   progress.clear();
   for (const warning of warnings) progress.done(`warning: ${warning}`);

@@ -109,7 +109,9 @@ test('a listing without values erases nothing', async () => {
   for (const listing of [ofEtcd, await ok(['get', '--prefix', 'full', '--keys-only', '--json'])])
     await assertRefused(['--overwrite'], listing, /key 'full'.*\nquorate: .*without --keys-only/);
   assert.equal(await ok(['get', '--prefix', 'full']), 'full\tgreen\n');
-  await ok(['import', '-', '--overwrite'], '{"key":"full","value":""}');
+  const { code, stderr } = await cluster.run(['import', '-', '--overwrite'], '{"key":"full","value":""}');
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /^warning: all values are empty/);
   assert.equal((await cluster.client.get('full'))?.value, '');
 });
 
