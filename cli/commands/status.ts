@@ -13,7 +13,7 @@ export function define(command: Command): void {
         'after',
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
-The newest revision of any member follows the table. The exit code is 1 if any member is unhealthy.
+The newest revision of any member follows on standard error. The exit code is 1 if any member is unhealthy.
 
 Examples:
   quorate status
@@ -26,17 +26,15 @@ Examples:
 async function status(options: ConnectionOptions): Promise<void> {
   const views = await viewMembers(await connect(options));
   if (options.json) printJson(views);
-  else printLines([...renderTable(statusHeaders, statusRows(views)), ...summarizeCluster(views)]);
+  else printTable(views);
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
 
-/** These lines follow the table, because scripts read its columns by position. */
-function summarizeCluster(views: readonly MemberView[]): string[] {
+function printTable(views: readonly MemberView[]): void {
   const statuses = views.flatMap(({ status: one }) => one ?? []);
   const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
+  printLines([...renderTable(statusHeaders, statusRows(views)), ...(line === null ? [] : ['', line])]);
   const revisions = statuses.flatMap(({ revision }) => revision ?? []);
-  const lines = [revisions.length === 0 ? null : `revision ${Math.max(...revisions)}`, line].filter(
-    (one) => one !== null,
-  );
-  return lines.length === 0 ? [] : ['', ...lines];
+  // Scripts read the columns of standard output by position, and treat each line as a member.
+  if (revisions.length > 0) process.stderr.write(`\nrevision ${Math.max(...revisions)}\n`);
 }

@@ -86,7 +86,7 @@ const steps: Readonly<Record<string, Example | ((context: Context) => Promise<vo
       const { code, stdout, stderr } = await run([...args, endpoints, '--timeout=60s']);
       assert.equal(code, 0, stdout + stderr);
     }
-    assert.match((await run(['status', endpoints])).stdout, kind === 'etcd' ? /check --user/ : / yes\n/);
+    assert.match((await run(['status', endpoints])).stdout, kind === 'etcd' ? /check --user/ : / yes\n$/);
   },
   'auth status': ['', /enabled| on/],
   'auth disable': ['--user=root:new', /disabled| off/],
