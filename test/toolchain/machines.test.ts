@@ -127,7 +127,7 @@ function installPackage(machine: Machine): void {
 function run(machine: Machine, script: string, network: Network = 'loopback'): string {
   const home = `~/machine-${machines.indexOf(machine)}`;
   const login = `set -e; umask ${machine.umask}; ulimit -d ${machine.memoryGiB * 2 ** 20}
-    export PATH=${home}/bin:$PATH npm_config_update_notifier=false
+    export PATH=${home}/bin:$PATH npm_config_update_notifier=false npm_config_loglevel=error
     mkdir -p ${home}/project; cd ${home}/project`;
   const { status, output } = root.run(`${login}\n${script}`, network, STEP_TIMEOUT_MS);
   assert.equal(status, 0, `${script}\n${output}`);
