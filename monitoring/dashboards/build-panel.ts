@@ -70,6 +70,7 @@ function stat({ query, shows, thresholds = [], states = [] }: Tile): StatBuilder
     .unit('none')
     .noValue('No data')
     .colorMode(common.BigValueColorMode.BackgroundSolid)
+    .orientation(common.VizOrientation.Horizontal)
     .graphMode(common.BigValueGraphMode.None)
     .textMode(shows === undefined ? common.BigValueTextMode.Auto : TEXT_MODES[shows])
     .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(['lastNotNull']))

@@ -1,7 +1,7 @@
 /** A dashboard definition: panels and their queries, without positions or styling. */
 
-/** Green is healthy, orange needs attention, red affects clients, and blue is neither good nor bad. */
-export type Color = 'green' | 'orange' | 'red' | 'blue';
+/** Green is healthy, orange needs attention, red affects clients, and the others are neutral. */
+export type Color = 'green' | 'orange' | 'red' | 'blue' | 'gray';
 
 export type Query = {
   readonly expr: string;

@@ -50,7 +50,7 @@ const oneDown = ({ name }: Member, term: number, elections = 0) => [
   '0 (orange)',
   ...termTiles(term, elections),
 ];
-const votersUp = (up: number) => ({ Voters: { up, configured: 3, quorum: 2 }, 'Member states': { Member: up } });
+const votersUp = (up: number) => ({ Voters: { up, total: 3, quorum: 2 }, 'Member states': { Member: up } });
 
 /** The incidents run in this order on one cluster. All members are running again at the start of each. */
 const incidents: readonly Incident[] = [

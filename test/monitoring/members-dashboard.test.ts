@@ -39,6 +39,10 @@ describe("the members' dashboard", () => {
     const { port } = otherProgram.address() as AddressInfo;
     prometheus = await Prometheus.start([
       ...cluster.members.flatMap(targetsOf),
+      ...targetsOf(newMember).map(({ address, labels }) => ({
+        address,
+        labels: { ...labels, pod: 'down', __metrics_path__: '/missing' },
+      })),
       { address: `127.0.0.1:${port}`, labels: { namespace: 'shop', pod: 'web' } },
     ]);
     await live(cluster, newMember, prometheus);

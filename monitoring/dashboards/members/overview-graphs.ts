@@ -3,7 +3,7 @@ import { FAST_CALLS, SERVER_ERRORS } from '../../alerts/grpc.ts';
 import { CLUSTER_LABELS, MEMBER_LABELS } from '../../labels.ts';
 import { graph, query } from '../panels.ts';
 import type { Graph } from '../types.ts';
-import { byCluster, clusterSeries, commitRate, MEMBER, rate, respondingClusters, series } from './queries.ts';
+import { byCluster, clusterSeries, commitRate, MEMBER, rate, respondingClusters, series, targets } from './queries.ts';
 import { leaderTerm, quorum, term, voters, votersUp, votersWithLeader } from './quorum.ts';
 
 const commitBuckets = `sum by (${CLUSTER_LABELS}, le) (rate(${clusterSeries('quorate_quorum_seconds_bucket')}[$__rate_interval]))`;
@@ -22,13 +22,10 @@ export const overviewGraphs: readonly (readonly Graph[])[] = [
       'short',
       'Log entries that the cluster commits.',
       // A member that catches up advances faster than the cluster, so prefer the leader.
-      {
-        ...query(
-          'commits',
-          `${byCluster('max', `(${commitRate}) and on (${MEMBER_LABELS}) ${leaderTerm}`)} or ${byCluster('max', commitRate)}`,
-        ),
-        color: 'blue',
-      },
+      query(
+        'commits',
+        `${byCluster('max', `(${commitRate}) and on (${MEMBER_LABELS}) ${leaderTerm}`)} or ${byCluster('max', commitRate)}`,
+      ),
     ),
     {
       ...graph(
@@ -56,10 +53,11 @@ export const overviewGraphs: readonly (readonly Graph[])[] = [
       ...graph(
         'Voters',
         'none',
-        'Writes stop when fewer voters are up than the quorum requires.',
-        query('configured', voters),
+        'Writes stop when fewer voters are up than the quorum requires. A red line at 0 names a member that Prometheus cannot scrape.',
+        { ...query('total', voters), color: 'gray' },
         { ...query('quorum', quorum), color: 'orange' },
         { ...query('up', votersUp), color: 'blue' },
+        { ...query(`${MEMBER} down`, `max by (${MEMBER_LABELS}) (${targets}) == 0`), color: 'red' },
       ),
       alerts: ['QuorateQuorumAtRisk'],
       isDiscrete: true,
@@ -70,19 +68,24 @@ export const overviewGraphs: readonly (readonly Graph[])[] = [
       ...graph(
         'Follower lag, in entries',
         'short',
-        'Log entries that each follower is missing, as reported by the leader.',
+        'Log entries that each follower is missing, as reported by the leader. A new leader counts the whole log until the follower responds.',
         query('{{name}}', `max by (${CLUSTER_LABELS}, name) (${lagByName})`),
       ),
       alerts: ['QuorateFollowerLagging'],
     },
     {
-      ...graph('Errors per second', 'short', 'Requests to either API that fail with a server error or time out.', {
-        ...query(
-          'failed requests',
-          `${byCluster('sum', `${httpErrors} or ${grpcErrors}`)} or 0 * ${respondingClusters}`,
-        ),
-        color: 'red',
-      }),
+      ...graph(
+        'Errors per second',
+        'short',
+        'Requests to either API that fail with a server error or time out. Requests that reach no member, as when no pod is ready, are not counted.',
+        {
+          ...query(
+            'failed requests',
+            `${byCluster('sum', `${httpErrors} or ${grpcErrors}`)} or 0 * ${respondingClusters}`,
+          ),
+          color: 'red',
+        },
+      ),
       alerts: ['QuorateRequestsFailing', 'QuorateGrpcRequestsFailing'],
     },
     {

@@ -1,7 +1,7 @@
 /** The first screen of the operator dashboard: the state of every cluster, and how it has changed. */
 import { graph, query, selectState, sparseGraph } from '../panels.ts';
 import type { Panel, Table, Tile } from '../types.ts';
-import { backupAge, CLUSTERS } from './queries.ts';
+import { backupAge, CLUSTERS, countEvents } from './queries.ts';
 
 const OPERATIONS = 'Forming|ScalingOut|ScalingIn|RollingOut|Replacing|Recovering|Stopping|Deleting';
 const MEMBERS_URL =
@@ -153,12 +153,31 @@ export const overview: readonly (readonly Panel[])[] = [
       ...sparseGraph(
         'Scaling, replacements, rollouts and outages',
         'none',
-        'When each cluster was not Ready, and why.',
-        query('{{namespace}}/{{name}} {{reason}}', condition('Ready', 'False', 'reason!="Hibernating"')),
+        'When each cluster was changing or unavailable.',
+        query('{{namespace}}/{{name}} {{reason}}', changing),
+        {
+          ...query(
+            '{{namespace}}/{{name}} unavailable',
+            `max by (namespace, name) (${unavailable} or 0 * ${condition('Ready', '.+')})`,
+          ),
+          color: 'red',
+        },
       ),
       alerts: ['QuorateRolloutStuck'],
       isDiscrete: true,
       max: 1,
     },
+    sparseGraph(
+      'Member changes in all clusters',
+      'none',
+      'Actions per five minutes, including those of operations that fit between two scrapes. A replacement is a RemoveMember and a Promote.',
+      query(
+        '{{kind}}',
+        countEvents(
+          'kind',
+          'quorate_operator_acts_total{kind=~"Promote|RemoveMember|EvictPod|DeletePod",outcome="Done"}',
+        ),
+      ),
+    ),
   ],
 ];
