@@ -1,12 +1,15 @@
 // @test {"suite": "core", "needs": []}
 
-/** Runs the README's local tour without a shell, and checks its Kubernetes quick start against the tested tutorial. */
+/** Runs the README's local tour and application, and checks its Kubernetes quick start against the tested tutorial. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { run } from '../cli/testing/program.ts';
+import { endProcess } from '../harness/end-process.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
@@ -29,6 +32,29 @@ test('the local tour works', async () => {
   }
   assert.equal(await (await fetch(`${cluster.endpoints[0]}/v1/kv/greeting`)).text(), 'hello');
   assert.equal((await fetch(`${cluster.endpoints[0]}/ui`)).status, 200);
+});
+
+test('the application prints a value and its changes', async (t) => {
+  await using cluster = await UpCluster.start();
+  const [, example] = /```ts\n(.*?)```/s.exec(read('README.md'))!;
+  const source = example!
+    .replace('quorate-client', './client/index.ts')
+    .replace(/\['http.*?\]/, JSON.stringify(cluster.endpoints));
+  const application = spawn(process.execPath, ['--input-type=module-typescript', '--eval', source], {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  t.after(() => endProcess(application));
+  const lines = createInterface(application.stdout)[Symbol.asyncIterator]();
+  assert.equal((await lines.next()).value, 'green');
+  assert.equal((await run(['put', 'config/color', 'blue', '--timeout=60s'], { env: cluster.env })).code, 0);
+  assert.equal((await lines.next()).value, 'blue');
+});
+
+test("the client's install commands are those of its own README", () => {
+  const commands = read('README.md').match(/npm [^`]*\/tmp\/packages[^`]*/g)!;
+  assert.equal(commands.length, 2);
+  for (const command of commands) assert.ok(read('client/README.md').includes(command), command);
 });
 
 test('the Kubernetes quick start is an excerpt of the tutorial that test/e2e/tour.test.ts runs', () => {
