@@ -50,7 +50,8 @@ test("every panel of the operator's dashboard shows data", async (t) => {
 
   const missing: string[] = [];
   for (const { panel, expr } of panelQueries('operator', '1m')) {
-    await eventually(expr, 60_000, () => hasData(expr)).catch((error: Error) =>
+    const wanted = ['Actions', 'Child object writes', 'Errors'].includes(panel) ? `${expr} > 0` : expr;
+    await eventually(wanted, 60_000, () => hasData(wanted)).catch((error: Error) =>
       missing.push(`${panel}: ${error.message}`),
     );
   }
