@@ -36,20 +36,32 @@ export async function callerAddressProblem(certificate: X509Certificate, remote:
   const dnsNames = alternativeNames(certificate, 'DNS');
   if (dnsNames.length === 0 && alternativeNames(certificate, 'IP Address').length === 0) return null;
   if (isValidFor(certificate, address)) return null;
-  if (await dnsMatches.get(JSON.stringify([address, dnsNames]), () => matchesByDns(dnsNames, address))) return null;
-  return `the certificate is for ${described(certificate)}, but the connection comes from ${address}`;
+  let names = described(certificate);
+  try {
+    if (await dnsMatches.get(JSON.stringify([address, dnsNames]), () => matchesByDns(dnsNames, address))) return null;
+  } catch (error) {
+    names += ` (a DNS lookup failed: ${(error as Error).message})`;
+  }
+  return `the certificate is for ${names}, but the connection comes from ${address}`;
 }
 
+/** Rejects if nothing matches and a lookup failed, because an outage says nothing about the names. */
 async function matchesByDns(dnsNames: readonly string[], address: string): Promise<boolean> {
+  const failures: Error[] = [];
+  const noteFailure = (error: NodeJS.ErrnoException): never[] => {
+    if (error.code !== 'ENOTFOUND') failures.push(error);
+    return [];
+  };
   // One lookup at a time, because lookups share the thread pool with disk writes.
   for (const name of dnsNames.filter((one) => !one.startsWith('*.'))) {
-    const found = await lookup(name, { all: true }).catch(() => []);
+    const found = await lookup(name, { all: true }).catch(noteFailure);
     if (found.some((one) => one.address === address)) return true;
   }
-  for await (const hostname of dnsNames.length === 0 ? [] : reverseNames(address)) {
+  for await (const hostname of dnsNames.length === 0 ? [] : reverseNames(address, noteFailure)) {
     if (dnsNames.some((name) => (name.startsWith('*.') ? hostname.endsWith(name.slice(1)) : name === hostname)))
       return true;
   }
+  if (failures.length > 0) throw failures[0];
   return false;
 }
 

@@ -4,17 +4,17 @@ import { readFile } from 'node:fs/promises';
 
 const DNS_TIMEOUT_MS = 2000;
 
-/** Each source is consulted only if the caller keeps iterating. An unavailable source has no names. */
-export async function* reverseNames(address: string): AsyncGenerator<string> {
+/**
+ * Each source is consulted only if the caller keeps iterating. An unavailable source has no names.
+ * @param onFailure receives the error of the system's resolver, which is the last source
+ */
+export async function* reverseNames(address: string, onFailure: (error: Error) => never[]): AsyncGenerator<string> {
   const listed = namesInHostsFile(await readFile('/etc/hosts', 'utf8').catch(() => ''), address);
   // As in Go, the hosts file overrides DNS.
   if (listed.length > 0) yield* listed;
   else yield* await new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 1 }).reverse(address).catch(() => []);
   // The system can have further sources, such as LDAP.
-  yield* await lookupService(address, 0).then(
-    ({ hostname }) => [hostname],
-    () => [],
-  );
+  yield* await lookupService(address, 0).then(({ hostname }) => [hostname], onFailure);
 }
 
 export function namesInHostsFile(text: string, address: string): string[] {
