@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
 import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
+import { chooseDirectoryRemedy } from '../../node/text/directory-remedy.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { decidePlan, HOST, OTHER_PORTS_REMEDY, type PlannedMember, plannedMembers, recordOf } from './plan.ts';
@@ -31,7 +32,7 @@ export async function up(options: UpOptions): Promise<number> {
   }
   // If the binding does not load, fail once here instead of restarting every member forever.
   await import('rocksdb-native');
-  const lock = await lockDirectory(dataDir);
+  const lock = await lockDirectory(dataDir, recorded !== null);
   try {
     await assertPortsFree(members, recorded === null);
     writeAtomically(recordFile, recordOf(plan));
@@ -53,15 +54,14 @@ function writeAtomically(file: string, text: string): void {
   renameSync(`${file}.new`, file);
 }
 
-async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
+async function lockDirectory(dataDir: string, hasData: boolean): Promise<DirectoryLock> {
   const { lockDataDirectory } = await import('../../node/data-directory/directory-lock.ts');
   try {
     return await lockDataDirectory(dataDir);
   } catch (error) {
     if (error instanceof Error && error.name === 'DataDirectoryInUse') throw error;
-    throw new UserError(
-      `cannot use the data directory ${dataDir}: ${(error as Error).message}: choose another with --data-dir`,
-    );
+    const remedy = chooseDirectoryRemedy(error as Error, hasData);
+    throw new UserError(`cannot use the data directory ${dataDir}: ${(error as Error).message}: ${remedy}`);
   }
 }
 

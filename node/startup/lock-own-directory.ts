@@ -5,6 +5,7 @@ import type { Config } from '../config/config.ts';
 import { etcdDataProblem, FINGERPRINT_NAME, hasEtcdData } from '../config/etcd/data-layout.ts';
 import { type DirectoryLock, lockDataDirectory } from '../data-directory/directory-lock.ts';
 import { ConfigError } from '../process/configuration.ts';
+import { chooseDirectoryRemedy } from '../text/directory-remedy.ts';
 import { ownerHint } from '../text/file-owner-hint.ts';
 
 /** @throws DataDirectoryInUse, ConfigError */
@@ -29,18 +30,7 @@ export async function lockOwnDirectory(directory: string, { etcdImport }: Config
   return lockDataDirectory(directory).catch((error: unknown) => {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     const owner = ownerHint(error);
-    const remedy =
-      owner === ''
-        ? chooseRemedy(error as NodeJS.ErrnoException, hasIdentity || hasDataToImport)
-        : 'run as the owner, or change the owner';
+    const remedy = chooseDirectoryRemedy(error as NodeJS.ErrnoException, hasIdentity || hasDataToImport);
     throw new ConfigError([`cannot use the data directory ${directory} (${error.message}${owner}): ${remedy}`]);
   });
-}
-
-/** A member that has data must not be sent to another directory, where it would start with an empty store. */
-function chooseRemedy({ code }: NodeJS.ErrnoException, hasData: boolean): string {
-  if (code === 'ENOSPC' || code === 'EDQUOT') return 'free up space on its disk, or expand the volume';
-  return hasData || code === 'EIO'
-    ? 'check that its disk is writable and has free space'
-    : 'choose another with --data-dir';
 }

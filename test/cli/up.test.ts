@@ -6,6 +6,7 @@ import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { decidePlan, recordOf } from '../../cli/up/plan.ts';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { run, start } from './testing/program.ts';
@@ -197,4 +198,12 @@ test('up fails with a message for a data directory that Node would try to create
   const { code, stderr } = await run(['up', '--data-dir=/proc/none']);
   assert.equal(code, 1);
   assert.match(stderr, /^quorate: cannot use the data directory \/proc\/none: .*: choose another with --data-dir\n$/);
+});
+
+test('up does not send an existing cluster to another data directory', async () => {
+  await using directory = await temporaryDirectory();
+  await writeFile(`${directory.path}/cluster.json`, recordOf(decidePlan({}, null, directory.path)));
+  await mkdir(`${directory.path}/lock`);
+  const { stderr } = await run(['up', `--data-dir=${directory.path}`]);
+  assert.match(stderr, /: check that its disk is writable and has free space\n$/);
 });
