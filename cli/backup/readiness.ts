@@ -56,5 +56,7 @@ export async function serveReadiness(port: number, readiness: () => ApiReadiness
   });
   server.listen(port);
   await once(server, 'listening');
+  // A failed accept, for example without a free file descriptor, loses only that connection.
+  server.on('error', () => {});
   return server;
 }
