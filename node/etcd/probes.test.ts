@@ -15,4 +15,7 @@ test("etcd's readiness probe names a stalled disk, while its liveness probe pass
   t.mock.method(api.member, 'readiness', () => ({ ready: false, checks }));
   assert.match(await (await api.request('/readyz')).text(), /serializable_read failed: the disk has stalled/);
   assert.equal((await api.request('/livez')).status, 200);
+  checks[0] = { name: 'data_directory', ok: false, message: 'it was deleted' };
+  assert.equal((await api.request('/readyz')).status, 503);
+  assert.equal((await api.request('/livez')).status, 200);
 });

@@ -24,8 +24,8 @@ const ONE_KEY: Range = {
 function readCheck(consistency: 'serializable' | 'linearizable'): Check {
   return async (member, timeoutMs) => {
     // Name the cause, instead of waiting for a read that may hang too.
-    const stall = member.readiness().checks.find(({ name, ok }) => name === 'storage' && !ok);
-    if (stall !== undefined) throw new Error(stall.message);
+    const fault = member.readiness().checks.find(({ name, ok }) => !ok && ['storage', 'data_directory'].includes(name));
+    if (fault !== undefined) throw new Error(fault.message);
     await member.range(ONE_KEY, { consistency, timeoutMs });
   };
 }

@@ -306,7 +306,9 @@ export class LocalMember implements Member {
   }
 
   async defragment(): Promise<void> {
-    await this.#serving().state.defragment();
+    const { space, state } = this.#serving();
+    space.assertDirectoryExists();
+    await state.defragment();
   }
 
   async readBarrier(options: RequestOptions): Promise<void> {

@@ -131,7 +131,7 @@ class RunningReplica {
   }
 
   async #halt(): Promise<void> {
-    const { state, log, snapshots, calls, connections, scrubber, committedLog } = this.#loop.components;
+    const { state, log, snapshots, calls, connections, scrubber, committedLog, space } = this.#loop.components;
     this.#loop.stop();
     const scrubberStopped = scrubber.stop();
     snapshots.stop();
@@ -141,6 +141,8 @@ class RunningReplica {
     await connections.close();
     // Damage can fail the state's last flush. The log must still finish before the directory is closed.
     const outcomes = await Promise.allSettled([state.stop(), log.stop(), scrubberStopped]);
+    // Without a directory, the flush cannot succeed, and the member has already logged the cause.
+    if (space.isDirectoryDeleted) return;
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   }
 

@@ -143,14 +143,14 @@ export function buildReadiness(phase: Phase): ApiReadiness {
       ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
       : { name: 'same_keys', ok: true },
     storageCheck(replica),
+    ...(replica.space.isDirectoryDeleted ? [{ name: 'data_directory', ok: false, message: DIRECTORY_DELETED }] : []),
     ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
   ];
   return { ready: checks.every(({ ok }) => ok), checks };
 }
 
 /** While its storage is stalled, a member can serve neither writes nor linearizable reads. */
-function storageCheck({ log, state, space }: Replica): ApiReadiness['checks'][number] {
-  if (space.isDirectoryDeleted) return { name: 'storage', ok: false, message: DIRECTORY_DELETED };
+function storageCheck({ log, state }: Replica): ApiReadiness['checks'][number] {
   const { stalledMs } = log.stall;
   if (stalledMs !== null) {
     const message = `the disk has stalled: a write to the Raft log has not completed for ${stalledMs} ms`;

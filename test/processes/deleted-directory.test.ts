@@ -17,5 +17,7 @@ test('a member whose data was deleted turns unready and rejects writes, but serv
     assert.match(`${response.status} ${await response.text()}`, /^503 .*was deleted.*save a snapshot/);
   }
   assert.equal((await fetch(`${url}/livez`)).status, 200);
+  assert.equal((await fetch(`${url}/health?exclude=NOSPACE&serializable=true`)).status, 200);
+  assert.equal((await fetch(`${url}/health`)).status, 503);
   assert.match(await (await fetch(`${url}/v1/snapshot`)).text(), /Only-in-memory/);
 });

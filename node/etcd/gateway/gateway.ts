@@ -114,12 +114,13 @@ export class Gateway {
 
   /**
    * Serves `/health`. Supports `serializable` and `exclude`, which the probes in etcd's manifests use. For example, a
-   * liveness probe sets `serializable=true` so that it does not require a leader, or restart a member that is catching up.
+   * liveness probe sets `serializable=true` so that it does not require a leader, or restart a member that is catching up
+   * or would lose its data.
    */
   #health(response: ServerResponse, query: URLSearchParams): void {
     const isLocal = query.get('serializable') === 'true';
     const ignored = [
-      ...(isLocal ? ['leader', 'caught_up'] : []),
+      ...(isLocal ? ['leader', 'caught_up', 'data_directory'] : []),
       ...(query.getAll('exclude').includes('CORRUPT') ? ['data_corruption', 'same_keys'] : []),
       ...(query.getAll('exclude').includes('NOSPACE') ? [QUOTA_CHECK] : []),
     ];

@@ -4,6 +4,7 @@
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import type { Observer } from '../observer.ts';
 
 const MEASURE_EVERY_MS = 500;
@@ -50,6 +51,11 @@ export class SpaceGuard {
   /** Stays true, because files that are copied back are not the ones that this process has open. */
   get isDirectoryDeleted(): boolean {
     return this.#missCount >= MISSES_UNTIL_DELETED;
+  }
+
+  /** @throws RequestError */
+  assertDirectoryExists(): void {
+    if (this.isDirectoryDeleted) throw new RequestError('not_ready', DIRECTORY_DELETED);
   }
 
   get isGrowthRefused(): boolean {

@@ -110,8 +110,11 @@ export async function startTestCluster(t: Scope, size: number, options: TestMemb
   // The members' own timers do not keep the process alive.
   const keepAlive = setInterval(() => {}, 1 << 30);
   t.after(async () => {
-    for (const { member } of machines) await member.stop();
-    clearInterval(keepAlive);
+    try {
+      for (const { member } of machines) await member.stop();
+    } finally {
+      clearInterval(keepAlive);
+    }
   });
   for (const machine of machines) {
     await machine.start();

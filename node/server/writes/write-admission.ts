@@ -7,7 +7,6 @@ import type { Engine } from '../../store/engine.ts';
 import { asTxn } from '../../store/execute/prescan.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
-import { DIRECTORY_DELETED } from '../disk/space-guard.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';
 import type { Replica } from '../replica.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
@@ -60,7 +59,7 @@ export class WriteAdmission {
     const prescanning = this.#prescan(command, requested);
     let options = prescanning === null ? requested : { ...requested, ...(await prescanning) };
 
-    if (serving().space.isDirectoryDeleted) throw new RequestError('not_ready', DIRECTORY_DELETED);
+    serving().space.assertDirectoryExists();
     const { store } = serving().state;
     if (store !== null && command.kind === 'LeaseGrant') {
       const { clients, memory } = this.#member.admission;
