@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -15,16 +15,16 @@ export type NodeFiles = { readonly program: string; readonly license: string };
 export function nodeFor(platform: string, directory: string): NodeFiles {
   const name = `node-${platform}`;
   const own = path.join(root, 'node_modules', name);
-  const home = existsSync(path.join(own, 'bin/node')) ? own : fetched(name, directory);
+  const home = existsSync(path.join(own, 'bin/node')) ? own : download(name, directory);
   return { program: path.join(home, 'bin/node'), license: path.join(home, 'LICENSE') };
 }
 
 /** Downloads a package and verifies it against the hash in package-lock.json, as `npm ci` does. */
-function fetched(name: string, directory: string): string {
+function download(name: string, directory: string): string {
   const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
   const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity: string };
-  // A script of `npm pack --dry-run` inherits that setting.
-  const options = ['--dry-run=false', '--prefer-offline', '--pack-destination', directory];
+  // A script of `npm pack --dry-run --silent` inherits those settings.
+  const options = ['--dry-run=false', '--loglevel=error', '--prefer-offline', '--pack-destination', directory];
   execFileSync('npm', ['pack', `${name}@${version}`, ...options], { cwd: root, stdio: 'pipe' });
   const file = readdirSync(directory).find((one) => one.startsWith(`${name}-`) && one.endsWith('.tgz'));
   if (file === undefined) throw new Error(`npm pack ${name}@${version} produced no tarball`);
@@ -34,6 +34,7 @@ function fetched(name: string, directory: string): string {
     throw new Error(
       `${name}@${version} does not match the integrity hash in package-lock.json: expected ${integrity}, got ${hash}`,
     );
-  execFileSync('tar', ['-xzf', archive, '-C', directory, '--one-top-level', '--strip-components=1']);
-  return archive.replace(/\.tgz$/, '');
+  const home = mkdtempSync(path.join(directory, `${name}-`));
+  execFileSync('tar', ['-xzf', archive, '-C', home, '--strip-components=1']);
+  return home;
 }

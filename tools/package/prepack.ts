@@ -1,5 +1,5 @@
 /** Builds `dist/`, which the npm package contains and a checkout does not use. `postpack` undoes the changes. */
-import { chmodSync, cpSync, mkdtempDisposableSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { compileClient, compileProduct } from './compile.ts';
@@ -9,13 +9,18 @@ import { declareBundledIn } from './packed-manifest.ts';
 rmSync('dist', { recursive: true, force: true });
 await compileProduct('dist');
 compileClient('dist/client');
-for (const platform of ['linux-x64', 'linux-arm64']) includeNode(platform);
+// Without a pinned Node, this may run on Node 24.0, which has no mkdtempDisposableSync.
+const downloads = mkdtempSync(path.join(tmpdir(), 'quorate-node-'));
+try {
+  for (const platform of ['linux-x64', 'linux-arm64']) includeNode(platform);
+} finally {
+  rmSync(downloads, { recursive: true });
+}
 declareBundledIn('devDependencies', 'package.json');
 
 /** If the package depended on Node instead, npm would link it into `node_modules/.bin` for all of a project's scripts. */
 function includeNode(platform: string): void {
-  using downloads = mkdtempDisposableSync(path.join(tmpdir(), 'quorate-node-'));
-  const { program, license } = nodeFor(platform, downloads.path);
+  const { program, license } = nodeFor(platform, downloads);
   cpSync(license, `dist/node-${platform}/LICENSE`);
   cpSync(program, `dist/node-${platform}/bin/node`);
   // Whatever this user's umask is, every user must be able to run a global installation.
