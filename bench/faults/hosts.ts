@@ -7,11 +7,14 @@ const NUMBERS = [1, 2, 3];
 const SUBNET = '198.51.100';
 const CLIENT_PORT = 2379;
 export const PEER_PORT = 2380;
+const LOG_TAIL_LENGTH = 2000;
 const REQUEST_TIMEOUT_MS = 3000;
 
 export class Host {
   readonly address: string;
   member: ChildProcess;
+  /** The end of the member's log. */
+  logTail = '';
   readonly #namespace: string;
   readonly #command: readonly string[];
 
@@ -60,7 +63,13 @@ export class Host {
   }
 
   #spawn(): ChildProcess {
-    return spawn('nsenter', [this.#namespace, ...this.#command], { stdio: 'ignore' });
+    const member = spawn('nsenter', [this.#namespace, ...this.#command]);
+    for (const output of [member.stdout, member.stderr]) {
+      output.on('data', (chunk: Buffer) => {
+        this.logTail = (this.logTail + chunk.toString()).slice(-LOG_TAIL_LENGTH);
+      });
+    }
+    return member;
   }
 }
 

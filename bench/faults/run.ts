@@ -16,13 +16,18 @@ export type Run = {
 type Status = { readonly leader: string; readonly header: { readonly member_id: string } };
 
 const CLIENTS_PER_MEMBER = 2;
+/** On a busy machine, three Node processes can take more than a minute to start. */
+const START_TIMEOUT_MS = 5 * 60_000;
 const INTERVAL_MS = 125;
 const KEY = btoa('key');
 const VALUE = randomBytes(2048).toString('base64');
 
 const { server, directory, role, fault, durationMs } = JSON.parse(process.argv[2]!) as Run;
 const hosts = await startHosts(server, directory);
-for (const host of hosts) await until(`${server.join(' ')} to serve`, () => host.call('kv/put', { key: KEY }));
+for (const host of hosts) {
+  const options = { timeoutMs: START_TIMEOUT_MS, describeState: async () => host.logTail };
+  await until(`${server.join(' ')} to serve`, () => host.call('kv/put', { key: KEY }), options);
+}
 const leader = await until('a leader', findLeader);
 const followers = hosts.filter((host) => host !== leader);
 const faulty = role === 'leader' ? leader : followers[0]!;
