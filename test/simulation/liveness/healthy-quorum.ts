@@ -35,6 +35,7 @@ export function adaptForLiveness(plan: Plan): Plan {
 export function demandLiveness(cluster: Cluster): void {
   const { world, plan } = cluster;
   const random = cluster.random.fork('liveness');
+  if (cluster.random.fork('settling').chance(0.5)) settle(cluster);
   const quorum = chooseQuorum(cluster, random);
   injectFaults(cluster, quorum, random);
   const client = new QuorumClient(cluster, quorum);
@@ -73,6 +74,14 @@ export function demandLiveness(cluster: Cluster): void {
 
 function isSlowPut(command: Command): boolean {
   return command.kind === 'Put' && command.key.toString() === SLOW_KEY;
+}
+
+/** Right after the random faults, a leader is often about to be replaced, so that its own faults would not matter. */
+function settle(cluster: Cluster): void {
+  const { world, machines, plan } = cluster;
+  const earliestMs = world.nowMs + 2 * plan.electionTimeoutMs;
+  const hasLeader = ({ member }: Machine): boolean => member?.replica?.leader.isKnown ?? false;
+  cluster.run(earliestMs + BOUND.fixedMs, () => world.nowMs > earliestMs && machines.every(hasLeader));
 }
 
 /** Usually leaves out the leader, because its faults matter most. */

@@ -1,0 +1,31 @@
+import { test } from 'node:test';
+import { assertFound } from '../bugs/assert-found.ts';
+import type { Bug } from '../bugs/table.ts';
+import { assertSeedsPass } from '../passing-seeds.ts';
+
+test('in 10 seeds, a healthy quorum serves its clients beside permanently faulty members', async () => {
+  await assertSeedsPass(10, 'Liveness');
+});
+
+const bugs: readonly Bug[] = [
+  {
+    name: 'lets leases expire while their keep-alives wait for a slow entry',
+    finds: /expired although it was renewed in time/,
+    file: 'node/server/leader/leader-calls.ts',
+    find: '    const { auth } = replica.state.servingStore();',
+    replace: '    const { auth } = (await this.#confirmed()).store;',
+    seeds: 20,
+    lastFoundBy: 2,
+  },
+  {
+    name: 'keeps leading although its disk hangs',
+    finds: /no progress with a healthy quorum/,
+    file: 'node/raft/leader.ts',
+    find: 'if (core.isDiskStalled) {',
+    replace: 'if (false) {',
+    seeds: 300,
+    lastFoundBy: 116,
+  },
+];
+
+for (const bug of bugs) test(`the liveness mode finds a member that ${bug.name}`, () => assertFound('Liveness', bug));
