@@ -14,11 +14,24 @@ import { readTiles } from './tiles.ts';
 type Member = Readonly<Record<string, number>> | null;
 
 const VOTERS = 'cluster_members{role="Voter"}';
-const follower = { info: 1, term: 2, config_index: 9, leader_known: 1, 'member_state{state="Member"}': 1 };
+/** A follower before 0.5.0. */
+const oldFollower = { info: 1, ready: 1, term: 2, config_index: 9, leader_known: 1, 'member_state{state="Member"}': 1 };
+const follower = { ...oldFollower, read_only: 0 };
 const leader = { ...follower, 'role{role="Leader"}': 1 };
 const learner = { ...follower, 'role{role="Learner"}': 1 };
 const isolated = { ...follower, leader_known: 0 };
 const parked = { info: 1, term: 0, config_index: 0, leader_known: 0, [VOTERS]: 0 };
+/** Peer 2 is empty and catching up, 3 failed during this term, and 4 failed before it. Only 2 has a name. */
+const peers = {
+  last_index: 9000,
+  'peer_info{peer="2",name="m2"}': 1,
+  'peer_connected{peer="2"}': 1,
+  'peer_entries_behind{peer="2"}': 9000,
+  'peer_connected{peer="3"}': 0,
+  'peer_entries_behind{peer="3"}': 40,
+  'peer_connected{peer="4"}': 0,
+  'peer_entries_behind{peer="4"}': 9000,
+};
 const LED = 'Accepted (green) | m1 (green)';
 const LOST = 'No quorum (red) | None (red)';
 const ALONE = 'm1 (green) | 1 of 1 (green) | 0 by design (blue)';
@@ -29,7 +42,11 @@ const clusters: Readonly<Record<string, readonly [voters: number, members: reado
   'one-parked': [1, [parked], `${LOST} | None (red) | Exceeded (red)`],
   five: [5, [leader, follower, follower, follower, follower], `${LED} | 5 of 5 (green) | 2 (green)`],
   'four-of-five': [5, [leader, follower, follower, follower], `${LED} | 4 of 5 (orange) | 1 (green)`],
-  'three-of-five': [5, [leader, follower, follower, parked, null], `${LED} | 3 of 5 (orange) | 0 (orange)`],
+  'three-of-five': [
+    5,
+    [{ ...leader, ...peers }, follower, follower, parked, null],
+    `${LED} | 3 of 5 (orange) | 0 (orange)`,
+  ],
   'two-of-five': [5, [isolated, isolated], `${LOST} | 2 of 5 (red) | Exceeded (red)`],
   'two-of-four': [4, [isolated, isolated], `${LOST} | 2 of 4 (red) | Exceeded (red)`],
   partitioned: [3, [leader, follower, isolated, learner], `${LED} | 2 of 3 (orange) | 0 (orange)`],
@@ -40,6 +57,12 @@ const clusters: Readonly<Record<string, readonly [voters: number, members: reado
     [null, follower, follower],
     'Accepted (green) | Unknown (orange) | 2 of 3 (orange) | 0 (orange)',
   ],
+  'unscraped-followers': [3, [leader, null, null], `${LED} | 1 of 3 (orange) | Unknown (orange)`],
+  'old-version': [1, [{ ...oldFollower, 'role{role="Leader"}': 1 }], `Has quorum (blue) | ${ALONE}`],
+  upgrading: [3, [leader, oldFollower, oldFollower], `${LED} | 3 of 3 (green) | 1 (green)`],
+  'none-ready': [1, [{ ...leader, ready: 0 }], `Not ready (red) | ${ALONE}`],
+  'unready-learner': [1, [leader, { ...learner, ready: 0 }], `Accepted (green) | ${ALONE}`],
+  'all-isolated': [3, [isolated, isolated, isolated], `${LOST} | 3 of 3 (orange) | Exceeded (red)`],
   full: [1, [{ ...leader, no_space: 1 }], `Disk full (red) | ${ALONE}`],
   'over-quota': [1, [{ ...leader, backend_quota_alarm: 1 }], `Over quota (red) | ${ALONE}`],
   corrupt: [1, [{ ...leader, corrupt_members: 1 }], `Data differs (red) | ${ALONE}`],
@@ -53,6 +76,7 @@ const fleet = {
   'Degraded (orange)': ['Ready False Replacing', 'Degraded True MembersBroken'],
   'Not ready (orange)': ['Ready False MembersNotReady'],
   'Backups failing (orange)': ['Ready True Healthy', 'BackedUp False Overdue'],
+  'Blocking a drain (orange)': ['Ready True Healthy', 'DrainBlocked True BudgetSpent'],
   'Changing (blue)': ['Ready False ScalingOut'],
   'Hibernating (blue)': ['Ready False Hibernating', 'Available False Hibernating'],
   'Healthy (green)': ['Ready True Healthy', 'Degraded False AsExpected'],
@@ -142,6 +166,12 @@ test('a graph of rare events omits the series that are zero', async () => {
   );
 });
 
+test('the lag graph omits a follower that the leader has never reached', async () => {
+  const { expr } = listPanels('members').find(({ title }) => title === 'Follower lag, in entries')!.targets![0]!;
+  const samples = await prometheus.query(expandQuery(expr, { cluster: 'three-of-five' }), scrapedMs);
+  assert.deepEqual(samples.map(({ metric, value }) => `${metric['name']}: ${value[1]}`).sort(), ['3: 40', 'm2: 9000']);
+});
+
 test('the fleet table has one line for each cluster, worst first', async () => {
   const table = listPanels('operator')[0]!;
   const properties = table.fieldConfig.overrides.flatMap((override) => override.properties);
@@ -160,7 +190,7 @@ test('the fleet table has one line for each cluster, worst first', async () => {
 test("the operator's tiles are green only while an operator reports", async () => {
   assert.equal(
     (await readTiles(prometheus, 'operator', {}, scrapedMs)).join(' | '),
-    '1 (red) | 0 (green) | 2 (orange) | 0 (green) | 0 (green) | 1 (orange) | 0 (green) | 1 (green)',
+    '1 (red) | 0 (green) | 2 (orange) | 0 (green) | 1 (orange) | 1 (orange) | 0 (green) | 1 (green)',
   );
   assert.deepEqual(await readTiles(prometheus, 'operator', {}, inAnHour()), [
     ...Array(7).fill('No data (orange)'),

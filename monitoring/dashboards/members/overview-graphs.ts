@@ -7,7 +7,11 @@ import { byCluster, clusterSeries, commitRate, MEMBER, rate, respondingClusters,
 import { leaderTerm, quorum, term, voters, votersUp, votersWithLeader } from './quorum.ts';
 
 const commitBuckets = `sum by (${CLUSTER_LABELS}, le) (rate(${clusterSeries('quorate_quorum_seconds_bucket')}[$__rate_interval]))`;
-const lag = clusterSeries('quorate_peer_entries_behind');
+const entriesBehind = clusterSeries('quorate_peer_entries_behind');
+/** A new leader reports the whole log until the follower responds, which would dwarf every real lag. */
+const unknownLag = `${entriesBehind} >= ignoring (peer) group_left () ${clusterSeries('quorate_last_index')}
+  unless ${clusterSeries('quorate_peer_connected')} == 1`;
+const lag = `(${entriesBehind} unless (${unknownLag}))`;
 /** Members before 0.5.0 report only the IDs of their peers. */
 const lagByName = `${lag} * ignoring (name) group_left (name) ${clusterSeries('quorate_peer_info')}
   or ignoring (name) label_join(${lag}, "name", "", "peer")`;
@@ -68,7 +72,7 @@ export const overviewGraphs: readonly (readonly Graph[])[] = [
       ...graph(
         'Follower lag, in entries',
         'short',
-        'Log entries that each follower is missing, as reported by the leader. A new leader counts the whole log until the follower responds.',
+        'Log entries that each follower is missing, as reported by the leader. A follower that has been unreachable since the election has no line, because its lag is unknown.',
         query('{{name}}', `max by (${CLUSTER_LABELS}, name) (${lagByName})`),
       ),
       alerts: ['QuorateFollowerLagging'],

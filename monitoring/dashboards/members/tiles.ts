@@ -2,13 +2,15 @@
 import { CLUSTER_LABELS, MEMBER_LABEL } from '../../labels.ts';
 import { query, selectState } from '../panels.ts';
 import type { Query, Tile } from '../types.ts';
-import { CLUSTER, clusterSeries, clusters, nameClusters, respondingClusters, targets } from './queries.ts';
+import { byCluster, CLUSTER, clusterSeries, clusters, nameClusters, respondingClusters, targets } from './queries.ts';
 import { leaderTerm, quorum, term, voters, votersUp, votersWithLeader } from './quorum.ts';
 
 /** More would be unreadable. Each tile shows the clusters that are worst by its own measure. */
 const MAX_CLUSTERS = 3;
 const ON_CLUSTER = `on (${CLUSTER_LABELS})`;
 const NO_QUORUM = -1;
+/** The cluster has a leader and therefore a quorum, but Prometheus scrapes fewer voters than that. */
+const UNKNOWN = -0.5;
 /** Ranks a cluster that is too small to tolerate a failure between those that tolerate none and one. */
 const TOO_SMALL = 0.5;
 
@@ -25,21 +27,25 @@ function showText(texts: string): Query {
   return query(legend, `${lowest(expr)} or on () ${setText('vector(-1)', 'No data')}`);
 }
 
+const hasLeader = `sgn(${votersWithLeader} > 0)`;
+const readOnly = clusterSeries('quorate_read_only');
 const writes = selectState(CLUSTER_LABELS, [
   { text: 'All down', color: 'red', when: `${clusters} unless ${respondingClusters}` },
   { text: 'No quorum', color: 'red', when: `${respondingClusters} unless ${votersWithLeader} > 0` },
   { text: 'Data differs', color: 'red', when: clusterSeries('quorate_corrupt_members') },
   { text: 'Disk full', color: 'red', when: clusterSeries('quorate_no_space') },
   { text: 'Over quota', color: 'red', when: clusterSeries('quorate_backend_quota_alarm') },
+  { text: 'Not ready', color: 'red', when: `${byCluster('max', clusterSeries('quorate_ready'))} == bool 0` },
   {
     text: 'No members',
     color: 'orange',
     when: `present_over_time(${targets}[$__range]) unless ${ON_CLUSTER} ${targets}`,
   },
-  { text: 'Read-only', color: 'blue', when: clusterSeries('quorate_read_only') },
+  { text: 'Read-only', color: 'blue', when: readOnly },
+  { text: 'Has quorum', color: 'blue', when: `${respondingClusters} unless ${ON_CLUSTER} ${readOnly}` },
   { text: 'Accepted', color: 'green', when: respondingClusters },
 ]);
-const spareVoters = `(${votersWithLeader} - ${quorum} >= 0) + ${TOO_SMALL} * (${voters} < bool 3)`;
+const spareVoters = `clamp_min((${votersWithLeader} > 0) - ${quorum} + ${TOO_SMALL} * (${voters} < bool 3), ${UNKNOWN})`;
 
 export const tiles: readonly Tile[] = [
   {
@@ -47,7 +53,8 @@ export const tiles: readonly Tile[] = [
     title: 'Writes',
     description:
       'Whether the cluster accepts writes. "Read-only" is a standby. "No members" is a cluster that was deleted, ' +
-      `hibernates, or has lost all its pods. Each tile shows the worst ${MAX_CLUSTERS} of the selected clusters.`,
+      'hibernates, or has lost all its pods. Members before 0.5.0 show "Has quorum", because they report neither ' +
+      `standby mode nor the quota alarm. Each tile shows the worst ${MAX_CLUSTERS} of the selected clusters.`,
     alerts: ['QuorateNoLeader', 'QuorateCorrupt', 'QuorateNoSpace'],
     query: query(CLUSTER, highest(writes.expr)),
     shows: 'legendAndValue',
@@ -59,7 +66,7 @@ export const tiles: readonly Tile[] = [
     description: 'The current leader. "Unknown" means that there is one, but Prometheus cannot scrape it.',
     alerts: ['QuorateNoLeader'],
     query: showText(`label_join(${leaderTerm}, "text", "", "${MEMBER_LABEL}")
-      or ${ON_CLUSTER} ${setText(`0.5 * sgn(${votersWithLeader} > 0)`, 'Unknown')}`),
+      or ${ON_CLUSTER} ${setText(`0.5 * ${hasLeader}`, 'Unknown')}`),
     shows: 'legend',
     thresholds: [
       { from: 0, color: 'red' },
@@ -72,24 +79,28 @@ export const tiles: readonly Tile[] = [
     title: 'Voters up',
     description: 'Voters that Prometheus can scrape, and that follow the leader if there is one.',
     alerts: ['QuorateMemberDown'],
-    query: showText(`label_join(${votersUp} / ${voters}
+    // A leader adds 1, so the tile is never red with a leader, and never green without one.
+    query: showText(`label_join((${votersUp} / ${voters} + (${hasLeader} or 0 * ${clusters}))
       * ${ON_CLUSTER} group_left (running) ${valueToLabel('running', votersUp)}
       * ${ON_CLUSTER} group_left (total) ${valueToLabel('total', voters)}, "text", " of ", "running", "total")`),
     shows: 'legend',
     thresholds: [
       { from: 0, color: 'red' },
       { from: 0.51, color: 'orange' },
-      { from: 1, color: 'green' },
+      { from: 2, color: 'green' },
     ],
   },
   {
     kind: 'tile',
     title: 'Failures tolerated',
-    description: 'How many more voters can fail before writes stop. One or two voters tolerate no failure by design.',
+    description:
+      'How many more voters can fail before writes stop. One or two voters tolerate no failure by design. ' +
+      '"Unknown" means that there is a leader, but Prometheus cannot scrape a quorum.',
     alerts: ['QuorateQuorumAtRisk'],
     query: query(CLUSTER, lowest(`${spareVoters} or ${NO_QUORUM} * ${clusters}`)),
     states: [
       { value: NO_QUORUM, text: 'Exceeded', color: 'red' },
+      { value: UNKNOWN, text: 'Unknown', color: 'orange' },
       { value: TOO_SMALL, text: '0 by design', color: 'blue' },
     ],
     thresholds: [

@@ -21,6 +21,7 @@ const unavailable = condition('Available', 'False', 'reason!="Hibernating"');
 const inconsistent = condition('DataConsistent', 'False');
 const degraded = condition('Degraded', 'True');
 const notBackedUp = condition('BackedUp', 'False');
+const blockingDrain = condition('DrainBlocked', 'True');
 const changing = condition('Ready', 'False', `reason=~"${OPERATIONS}"`);
 const state = selectState('namespace, name', [
   { text: 'Unavailable', color: 'red', when: unavailable },
@@ -34,6 +35,7 @@ const state = selectState('namespace, name', [
     when: condition('Ready', 'False|Unknown', `reason!~"${OPERATIONS}|Hibernating"`),
   },
   { text: 'Backups failing', color: 'orange', when: notBackedUp },
+  { text: 'Blocking a drain', color: 'orange', when: blockingDrain },
   { text: 'Paused', color: 'blue', when: condition('Paused', 'True') },
   { text: 'Changing', color: 'blue', when: changing },
   { text: 'Hibernating', color: 'blue', when: condition('Ready', 'False', 'reason="Hibernating"') },
@@ -107,7 +109,7 @@ export const overview: readonly (readonly Panel[])[] = [
     countClusters(
       'Blocking a drain',
       'Clusters that block a node drain.',
-      condition('DrainBlocked', 'True'),
+      blockingDrain,
       'orange',
       'QuorateDrainBlocked',
     ),
