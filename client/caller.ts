@@ -210,8 +210,8 @@ export class Caller {
     const controller = new AbortController();
     const abort = () => controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
-    const tooLate = new Error(`no response within ${Math.round(budgetMs)} ms`);
-    const timer = setTimeout(() => controller.abort(tooLate), Math.min(LONGEST_TIMER_MS, budgetMs));
+    const expire = () => controller.abort(new Error(`no response within ${Math.round(budgetMs)} ms`));
+    const timer = setTimeout(expire, Math.min(LONGEST_TIMER_MS, budgetMs));
     try {
       const response = await this.#options.fetch(this.#url(endpoint, request, budgetMs), {
         method: request.method,
@@ -231,7 +231,7 @@ export class Caller {
       signal?.throwIfAborted();
       // Next.js throws this to stop prerendering, and must catch it to render the route on demand instead.
       if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
-      return { ...failureOfException(controller.signal.aborted ? tooLate : exception, endpoint), isLeaving: false };
+      return { ...failureOfException(controller.signal.reason ?? exception, endpoint), isLeaving: false };
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);

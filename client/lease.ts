@@ -1,6 +1,9 @@
 /** A lease that is renewed automatically until it is released. */
+import { checkOptions } from './arguments.ts';
 import type { CallOptions } from './caller.ts';
 import { QuorateError } from './errors.ts';
+import { writeOptions } from './options.ts';
+import { getRequestQueue } from './request-queue.ts';
 import { isTransientError } from './retry.ts';
 import { waitMs } from './wait.ts';
 
@@ -41,8 +44,10 @@ export class HeldLease {
   async release(options: CallOptions = {}): Promise<void> {
     this.#released.abort();
     await this.#renewing;
+    checkOptions(options, writeOptions);
     try {
-      await this.#leases.revokeLease(this.id, options);
+      const revoke = (timeoutMs?: number) => this.#leases.revokeLease(this.id, { ...options, timeoutMs });
+      await getRequestQueue(this.#leases, 'Release').runOrFail(revoke, options);
     } catch (error) {
       if (!(error instanceof QuorateError) || error.code !== 'lease_not_found') throw error;
     }
@@ -57,20 +62,29 @@ export class HeldLease {
         await waitMs(Math.max(0, Math.min(sentAtMs + everyMs, expiryMs) - performance.now()), signal);
         sentAtMs = performance.now();
         if (sentAtMs >= expiryMs) throw new QuorateError('lease_lost', `lease ${this.id} was not renewed in time`);
-        expiryMs = (await this.#renewOnce(expiryMs - sentAtMs, signal)) ? sentAtMs + this.ttlSeconds * 1000 : expiryMs;
+        const renewedAtMs = await this.#renewOnce(expiryMs - sentAtMs, signal);
+        if (renewedAtMs === null) continue;
+        sentAtMs = renewedAtMs;
+        expiryMs = renewedAtMs + this.ttlSeconds * 1000;
       }
     } catch (error) {
       if (!signal.aborted) this.#lost.abort(error);
     }
   }
 
-  /** Renews the lease once. Returns false if no member could confirm that it still exists. */
-  async #renewOnce(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
-    try {
+  /** Renews the lease once. Returns when the request was sent, or null if no member could confirm the renewal. */
+  async #renewOnce(remainingMs: number, signal: AbortSignal): Promise<number | null> {
+    const send = async (timeoutMs?: number): Promise<number> => {
+      const sentAtMs = performance.now();
       await this.#leases.keepAlive(this.id, { signal, timeoutMs });
-      return true;
+      return sentAtMs;
+    };
+    // Only similar TTLs share a queue, because one attempt for a long lease can outlast a short lease.
+    const queue = getRequestQueue(this.#leases, `Renew${Math.ceil(Math.log2(this.ttlSeconds))}`);
+    try {
+      return await queue.run(send, { signal, timeoutMs: remainingMs });
     } catch (error) {
-      if (error instanceof QuorateError && isTransientError(error)) return false;
+      if (error instanceof QuorateError && isTransientError(error)) return null;
       if (error instanceof QuorateError)
         throw new QuorateError('lease_lost', `lease ${this.id}: ${error.message}`, { cause: error });
       throw error;

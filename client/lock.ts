@@ -21,8 +21,8 @@ import type { KeyValue } from './key-value.ts';
 import type { HeldLease } from './lease.ts';
 import { LockMonitor } from './lock-monitor.ts';
 import { type Entry, isSameEntry, readQueue } from './lock-queue.ts';
+import { getRequestQueue, type Priority } from './request-queue.ts';
 import { isTransientError } from './retry.ts';
-import { type Priority, Semaphore } from './semaphore.ts';
 import { waitFor, waitMs } from './wait.ts';
 
 export type LockOptions = {
@@ -55,12 +55,8 @@ const TTL_SECONDS = 10;
 const LONGEST_UNLOCK_MS = 60_000;
 const CLEANUP_WAIT_MS = 1_000;
 const LONGEST_RETRY_PAUSE_MS = 1_000;
-/** Keeps a burst of waiters from filling the queue of a connection pool, where renewals would wait behind it. */
-const MAX_WAITER_REQUESTS = 64;
 
-/** The state that all locks of a client share. */
-type Shared = { readonly monitor: LockMonitor; readonly waiterRequests: Semaphore };
-const sharedByClient = new WeakMap<Client, Shared>();
+const monitorsByClient = new WeakMap<Client, LockMonitor>();
 
 /** This client's entry in the queue of the lock `name`. */
 type Place = Entry & { readonly name: string };
@@ -97,6 +93,10 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
  */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
   checkOptions(options, lockOptions);
+  return getRequestQueue(client, 'TryLock').runOrFail(() => claimIfFree(client, name, options), { signal: options.signal });
+}
+
+async function claimIfFree(client: Client, name: string, options: LockOptions): Promise<Lock | null> {
   // Check before joining the lock's queue of waiters. An attempt that joins and then gives up could leave its key
   // behind, and that key would make the next attempt fail too.
   if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
@@ -191,7 +191,7 @@ async function claim(
 
 /** Monitors both conditions of ownership: the lease is alive, and the key is still in the queue. */
 function monitoredLock(client: Client, place: Place, lease: HeldLease): Lock {
-  const { monitor } = getShared(client);
+  const monitor = getMonitor(client);
   const lost = new AbortController();
   const ended = new AbortController();
   const release = (call?: CallOptions) => lease.release(call);
@@ -224,7 +224,7 @@ async function waitForTurn(
   lease: HeldLease,
   signal: AbortSignal,
 ): Promise<Place> {
-  const { monitor } = getShared(client);
+  const monitor = getMonitor(client);
   const place = await retryCall(client, signal, () => joinQueue(client, name, value, lease, signal));
   for (;;) {
     const ahead = await retryCall(client, signal, () => readAhead(client, place, signal));
@@ -267,7 +267,7 @@ async function retryCall<T>(
 ): Promise<T> {
   for (;;) {
     try {
-      return await getShared(client).waiterRequests.run(call, priority, signal);
+      return await getRequestQueue(client, 'Wait').run(call, { signal }, priority);
     } catch (error) {
       // A compaction can interrupt the reading of a queue that has several pages.
       if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;
@@ -276,13 +276,9 @@ async function retryCall<T>(
   }
 }
 
-function getShared(client: Client): Shared {
-  let shared = sharedByClient.get(client);
-  if (shared === undefined) {
-    shared = { monitor: new LockMonitor(client), waiterRequests: new Semaphore(MAX_WAITER_REQUESTS) };
-    sharedByClient.set(client, shared);
-  }
-  return shared;
+function getMonitor(client: Client): LockMonitor {
+  if (!monitorsByClient.has(client)) monitorsByClient.set(client, new LockMonitor(client));
+  return monitorsByClient.get(client)!;
 }
 
 function keyLost({ name, key }: Place): QuorateError {
