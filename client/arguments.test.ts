@@ -11,7 +11,7 @@ import { joinCluster } from './join.ts';
 import { acquireLock, lockHolder } from './lock.ts';
 import { compare, operation } from './transaction.ts';
 
-type Name = Exclude<keyof Client, 'endpoints' | 'at'>;
+type Name = Exclude<keyof Client, 'endpoints' | 'at' | 'hasConnected'>;
 
 const incarnation = 'ab'.repeat(16);
 const clusterId = '00000000000000c1';
@@ -96,7 +96,7 @@ const refused = (message: RegExp) => (error: unknown) => {
 
 test('the argument table covers every client method', () => {
   const methods = Object.getOwnPropertyNames(Client.prototype).filter(
-    (name) => name !== 'constructor' && name !== 'at',
+    (name) => name !== 'constructor' && name !== 'at' && name !== 'hasConnected',
   );
   assert.deepEqual(Object.keys(calls).sort(), methods.sort());
 });

@@ -87,6 +87,8 @@ const ALIVE_MS = 3_000;
 
 export class Caller {
   readonly endpoints: readonly string[];
+  /** Whether any endpoint has ever responded, even with an error. */
+  hasConnected = false;
   readonly #options: CallerOptions;
   /**
    * The index of the endpoint that new calls try first. This is the last endpoint that responded. If that member is
@@ -221,6 +223,7 @@ export class Caller {
         cache: 'no-store',
         signal: controller.signal,
       });
+      this.hasConnected = true;
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
       if (response.ok) return { value: await read(response, endpoint), isLeaving };

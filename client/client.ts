@@ -140,6 +140,11 @@ export class Client {
     this.endpoints = this.#caller.endpoints;
   }
 
+  /** @internal Whether any endpoint has ever responded to this client. */
+  get hasConnected(): boolean {
+    return this.#caller.hasConnected;
+  }
+
   /** Returns a client with the same options that uses only this endpoint. */
   at(endpoint: string): Client {
     const client = new Client({ ...this.#options, endpoints: [endpoint] });

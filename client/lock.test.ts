@@ -7,6 +7,7 @@ import { until } from '../test/harness/until.ts';
 import { type Client, createClient } from './client.ts';
 import { campaign } from './election.ts';
 import { acquireLock, lockHolder, tryLock, withLock } from './lock.ts';
+import { deadEndpoint } from './testing/fake-member.ts';
 
 async function start(t: TestContext): Promise<Client> {
   return createClient({ endpoints: [(await startTestApi(t)).url] });
@@ -244,4 +245,11 @@ test('the first waiters of a burst get their locks before the last ones get leas
   const grantsBeforeFirstLock = await Promise.any(burst).then(() => grantCount);
   await Promise.allSettled(burst.map(async (lock) => (await lock).unlock()));
   assert.ok(grantsBeforeFirstLock < 300, `${grantsBeforeFirstLock} grants`);
+});
+
+test('a waiter reports an endpoint that has never responded', async (t) => {
+  const client = createClient({ endpoints: [await deadEndpoint()], timeoutMs: 1 });
+  const grant = t.mock.method(client, 'holdLease');
+  grant.mock.mockImplementationOnce(() => assert.fail('the waiter tried again'), 1);
+  await assert.rejects(acquireLock(client, 'job'), { code: 'unreachable' });
 });

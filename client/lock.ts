@@ -65,8 +65,8 @@ type Place = Entry & { readonly name: string };
  * Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one.
  * The wait outlasts any outage. If the waiter's lease expires, the waiter joins the end of the queue again.
  *
- * @throws {QuorateError} a permanent error such as `permission_denied`, or `lease_lost` if another client deleted or
- *   replaced the waiter's key
+ * @throws {QuorateError} a permanent error such as `permission_denied`, `unreachable` if no endpoint has ever responded
+ *   to this client, or `lease_lost` if another client deleted or replaced the waiter's key
  */
 export async function acquireLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock> {
   checkArgument('the name of the lock', name, text);
@@ -93,7 +93,9 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
  */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
   checkOptions(options, lockOptions);
-  return getRequestQueue(client, 'TryLock').runOrFail(() => claimIfFree(client, name, options), { signal: options.signal });
+  return getRequestQueue(client, 'TryLock').runOrFail(() => claimIfFree(client, name, options), {
+    signal: options.signal,
+  });
 }
 
 async function claimIfFree(client: Client, name: string, options: LockOptions): Promise<Lock | null> {
@@ -269,6 +271,8 @@ async function retryCall<T>(
     try {
       return await getRequestQueue(client, 'Wait').run(call, { signal }, priority);
     } catch (error) {
+      // Without any response so far, the cause may be a wrong endpoint or certificate, which waiting would hide.
+      if (!client.hasConnected) throw error;
       // A compaction can interrupt the reading of a queue that has several pages.
       if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;
     }

@@ -131,6 +131,7 @@ test('a waiter keeps its place through an outage that its lease survives', async
 
 test('during an outage, tryLock fails and a signal ends a wait', async (t) => {
   const { client, outage } = await start(t, 4);
+  await client.get('config');
   const stop = new AbortController();
   setTimeout(() => stop.abort(new Error('enough')), 15_000);
   await Promise.all([
