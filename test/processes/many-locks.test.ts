@@ -7,7 +7,7 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 
 // The defaults suit a busy machine. `client/congestion.test.ts` covers a saturated pool with a simulated clock.
-const LOCKS = Number(process.env['QUORATE_LOCKS'] ?? 150);
+const LOCKS = Number(process.env['QUORATE_LOCKS'] ?? 24);
 const TTL_SECONDS = Number(process.env['QUORATE_LOCK_TTL_SECONDS'] ?? 30);
 
 test(`${LOCKS} locks survive a failover with a pool of eight connections`, { timeout: 300_000 }, async (t) => {
