@@ -24,7 +24,17 @@ function realHost() {
     canRunPinnedNode: canRunPinnedNode(process.platform, process.arch),
     pinnedNode: findPinnedNode(process.platform, process.arch),
     exists: fs.existsSync,
+    isExecutable: isExecutable,
   };
+}
+
+function isExecutable(file) {
+  try {
+    fs.accessSync(file, fs.constants ? fs.constants.X_OK : fs.X_OK);
+    return true;
+  } catch (_error) {
+    return false;
+  }
 }
 
 function canRunPinnedNode(platform, arch) {
@@ -89,6 +99,14 @@ function sameFile(a, b) {
 
 /** The error message that prevents the launch; null if there is none. */
 function findProblem(host) {
+  // Some archives and package managers drop file modes.
+  if (host.pinnedNode !== null && !host.isExecutable(host.pinnedNode)) {
+    return (
+      "the pinned Node is not executable. If its file system is mounted with noexec, install Quorate elsewhere. Otherwise run: chmod +x '" +
+      host.pinnedNode +
+      "'"
+    );
+  }
   if (!libatomic.isMissing(host)) return chooseNode(host).problem || null;
   return (
     'this program needs the library libatomic.so.1, which is not installed. Run: ' + libatomic.installCommand(host)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
@@ -15,6 +15,7 @@ type Host = {
   env: Record<string, string>;
   pinnedNode: string | null;
   exists: (file: string) => boolean;
+  isExecutable: (file: string) => boolean;
   readStartError?: () => string;
 };
 
@@ -33,6 +34,7 @@ const host: Host = {
   env: {},
   pinnedNode: '/pinned/bin/node',
   exists: (file) => file === '/usr/lib/x86_64-linux-gnu/libatomic.so.1',
+  isExecutable: () => true,
 };
 
 const pinnedVersion = (): string => {
@@ -114,6 +116,21 @@ test('a package installed from a git URL without scripts gets a one-line error w
   } finally {
     await rm(directory, { recursive: true });
   }
+});
+
+test('a pinned Node without execute permission gets a one-line error with the command that fixes it', {
+  skip: process.platform !== 'linux' && 'platform: no Node is pinned here',
+}, async (t) => {
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
+  t.after(() => rm(directory, { recursive: true }));
+  await cp(path.join(root, 'bin'), path.join(directory, 'bin'), { recursive: true });
+  for (const file of ['dist/cli/main.js', `dist/node-linux-${process.arch}/bin/node`]) {
+    await mkdir(path.join(directory, path.dirname(file)), { recursive: true });
+    await writeFile(path.join(directory, file), '');
+  }
+  const run = spawnSync(process.execPath, [path.join(directory, 'bin/quorate.cjs')], { encoding: 'utf8' });
+  assert.match(run.stderr, /^quorate: .*noexec.*chmod \+x '.*\/bin\/node'\n$/);
+  assert.equal(run.status, 1);
 });
 
 /** Any Node that is not the pinned one. */
