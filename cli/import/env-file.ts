@@ -27,7 +27,7 @@ export function parseEnvFile(text: string, name: string): Entry[] {
     const typed = `${quoted}${rest.split(/[ \t]#/, 1)[0]}`.trim();
     const ambiguity = findAmbiguity(typed);
     // The value may be a secret, so the message omits it.
-    if (ambiguity !== null) throw mistake(`the value of ${key} ${ambiguity}: put the exact text in single quotes`);
+    if (ambiguity !== null) throw mistake(`the value of ${key} ${ambiguity}: ${suggestRemedy(typed)}`);
     const earlier = entries.get(key);
     if (earlier !== undefined) throw mistake(`${key} is already set on ${earlier.position}: remove one of them`);
     entries.set(key, { key: Buffer.from(key), value: Buffer.from(parseEnv(`VALUE=${typed}`)['VALUE']!), position });
@@ -43,4 +43,10 @@ function findAmbiguity(typed: string): string | null {
   if (/^["']/.test(typed)) return 'has no closing quote, or text after it';
   if (/^[`\u2018\u201c]/.test(typed)) return 'starts with a backtick or a typographic quote';
   return typed.includes('#') ? "has a '#' that may start a comment" : null;
+}
+
+function suggestRemedy(typed: string): string {
+  return typed.slice(1, -1).includes("'")
+    ? 'single quotes cannot contain an apostrophe, so import such a value from JSON or YAML'
+    : 'put the exact text in single quotes';
 }

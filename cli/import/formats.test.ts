@@ -75,6 +75,7 @@ test('ambiguous and unsupported input is rejected with its cause', async () => {
     ['A="1\n2"\nB', /line 3: expected NAME=VALUE/],
     ['A=1\nA=2', /already set on line 1/],
     ['A=pass#word', /'#'/],
+    [`A='it's $5'`, /cannot contain an apostrophe.*JSON/],
     ['A="$HOME"', /does not expand/],
     ['A="a\\"b"', /backslash/],
     ['A="open\nB="2"', /no closing quote/],
