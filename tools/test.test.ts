@@ -212,3 +212,14 @@ test('a run that finds no tests fails', () => {
   assert.equal(last, 'no tests found under node');
   assert.equal(status, 1);
 });
+
+test('a file that exits with code 0 before its last test fails the run', () => {
+  const { status, lines } = runTestsOf({
+    'node/a.test.ts': `
+      test('one', () => {});
+      test('two', () => new Promise(() => setTimeout(() => process.exit(0), 100)));
+      test('three', () => {});`,
+  });
+  assert.ok(lines.some((line) => line.startsWith('FAILED node/a.test.ts')));
+  assert.equal(status, 1);
+});

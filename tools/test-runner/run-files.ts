@@ -57,8 +57,20 @@ export async function runFile({ path: file, needs }: TestFile): Promise<FileResu
   stream.on('test:stderr', (event) => lastOutput.add(event));
   stream.on('test:pass', (event) => countPassed(event as Event, totals));
   stream.on('test:fail', (event) => countFailed(event as Event, totals, lastOutput));
+  let hasFinished = false;
+  stream.on('test:summary', (summary) => {
+    hasFinished ||= summary.file !== undefined;
+  });
   let report = '';
   for await (const text of stream.compose(withoutSummaries).compose(new spec())) report += text as string;
+  // Node's test runner accepts any exit with code 0, even if tests remain.
+  if (!hasFinished && totals.failed.length === 0) {
+    totals.failed.push({
+      name: 'process exited before its last test; last output:',
+      file,
+      errorText: lastOutput.of(file),
+    });
+  }
   const seconds = (performance.now() - beganMs) / 1000;
   const result = { file, seconds, cpuSeconds: countCpuSeconds(), ...totals };
   process.stdout.write(`${describeTime(result)}\n${report}`);
