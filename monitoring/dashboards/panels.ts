@@ -14,6 +14,18 @@ export const graph = (title: string, unit: string, description: string, ...queri
 /** A graph whose series appear only while they are not zero. */
 export const sparseGraph: typeof graph = (...definition) => ({ ...graph(...definition), hidesZeros: true });
 
+/**
+ * A graph of events per fixed window, such as five minutes. Over a long period, the points are further apart than the
+ * window, so each point shows the peak since the previous one.
+ */
+export const eventGraph: typeof graph = (title, unit, description, ...queries) =>
+  sparseGraph(
+    title,
+    unit,
+    description,
+    ...queries.map(({ expr, ...rest }) => ({ ...rest, expr: `max_over_time((${expr})[$__interval:1m]) or ${expr}` })),
+  );
+
 export const withAlerts = <P extends Panel>(alerts: readonly string[], panel: P): P => ({ ...panel, alerts });
 
 /** A state that applies to the series for which `when` is positive. */

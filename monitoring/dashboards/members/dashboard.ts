@@ -1,7 +1,7 @@
 /** The members dashboard, for one cluster or several. */
 import { CLUSTER_LABEL, MEMBER_LABEL } from '../../labels.ts';
 import { query } from '../panels.ts';
-import type { Dashboard, Panel } from '../types.ts';
+import type { Dashboard, Panel, Query } from '../types.ts';
 import { overviewGraphs } from './overview-graphs.ts';
 import { CLUSTER, MEMBER, nameClusters } from './queries.ts';
 import { isLeader } from './quorum.ts';
@@ -11,8 +11,11 @@ import { tiles } from './tiles.ts';
 /** `last_over_time` keeps a failed scrape from looking like a change. */
 const newLeader = `${isLeader} == 1 unless last_over_time(${isLeader}[5m] offset $__interval) == 1`;
 
-const addClusterNames = (panel: Panel): Panel =>
-  panel.kind === 'graph' ? { ...panel, queries: panel.queries.map(nameClusters) } : panel;
+/** A recreated pod has a new address, which would start a second line with the same legend. */
+const mergeInstances = (line: Query): Query => ({ ...line, expr: `max without (instance) (${line.expr})` });
+
+const identifyLines = (panel: Panel): Panel =>
+  panel.kind === 'graph' ? { ...panel, queries: panel.queries.map(mergeInstances).map(nameClusters) } : panel;
 
 export const membersDashboard: Dashboard = {
   uid: 'quorate-members',
@@ -32,6 +35,6 @@ export const membersDashboard: Dashboard = {
     },
   ],
   annotations: [{ name: 'Leader changes', query: query(`${MEMBER} became the leader of ${CLUSTER}`, newLeader) }],
-  overview: [tiles, ...overviewGraphs.map((line) => line.map(addClusterNames))],
-  rows: rows.map(({ title, panels }) => ({ title, panels: panels.map(addClusterNames) })),
+  overview: [tiles, ...overviewGraphs.map((line) => line.map(identifyLines))],
+  rows: rows.map(({ title, panels }) => ({ title, panels: panels.map(identifyLines) })),
 };

@@ -1,7 +1,7 @@
 /** The collapsed rows of the members dashboard, in the order of a diagnosis: from symptoms to their causes. */
 import { FAST_CALLS, SERVER_ERRORS } from '../../alerts/grpc.ts';
 import { CLUSTER_LABELS, MEMBER_LABELS } from '../../labels.ts';
-import { graph, query, sparseGraph, withAlerts } from '../panels.ts';
+import { eventGraph, graph, query, sparseGraph, withAlerts } from '../panels.ts';
 import type { Query, Row } from '../types.ts';
 import { byMember, commitRate, MEMBER, rate, series } from './queries.ts';
 
@@ -59,7 +59,7 @@ export const rows: readonly Row[] = [
       ),
       withAlerts(
         ['QuorateLeaderChurn'],
-        sparseGraph(
+        eventGraph(
           'Leader changes',
           'none',
           'Leader changes per five minutes, as seen by each member. A rolling update causes one or two; more ' +
@@ -67,7 +67,7 @@ export const rows: readonly Row[] = [
           query(MEMBER, `increase(${series('quorate_leader_changes_total')}[5m])`),
         ),
       ),
-      sparseGraph(
+      eventGraph(
         'Elections',
         'none',
         'Election events per five minutes.',
@@ -295,7 +295,7 @@ export const rows: readonly Row[] = [
     panels: [
       withAlerts(
         ['QuorateSnapshotLoop', 'QuorateSnapshotsFailing'],
-        sparseGraph(
+        eventGraph(
           'Snapshots',
           'none',
           'Snapshots per five minutes. A member receives one when it joins or falls behind the retained log.',

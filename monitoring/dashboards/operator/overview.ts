@@ -1,5 +1,5 @@
 /** The first screen of the operator dashboard: the state of every cluster, and how it has changed. */
-import { graph, query, selectState, sparseGraph } from '../panels.ts';
+import { eventGraph, graph, query, selectState, sparseGraph } from '../panels.ts';
 import type { Panel, Table, Tile } from '../types.ts';
 import { backupAge, CLUSTERS, countEvents } from './queries.ts';
 
@@ -169,7 +169,7 @@ export const overview: readonly (readonly Panel[])[] = [
       isDiscrete: true,
       max: 1,
     },
-    sparseGraph(
+    eventGraph(
       'Member changes in all clusters',
       'none',
       'Actions per five minutes, including those of operations that fit between two scrapes. A replacement is a RemoveMember and a Promote.',

@@ -1,5 +1,5 @@
 /** The collapsed rows of the operator dashboard: first its work on the clusters, then its own health. */
-import { graph, query, sparseGraph, withAlerts } from '../panels.ts';
+import { eventGraph, graph, query, withAlerts } from '../panels.ts';
 import type { Row } from '../types.ts';
 import { backupAge, CLUSTERS, countEvents } from './queries.ts';
 
@@ -13,13 +13,13 @@ export const rows: readonly Row[] = [
   {
     title: 'Actions',
     panels: [
-      sparseGraph(
+      eventGraph(
         'Actions',
         'none',
         'Actions on members, pods and volumes per five minutes.',
         query('{{kind}}: {{outcome}}', countEvents('kind, outcome', 'quorate_operator_acts_total')),
       ),
-      sparseGraph(
+      eventGraph(
         'Child object writes',
         'none',
         'Writes per five minutes. Should be 0 in a steady state; otherwise another controller is reverting ' +
@@ -83,7 +83,7 @@ export const rows: readonly Row[] = [
           query('{{namespace}}/{{name}}', backupAge),
         ),
       ),
-      sparseGraph(
+      eventGraph(
         'Runs',
         'none',
         'Finished backups per hour, by outcome.',
@@ -115,7 +115,7 @@ export const rows: readonly Row[] = [
       ),
       withAlerts(
         ['QuorateReconcileFailing'],
-        sparseGraph(
+        eventGraph(
           'Errors',
           'none',
           'Failed reconciliations and rejected object writes per five minutes, by error code. All are retried.',
@@ -159,7 +159,7 @@ export const rows: readonly Row[] = [
         'Excludes watches.',
         query('{{verb}}', quantile(0.99, 'quorate_operator_kube_request_duration_seconds', 'verb, le')),
       ),
-      sparseGraph(
+      eventGraph(
         'Throttled',
         's',
         'Seconds of throttling delay per five minutes.',
@@ -171,7 +171,7 @@ export const rows: readonly Row[] = [
         'Time since the last message from the API server for each kind. Bookmarks arrive about once a minute.',
         query('{{kind}}', 'max by (kind) (quorate_operator_cache_contact_age_seconds)'),
       ),
-      sparseGraph(
+      eventGraph(
         'List and watch restarts',
         'none',
         'Restarts after a failure, per five minutes.',
@@ -179,11 +179,11 @@ export const rows: readonly Row[] = [
       ),
       withAlerts(
         ['QuorateOperatorNoLeader'],
-        sparseGraph(
+        eventGraph(
           'Lease',
           'none',
           'The current leader, and failed attempts to acquire or renew the Lease per five minutes.',
-          query('leader: {{pod}}', 'quorate_operator_leader'),
+          query('leader: {{pod}}', 'max by (pod) (quorate_operator_leader)'),
           query('failed: {{pod}}', 'increase(quorate_operator_lease_failures_total[5m])'),
         ),
       ),
