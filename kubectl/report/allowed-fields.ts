@@ -42,6 +42,7 @@ const clusterSpec: { readonly [Field in keyof RaftClusterSpec]-?: boolean } = {
   auxiliaryResources: true,
   omitUserIDs: true,
   users: false,
+  commonMetadata: false,
   secretTemplate: false,
   imagePullSecrets: false,
   scheduling: false,

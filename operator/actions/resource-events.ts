@@ -78,6 +78,7 @@ const eventBuilders: {
   }),
   Delete: (writes) => normal('ObjectsDeleted', `Deleted ${listed(writes.map(nameOf))}: no longer needed`),
   Detach: (writes) => normal('ObjectsChanged', `Applied deletion protection to ${listed(writes.map(nameOf))}`),
+  Annotate: (writes) => normal('ObjectsChanged', `Applied commonMetadata to ${listed(writes.map(nameOf))}`),
   Label: (writes) => normal('PodsLabelled', `Labeled pods for the PodDisruptionBudget: ${listed(rolesOf(writes))}`),
 };
 

@@ -10,11 +10,15 @@ import type { DesiredState, PodRef } from '../decide/types.ts';
 import { podKind, secretKind } from '../kube/kinds.ts';
 import type { KubeApi } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
+import type { MetadataPatch } from '../resources/user-metadata.ts';
 import { appliedHash, type ChildWrite, detachChild, type KeptChild, type OwnedChild, writeChild } from './children.ts';
 import type { Fence } from './fence.ts';
 import { type DueSecrets, type Environment, writeSecrets } from './secrets.ts';
 
-export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel | Detachment;
+export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel | Detachment | MetadataUpdate;
+
+/** Applies `spec.commonMetadata` to an existing object. */
+export type MetadataUpdate = { readonly verb: 'Annotate'; readonly patch: MetadataPatch } & OwnedChild;
 
 /** Applies deletion protection to an object, and changes nothing else. */
 export type Detachment = { readonly verb: 'Detach' } & OwnedChild;
@@ -53,6 +57,16 @@ export async function applyResourceWrite(
     case 'Detach':
       await detachChild(cluster, write, api, fence);
       return null;
+    case 'Annotate': {
+      const { name, namespace = '', uid, resourceVersion } = write.object.metadata;
+      await api.patch(
+        write.kind,
+        { namespace, name },
+        { metadata: write.patch },
+        { uid, resourceVersion, ...fence.options },
+      );
+      return null;
+    }
     case 'Label': {
       const { name, uid, resourceVersion } = write.pod;
       const patch = { metadata: { labels: { [labels.role]: write.role } } };
@@ -77,6 +91,7 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
       return { kind: secretKind.kind, name: write.names[0]!, task: 'issue' };
     case 'Label':
       return { kind: podKind.kind, name: write.pod.name, task: 'label' };
+    case 'Annotate':
     case 'Detach':
     case 'Create':
     case 'Change':
@@ -90,7 +105,14 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
   }
 }
 
-const tasks = { Create: 'create', Change: 'change', PutBack: 'revert', Delete: 'delete', Detach: 'protect' } as const;
+const tasks = {
+  Create: 'create',
+  Change: 'change',
+  PutBack: 'revert',
+  Delete: 'delete',
+  Detach: 'protect',
+  Annotate: 'annotate',
+} as const;
 
 /** A fingerprint of the desired content. When it changes, an earlier rejection of the write no longer applies. */
 export function contentOf(write: ResourceWrite): string {
@@ -99,6 +121,8 @@ export function contentOf(write: ResourceWrite): string {
       return write.names.join(' ');
     case 'Label':
       return write.pod.uid + String(write.role);
+    case 'Annotate':
+      return JSON.stringify(write.patch);
     case 'Delete':
     case 'Detach':
       return 'none';

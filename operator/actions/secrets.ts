@@ -31,7 +31,7 @@ import { isDetachedFrom } from '../observe/ownership.ts';
 import { adminTokenSecretOf } from '../resources/admin-token-secret.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { detachedIfProtected } from '../resources/deletion-protection.ts';
-import { metadataPatch, templateMetadata } from '../resources/secret-template.ts';
+import { type MetadataPatch, metadataPatch, secretMetadata, withCommonMetadata } from '../resources/user-metadata.ts';
 import { detachChild } from './children.ts';
 import type { Fence } from './fence.ts';
 
@@ -110,7 +110,11 @@ export async function writeSecrets(
   if (group === 'token') {
     if (present.size > 0) return applyTemplate(cluster, present.values(), api, fence);
     const token = randomBytes(TOKEN_BYTES).toString('hex');
-    await api.create(secretKind, detachedIfProtected(cluster, adminTokenSecretOf(cluster, token)), fence.options);
+    await api.create(
+      secretKind,
+      withCommonMetadata(cluster, detachedIfProtected(cluster, adminTokenSecretOf(cluster, token))),
+      fence.options,
+    );
     return;
   }
   const { ca, certificate, isCaChanged, isCertificateChanged } = await freshCertificates(
@@ -149,9 +153,9 @@ function setOwner(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fe
 /**
  * The patch that applies `spec.secretTemplate`; null if the Secret already matches or the operator did not generate it.
  */
-function templatePatch({ spec }: RaftCluster, secret: Stored<Secret> | null): ReturnType<typeof metadataPatch> {
+function templatePatch({ spec }: RaftCluster, secret: Stored<Secret> | null): MetadataPatch | null {
   if (secret?.metadata.labels?.[labels.managedBy] !== operatorName) return null;
-  return metadataPatch(secret.metadata, templateMetadata(spec.secretTemplate));
+  return metadataPatch(secret.metadata, secretMetadata(spec.commonMetadata, spec.secretTemplate));
 }
 
 async function applyTemplate(
@@ -227,7 +231,7 @@ async function write(
   const present = read(name);
   if (present === null) {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: childMeta(cluster, name), type, data };
-    await api.create(secretKind, detachedIfProtected(cluster, secret), fence.options);
+    await api.create(secretKind, withCommonMetadata(cluster, detachedIfProtected(cluster, secret)), fence.options);
     return;
   }
   const { uid, resourceVersion } = present.metadata;

@@ -79,7 +79,7 @@ export const annotations = {
   kubectlRestartedAt: 'kubectl.kubernetes.io/restartedAt',
   /** On pods: the value of `spec.restartedAt`. A change to that field makes the pods outdated. */
   restartedAt: 'quorate.dev/restarted-at',
-  /** On generated Secrets: the keys of the labels and annotations that were copied from a `secretTemplate`. */
+  /** The keys of the labels and annotations that were copied from `commonMetadata` or a `secretTemplate`. */
   templateKeys: 'quorate.dev/template-keys',
 } as const;
 

@@ -9,7 +9,7 @@ export type RefusedWrite = {
   /** Kind and name of the object. */
   readonly kind: string;
   readonly name: string;
-  readonly task: 'create' | 'change' | 'revert' | 'delete' | 'issue' | 'label' | 'protect';
+  readonly task: 'create' | 'change' | 'revert' | 'delete' | 'issue' | 'label' | 'protect' | 'annotate';
   /** The API server's message, without parts that vary between attempts. */
   readonly errorMessage: string;
   /** Advice for the user, as a sentence. */

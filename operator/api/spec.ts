@@ -10,6 +10,7 @@ import { listMap, rules } from './rules.ts';
 import { auxiliaryResources } from './spec/auxiliary-resources.ts';
 import { disruption, healing, maintenance, quorumRecovery, updateStrategy } from './spec/availability.ts';
 import { bootstrap } from './spec/bootstrap.ts';
+import { commonMetadata } from './spec/common-metadata.ts';
 import { config } from './spec/config.ts';
 import { opaque } from './spec/fields.ts';
 import { monitoring } from './spec/monitoring.ts';
@@ -80,6 +81,11 @@ export const raftClusterSpec = z
       .describe('CPU and memory of pods that are not members. Each entry defaults to spec.resources.'),
     scheduling: scheduling.prefault({}).describe('Scheduling constraints of the pods.'),
     podTemplate: podTemplate.prefault({}).describe('Additional settings for the pods.'),
+    commonMetadata: commonMetadata
+      .optional()
+      .describe(
+        "Labels and annotations for all of the cluster's objects, including pods and PersistentVolumeClaims. A change restarts no member. More specific fields, such as podTemplate.labels, take precedence.",
+      ),
     podSecurityContext: opaque
       .optional()
       .describe('Security context of the pods, as in a Pod. Fields that you set override the restricted defaults.'),

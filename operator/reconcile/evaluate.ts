@@ -10,6 +10,7 @@ import type { Source } from '../observe/source.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 import { pendingChildren, pendingProtection } from './pending-children.ts';
+import { pendingMetadata } from './pending-metadata.ts';
 import { pendingSecrets } from './pending-secrets.ts';
 
 /** The observed cluster and the decision based on it. They stay together so that the status describes both. */
@@ -124,5 +125,6 @@ function pendingWrites(
     ...pendingSecrets(observed.cluster, memory, parts).map((due): ResourceWrite => ({ verb: 'Issue', ...due })),
     ...children.filter((write) => !memory.mutations.isKnown(write)),
     ...roleLabels(observed, desired),
+    ...pendingMetadata(observed, parts.caches),
   ];
 }

@@ -14,6 +14,7 @@ import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
 import { deletionMarkerService } from '../resources/deletion-protection.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
+import { withCommonMetadata } from '../resources/user-metadata.ts';
 
 /**
  * Returns the writes that bring the child objects to their desired state.
@@ -53,7 +54,10 @@ export function pendingProtection(
   const { namespace, name, uid, finalizers = [] } = cluster.metadata;
   const isProtected = cluster.spec.deletionProtection && finalizers.includes(finalizer) && !isNamespaceTerminating;
   if (!cluster.spec.paused || !isProtected || finalizers.includes(orphanFinalizer)) return [];
-  const marker = { kind: serviceKind, object: deletionMarkerService(cluster) } as ChildObject;
+  const marker = {
+    kind: serviceKind,
+    object: withCommonMetadata(cluster, deletionMarkerService(cluster)),
+  } as ChildObject;
   const attached = [
     ...caches.secrets.list(namespace).map((object) => ({ kind: secretKind, object })),
     ...sets.map((object) => ({ kind: statefulSetKind, object })),
@@ -110,6 +114,7 @@ function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set
     replicas: live.spec?.replicas ?? 1,
     start: live.spec?.ordinals?.start ?? 0,
     claimSize: claim?.spec?.resources?.requests?.['storage'] ?? cluster.spec.storage.size,
+    claimLabels: claim?.metadata?.labels,
     claimOwnerUid: claim?.metadata?.annotations?.[annotations.ownerUid] ?? cluster.metadata.uid,
   };
 }

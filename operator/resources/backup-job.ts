@@ -9,6 +9,7 @@ import { backupPod } from './backup-pod.ts';
 import { type ChildMeta, childMeta, clusterLabels } from './child-meta.ts';
 import { commandPodMeta } from './command-pod.ts';
 import { logArchiverLabels } from './log-archiver.ts';
+import { withCommonMetadata } from './user-metadata.ts';
 
 const DAY_SECONDS = 86_400;
 /** With backoff, the retries span five minutes, which covers a rollout or a brief bucket outage. */
@@ -20,12 +21,12 @@ export function scheduledBackup(
   dueMs: number,
 ): KubeObject & { readonly metadata: ChildMeta; readonly spec: { readonly clusterName: string } } {
   const due = { [annotations.backupDue]: new Date(dueMs).toISOString() };
-  return {
+  return withCommonMetadata(cluster, {
     apiVersion,
     kind: backupKindName,
     metadata: { ...childMeta(cluster, name), annotations: due },
     spec: { clusterName: cluster.metadata.name },
-  };
+  });
 }
 
 /** @param run the RaftBackup that owns the Job */
@@ -36,7 +37,7 @@ export function backupJob(
   run: { readonly name: string; readonly uid: string },
 ): Job {
   const { metadata } = cluster;
-  return {
+  return withCommonMetadata(cluster, {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
@@ -75,7 +76,7 @@ export function backupJob(
         },
       },
     },
-  };
+  });
 }
 
 /**

@@ -10,6 +10,7 @@ import { commandPod } from './command-pod.ts';
 import { detachedIfProtected } from './deletion-protection.ts';
 import { clientScheme, paths } from './member-arguments.ts';
 import { type Container, clientTlsFiles, clientTlsVariables, type Variables } from './quorate-container.ts';
+import { withCommonMetadata } from './user-metadata.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
@@ -68,12 +69,15 @@ export function backupAccountOf(cluster: RaftCluster, { serviceAccountName }: Ba
  * audit logs.
  */
 export function backupAccount(cluster: RaftCluster): ServiceAccount {
-  return detachedIfProtected(cluster, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: childMeta(cluster, names.backupAccount(cluster.metadata.name)),
-    automountServiceAccountToken: false,
-  });
+  return withCommonMetadata(
+    cluster,
+    detachedIfProtected(cluster, {
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
+      metadata: childMeta(cluster, names.backupAccount(cluster.metadata.name)),
+      automountServiceAccountToken: false,
+    }),
+  );
 }
 
 /** The addresses, token and certificates that a pod needs to connect to the members. */

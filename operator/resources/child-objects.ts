@@ -24,6 +24,7 @@ import { restorer } from './restorer.ts';
 import { clientService, leaderEndpoints, leaderService, peerService, readService } from './services.ts';
 import { statefulSet } from './stateful-set.ts';
 import type { ChildObject, ResourceContext } from './types.ts';
+import { withCommonMetadata } from './user-metadata.ts';
 
 /**
  * The desired objects in apply order: the pods' dependencies come before the StatefulSets. An owned object of
@@ -73,7 +74,7 @@ export function childObjects(
   return [
     ...(cluster.spec.deletionProtection ? [{ kind: serviceKind, object: deletionMarkerService(cluster) }] : []),
     ...children.map(({ kind, object }) => ({ kind, object: detachedIfProtected(cluster, object) })),
-  ];
+  ].map(({ kind, object }) => ({ kind, object: withCommonMetadata(cluster, object) }));
 }
 
 /**

@@ -9,6 +9,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { podVariables } from './member-arguments.ts';
 import { type Container, heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
+import { podClasses } from './scheduling.ts';
 import { podSecurityContext } from './security-context.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
@@ -50,7 +51,7 @@ const soonElsewhere = ['not-ready', 'unreachable'].map((taint) => ({
 export function commandPod(cluster: RaftCluster, image: string, command: QuorateCommand): PodSpec {
   const { spec } = cluster;
   const { env, volumes, volumeMounts } = spec.podTemplate;
-  const { nodeSelector, tolerations, priorityClassName } = spec.scheduling;
+  const { nodeSelector, tolerations } = spec.scheduling;
   const resources = spec.auxiliaryResources?.[command.task] ?? spec.resources;
   return {
     automountServiceAccountToken: false,
@@ -60,7 +61,7 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
     securityContext: podSecurityContext(spec),
     ...(nodeSelector === undefined ? {} : { nodeSelector }),
     tolerations: [...((tolerations ?? []) as NonNullable<PodSpec['tolerations']>), ...soonElsewhere],
-    ...(priorityClassName === undefined ? {} : { priorityClassName }),
+    ...podClasses(cluster),
     containers: [
       {
         ...quorateContainer(cluster, image),

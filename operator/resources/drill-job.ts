@@ -12,6 +12,7 @@ import { besideArchiver } from './backup-job.ts';
 import { backupAccountOf, memberParts, scratch } from './backup-pod.ts';
 import { commandPod, commandPodMeta, withMemberAccount } from './command-pod.ts';
 import type { Container } from './quorate-container.ts';
+import { withCommonMetadata } from './user-metadata.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 
@@ -45,7 +46,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
     volumes: [...members.volumes, ...user.volumes],
     mounts: [...members.mounts, ...user.mounts],
   });
-  return {
+  return withCommonMetadata(cluster, {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
@@ -64,7 +65,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
         spec: { restartPolicy: 'Never', ...withRestore(cluster, withMemberAccount(cluster, pod)) },
       },
     },
-  };
+  });
 }
 
 function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {

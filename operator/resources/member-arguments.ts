@@ -135,10 +135,17 @@ export function etcdMetricsVariable({
 
 /** The optional settings of `spec.config` as environment variables, because an older image would reject an unknown flag. */
 export function configVariables({ config }: RaftClusterSpec): typeof podVariables {
+  // Sorted, because the order of the variables enters the template hash. The kubelet reads `$$` as a literal `$`.
+  const further = Object.entries(config.settings ?? {})
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(
+      ([flag, value]) => [`QUORATE_${flag.toUpperCase().replaceAll('-', '_')}`, value.split('$').join('$$')] as const,
+    );
   return Object.entries({
     QUORATE_SNAPSHOT_TRANSFER: config.snapshotTransfer === 'Rows' ? 'rows' : undefined,
     QUORATE_MAX_TXN_OPERATIONS: config.maxTxnOperations,
     QUORATE_AUTO_COMPACTION_REVISIONS: config.autoCompactionRetentionRevisions,
+    ...Object.fromEntries(further),
   }).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value: String(value) }]));
 }
 

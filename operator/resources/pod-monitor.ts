@@ -4,13 +4,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Kind, KubeObject } from '../kube/types.ts';
 import { childMeta } from './child-meta.ts';
 
-type Relabeling = {
-  readonly action: 'replace';
-  readonly sourceLabels: readonly string[];
-  readonly regex: string;
-  readonly targetLabel: string;
-  readonly replacement: string;
-};
+type Relabeling = Readonly<Record<string, unknown>>;
 
 export type PodMonitor = KubeObject & {
   readonly spec: {
@@ -19,6 +13,8 @@ export type PodMonitor = KubeObject & {
     readonly podMetricsEndpoints: readonly {
       readonly port: string;
       readonly path: string;
+      readonly interval?: string;
+      readonly metricRelabelings?: readonly Relabeling[];
       readonly relabelings?: readonly Relabeling[];
     }[];
   };
@@ -32,8 +28,20 @@ export const podMonitorKind: Kind<PodMonitor> = {
 };
 
 export function podMonitor(cluster: RaftCluster): PodMonitor {
-  const { etcdMetrics = 'Disabled' } = cluster.spec.monitoring;
-  const relabeled = etcdMetrics === 'Disabled' ? {} : { relabelings: [etcdJob(cluster)] };
+  const {
+    etcdMetrics = 'Disabled',
+    scrapeIntervalSeconds,
+    relabelings = [],
+    metricRelabelings = [],
+  } = cluster.spec.monitoring;
+  const targetRelabelings = [...(etcdMetrics === 'Disabled' ? [] : [etcdJob(cluster)]), ...relabelings];
+  const endpoint = {
+    port: 'health',
+    path: '/metrics',
+    ...(scrapeIntervalSeconds === undefined ? {} : { interval: `${scrapeIntervalSeconds}s` }),
+    ...(targetRelabelings.length > 0 ? { relabelings: targetRelabelings } : {}),
+    ...(metricRelabelings.length > 0 ? { metricRelabelings } : {}),
+  };
   return {
     apiVersion: podMonitorKind.apiVersion,
     kind: podMonitorKind.kind,
@@ -41,7 +49,7 @@ export function podMonitor(cluster: RaftCluster): PodMonitor {
     spec: {
       selector: { matchLabels: { [labels.cluster]: cluster.metadata.name } },
       podTargetLabels: [labels.cluster, labels.set],
-      podMetricsEndpoints: [{ port: 'health', path: '/metrics', ...relabeled }],
+      podMetricsEndpoints: [endpoint],
     },
   };
 }

@@ -92,6 +92,7 @@ function templateWith(
   const { spec } = cluster;
   const given = spec.podTemplate;
   const fetch = restore.fetch === null ? [] : [fetchContainer(cluster, image, restore.fetch, restore.mounts)];
+  const initContainers = [...((given.initContainers ?? []) as readonly Container[]), ...fetch];
   return {
     metadata: {
       labels: { ...given.labels, ...clusterLabels(cluster), [names.labels.set]: names.setLabel(set) },
@@ -112,7 +113,7 @@ function templateWith(
       ...(spec.imagePullSecrets.length > 0 ? { imagePullSecrets: spec.imagePullSecrets } : {}),
       securityContext: podSecurityContext(spec),
       ...scheduling(cluster, set),
-      ...(fetch.length > 0 ? { initContainers: fetch } : {}),
+      ...(initContainers.length > 0 ? { initContainers } : {}),
       containers: [
         memberContainer(cluster, image, restore.mounts, variables),
         ...(given.sidecars as readonly Container[]),

@@ -18,7 +18,18 @@ export function scheduling(cluster: RaftCluster, set: SetName): Partial<PodSpec>
     ...(given.tolerations === undefined
       ? {}
       : { tolerations: given.tolerations as NonNullable<PodSpec['tolerations']> }),
-    ...(given.priorityClassName === undefined ? {} : { priorityClassName: given.priorityClassName }),
+    ...podClasses(cluster),
+  };
+}
+
+/** The priority class, runtime class and scheduler, which all pods of a cluster share. */
+export function podClasses({ spec }: RaftCluster): Partial<PodSpec> {
+  const { priorityClassName, schedulerName } = spec.scheduling;
+  const { runtimeClassName } = spec.podTemplate;
+  return {
+    ...(priorityClassName === undefined ? {} : { priorityClassName }),
+    ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
+    ...(schedulerName === undefined ? {} : { schedulerName }),
   };
 }
 

@@ -53,13 +53,17 @@ function claimTemplate(
   set: names.SetName,
   live: LiveSet | null,
 ): NonNullable<Spec['volumeClaimTemplates']>[number] {
-  const { storageClassName } = cluster.spec.storage;
+  const { storageClassName, claimLabels } = cluster.spec.storage;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: {
       name: names.dataClaim,
-      labels: { ...clusterLabels(cluster), [names.labels.set]: names.setLabel(set) },
+      labels: {
+        ...(live === null ? claimLabels : live.claimLabels),
+        ...clusterLabels(cluster),
+        [names.labels.set]: names.setLabel(set),
+      },
       annotations: { [names.annotations.ownerUid]: live?.claimOwnerUid ?? cluster.metadata.uid },
     },
     spec: {

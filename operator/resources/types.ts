@@ -24,6 +24,7 @@ export type LiveSet = {
   readonly start: number;
   /** `spec.volumeClaimTemplates[0].spec.resources.requests.storage`. */
   readonly claimSize: string;
+  readonly claimLabels?: Readonly<Record<string, string>> | undefined;
   /** The RaftCluster UID in the owner annotation of the StatefulSet's claim template. */
   readonly claimOwnerUid: string;
 };

@@ -1,4 +1,5 @@
 /** Accepted and rejected cases for every validation rule of the CRD, identified by the rule's message. */
+import { FREE_SETTINGS } from '../../operator/api/spec/config.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../operator/api/types.ts';
 
 export type RuleCase = {
@@ -151,6 +152,21 @@ export const ruleCases: readonly RuleCase[] = [
     rule: 'the environment variables QUORATE_…, POD_NAME, POD_NAMESPACE and NODE_OPTIONS are reserved for the operator: use spec.config',
     accepted: { podTemplate: { env: [{ name: 'TZ', value: 'UTC' }] } },
     rejected: { podTemplate: { env: [{ name: 'QUORATE_DATA_DIR', value: '/' }] } },
+  },
+  {
+    rule: 'each key must be a valid Kubernetes label key, such as team or example.com/team',
+    accepted: { commonMetadata: { labels: { 'example.com/Cost_center': '' }, annotations: { a: 'any text' } } },
+    rejected: { commonMetadata: { labels: { 'cost center': 'a' } } },
+  },
+  {
+    rule: "keys that Kubernetes sets on pods and claims, and Argo CD's sync-options and compare-options, are reserved",
+    accepted: { commonMetadata: { labels: { 'app.kubernetes.io/part-of': 'shop' } } },
+    rejected: { commonMetadata: { annotations: { 'argocd.argoproj.io/sync-options': 'Prune=true' } } },
+  },
+  {
+    rule: `config.settings accepts only ${FREE_SETTINGS.join(', ')}: the operator manages the other settings`,
+    accepted: { config: { settings: { 'watch-progress-notify-interval': '1s' } } },
+    rejected: { config: { settings: { 'bootstrap-expect': '1' } } },
   },
   {
     rule: 'the container names member and quorate-… are reserved for the operator',

@@ -256,6 +256,21 @@ spec:
                       description: Storage class of the volumes. Defaults to the default storage class. Immutable.
                       maxLength: 253
                       type: string
+                    claimLabels:
+                      description: Labels that PersistentVolumeClaims have at creation, for admission policies that require them. Otherwise use commonMetadata. Claim templates are immutable, so a change applies only after you delete the StatefulSets with --cascade=orphan.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: the labels quorate.dev/… and app.kubernetes.io/name, instance and managed-by are reserved for the operator
+                        - rule: self.all(k, k.size() <= 253 && k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: each key must be a valid Kubernetes label key, such as team or example.com/team
+                        - rule: self.all(k, !k.matches('^((apps|batch|deployment|kubectl|pv|statefulset|volume)[.]kubernetes[.]io/.*|controller-revision-hash|controller-uid|job-name|pod-template-hash|argocd.argoproj.io/sync-options|argocd.argoproj.io/compare-options)$'))
+                          message: keys that Kubernetes sets on pods and claims, and Argo CD's sync-options and compare-options, are reserved
+                      type: object
+                      additionalProperties:
+                        maxLength: 63
+                        type: string
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
                     reclaimPolicy:
                       description: Whether the volumes are retained or deleted when the RaftCluster is deleted. Defaults to Retain.
                       default: Retain
@@ -377,6 +392,16 @@ spec:
                         - warn
                         - error
                       type: string
+                    settings:
+                      description: "Further member settings as strings, by flag name: auth-token, max-append-size, max-appends-in-flight, max-uncommitted-size, max-writes-in-flight, max-writes-in-flight-size, memory-limit, scrub-interval, warning-apply-duration, warning-unary-request-duration, watch-progress-notify-interval, watcher-queue-size. An image that lacks a setting ignores it. A change restarts the members one at a time."
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, k in ['auth-token', 'max-append-size', 'max-appends-in-flight', 'max-uncommitted-size', 'max-writes-in-flight', 'max-writes-in-flight-size', 'memory-limit', 'scrub-interval', 'warning-apply-duration', 'warning-unary-request-duration', 'watch-progress-notify-interval', 'watcher-queue-size'])
+                          message: "config.settings accepts only auth-token, max-append-size, max-appends-in-flight, max-uncommitted-size, max-writes-in-flight, max-writes-in-flight-size, memory-limit, scrub-interval, warning-apply-duration, warning-unary-request-duration, watch-progress-notify-interval, watcher-queue-size: the operator manages the other settings"
+                      type: object
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
                 resources:
                   description: CPU and memory of the member container, as in a Container. A member needs a memory limit of at least 256Mi. Defaults to requests of 100m CPU and 384Mi memory, and a memory limit of 1Gi.
                   default:
@@ -570,6 +595,11 @@ spec:
                       description: Priority class of the pods.
                       maxLength: 253
                       type: string
+                    schedulerName:
+                      description: Scheduler of the pods. Defaults to the default scheduler.
+                      maxLength: 253
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 podTemplate:
                   description: Additional settings for the pods.
                   default:
@@ -649,6 +679,32 @@ spec:
                             maxLength: 253
                             type: string
                         x-kubernetes-preserve-unknown-fields: true
+                    initContainers:
+                      description: Init containers of the member pods, as in a Pod. They run before the operator's own.
+                      maxItems: 16
+                      x-kubernetes-validations:
+                        - rule: self.all(c, c.name != 'member' && !c.name.startsWith('quorate-'))
+                          message: the container names member and quorate-… are reserved for the operator
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      type: array
+                      items:
+                        required:
+                          - name
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the entry. Must be unique in this list.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                        x-kubernetes-preserve-unknown-fields: true
+                    runtimeClassName:
+                      description: RuntimeClass of the pods. Defaults to the default runtime.
+                      maxLength: 253
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     volumes:
                       description: Additional volumes, as in a Pod.
                       default: []
@@ -703,6 +759,39 @@ spec:
                       description: ServiceAccount of the pods. Its token is not mounted.
                       maxLength: 253
                       type: string
+                commonMetadata:
+                  description: Labels and annotations for all of the cluster's objects, including pods and PersistentVolumeClaims. A change restarts no member. More specific fields, such as podTemplate.labels, take precedence.
+                  type: object
+                  properties:
+                    labels:
+                      description: Additional labels.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: the labels quorate.dev/… and app.kubernetes.io/name, instance and managed-by are reserved for the operator
+                        - rule: self.all(k, k.size() <= 253 && k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: each key must be a valid Kubernetes label key, such as team or example.com/team
+                        - rule: self.all(k, !k.matches('^((apps|batch|deployment|kubectl|pv|statefulset|volume)[.]kubernetes[.]io/.*|controller-revision-hash|controller-uid|job-name|pod-template-hash|argocd.argoproj.io/sync-options|argocd.argoproj.io/compare-options)$'))
+                          message: keys that Kubernetes sets on pods and claims, and Argo CD's sync-options and compare-options, are reserved
+                      type: object
+                      additionalProperties:
+                        maxLength: 63
+                        type: string
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                    annotations:
+                      description: Additional annotations.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: the annotations quorate.dev/… and app.kubernetes.io/name, instance and managed-by are reserved for the operator
+                        - rule: self.all(k, k.size() <= 253 && k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: each key must be a valid Kubernetes label key, such as team or example.com/team
+                        - rule: self.all(k, !k.matches('^((apps|batch|deployment|kubectl|pv|statefulset|volume)[.]kubernetes[.]io/.*|controller-revision-hash|controller-uid|job-name|pod-template-hash|argocd.argoproj.io/sync-options|argocd.argoproj.io/compare-options)$'))
+                          message: keys that Kubernetes sets on pods and claims, and Argo CD's sync-options and compare-options, are reserved
+                      type: object
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
                 podSecurityContext:
                   description: Security context of the pods, as in a Pod. Fields that you set override the restricted defaults.
                   type: object
@@ -1065,6 +1154,26 @@ spec:
                         - Enabled
                         - Disabled
                       type: string
+                    scrapeIntervalSeconds:
+                      description: Scrape interval of the PodMonitor, in seconds. Defaults to Prometheus's global interval.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 3600
+                    relabelings:
+                      description: Target relabelings, as in a PodMonitor endpoint. They run after the operator's own.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                    metricRelabelings:
+                      description: Metric relabelings, as in a PodMonitor endpoint.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                     prometheusRule:
                       description: "Whether to create a PrometheusRule with this cluster's alerts. Auto: if the CRD is installed and the Helm chart does not provide the alerts. Enabled: always; the cluster is Degraded if the CRD is missing. Defaults to Auto."
                       default: Auto

@@ -3,6 +3,22 @@ import * as z from 'zod';
 import { quantityBetween } from '../quantity-fields.ts';
 import { rules } from '../rules.ts';
 
+/** The member flags that the operator neither sets nor depends on. */
+export const FREE_SETTINGS: readonly string[] = [
+  'auth-token',
+  'max-append-size',
+  'max-appends-in-flight',
+  'max-uncommitted-size',
+  'max-writes-in-flight',
+  'max-writes-in-flight-size',
+  'memory-limit',
+  'scrub-interval',
+  'warning-apply-duration',
+  'warning-unary-request-duration',
+  'watch-progress-notify-interval',
+  'watcher-queue-size',
+];
+
 export const config = z
   .object({
     heartbeatIntervalMilliseconds: z
@@ -75,6 +91,19 @@ export const config = z
       .enum(['debug', 'info', 'warn', 'error'])
       .default('info')
       .describe('Minimum log level of the members. Defaults to info.'),
+    settings: z
+      .record(z.string(), z.string().max(1024))
+      .meta({
+        maxProperties: 64,
+        ...rules({
+          rule: `self.all(k, k in ['${FREE_SETTINGS.join("', '")}'])`,
+          message: `config.settings accepts only ${FREE_SETTINGS.join(', ')}: the operator manages the other settings`,
+        }),
+      })
+      .optional()
+      .describe(
+        `Further member settings as strings, by flag name: ${FREE_SETTINGS.join(', ')}. An image that lacks a setting ignores it. A change restarts the members one at a time.`,
+      ),
   })
   .meta(
     rules({

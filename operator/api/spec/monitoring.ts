@@ -1,6 +1,6 @@
 /** `spec.monitoring`: the Prometheus and Grafana objects of a cluster. */
 import * as z from 'zod';
-import { foreignKeys } from './fields.ts';
+import { foreignKeys, opaque } from './fields.ts';
 
 const monitoringMode = z.enum(['Auto', 'Enabled', 'Disabled']);
 
@@ -10,6 +10,18 @@ export const monitoring = z.object({
     .describe(
       'Whether to create a PodMonitor for the members. Auto: if the CRD is installed. Enabled: always; the cluster is Degraded if the CRD is missing. Defaults to Auto.',
     ),
+  scrapeIntervalSeconds: z
+    .int()
+    .min(1)
+    .max(3600)
+    .optional()
+    .describe("Scrape interval of the PodMonitor, in seconds. Defaults to Prometheus's global interval."),
+  relabelings: z
+    .array(opaque)
+    .max(64)
+    .optional()
+    .describe("Target relabelings, as in a PodMonitor endpoint. They run after the operator's own."),
+  metricRelabelings: z.array(opaque).max(64).optional().describe('Metric relabelings, as in a PodMonitor endpoint.'),
   prometheusRule: monitoringMode
     .default('Auto')
     .describe(

@@ -8,6 +8,20 @@ const named = z.looseObject({
   name: z.string().min(1).max(253).describe('Name of the entry. Must be unique in this list.'),
 });
 
+const containers = z.array(named).max(16);
+const containerRules = {
+  ...listMap('name'),
+  ...rules({
+    rule: "self.all(c, c.name != 'member' && !c.name.startsWith('quorate-'))",
+    message: 'the container names member and quorate-… are reserved for the operator',
+  }),
+};
+
+const objectName = z
+  .string()
+  .max(253)
+  .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/);
+
 const amounts = z
   .record(
     z.string(),
@@ -66,6 +80,7 @@ export const scheduling = z
       .optional()
       .describe('Topology spread constraints, as in a Pod. Replaces the default, which spreads members across zones.'),
     priorityClassName: z.string().max(253).optional().describe('Priority class of the pods.'),
+    schedulerName: objectName.optional().describe('Scheduler of the pods. Defaults to the default scheduler.'),
   })
   .meta(
     rules({
@@ -95,18 +110,12 @@ export const podTemplate = z
             'the operator: use spec.config',
         }),
       }),
-    sidecars: z
-      .array(named)
-      .max(16)
-      .default([])
-      .describe('Additional containers, as in a Pod.')
-      .meta({
-        ...listMap('name'),
-        ...rules({
-          rule: "self.all(c, c.name != 'member' && !c.name.startsWith('quorate-'))",
-          message: 'the container names member and quorate-… are reserved for the operator',
-        }),
-      }),
+    sidecars: containers.default([]).describe('Additional containers, as in a Pod.').meta(containerRules),
+    initContainers: containers
+      .optional()
+      .describe("Init containers of the member pods, as in a Pod. They run before the operator's own.")
+      .meta(containerRules),
+    runtimeClassName: objectName.optional().describe('RuntimeClass of the pods. Defaults to the default runtime.'),
     volumes: z
       .array(named)
       .max(32)

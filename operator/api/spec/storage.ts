@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { quantityBetween } from '../quantity-fields.ts';
 import { quantityCompare, rules } from '../rules.ts';
+import { validLabels } from './common-metadata.ts';
 
 export const storage = z
   .object({
@@ -20,6 +21,11 @@ export const storage = z
       .max(253)
       .optional()
       .describe('Storage class of the volumes. Defaults to the default storage class. Immutable.'),
+    claimLabels: validLabels
+      .optional()
+      .describe(
+        'Labels that PersistentVolumeClaims have at creation, for admission policies that require them. Otherwise use commonMetadata. Claim templates are immutable, so a change applies only after you delete the StatefulSets with --cascade=orphan.',
+      ),
     reclaimPolicy: z
       .enum(['Retain', 'Delete'])
       .default('Retain')

@@ -26,8 +26,8 @@ export function unprotectedRestartBlocker(view: ClusterView): string | null {
 }
 
 /** Whether a refused label write targets a voter. The budget does not count learners. */
-function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite): boolean {
-  const instance = kind === 'Pod' ? instances.find((one) => one.name === name) : undefined;
+function isLabelOfVoter({ instances }: ClusterView, { task, name }: RefusedWrite): boolean {
+  const instance = task === 'label' ? instances.find((one) => one.name === name) : undefined;
   return instance?.member?.role === 'Voter' || instance?.pod?.roleLabel === 'voter';
 }
 

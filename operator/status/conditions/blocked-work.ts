@@ -34,7 +34,10 @@ function withAdvice(action: BlockedAction): string {
 function refusedPods({ view }: Facts): readonly Finding[] {
   return view.instances.flatMap(({ name, pod, warning }) => {
     if (pod !== null || warning === null) return [];
-    const advice = 'Change the quota, LimitRange or admission policy that refuses it, or adapt the spec.';
+    const claimAdvice = /PVC|persistentvolumeclaim/i.test(warning)
+      ? ' If claims need a label, set spec.storage.claimLabels, and delete the StatefulSet with --cascade=orphan.'
+      : '';
+    const advice = `Change the quota, LimitRange or admission policy that refuses it, or adapt the spec.${claimAdvice}`;
     return [yes('PodRefused', `${sentence(`Kubernetes cannot create pod ${name}: ${warning}`)} ${advice}`)];
   });
 }

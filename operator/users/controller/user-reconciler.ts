@@ -14,7 +14,7 @@ import { KubeError } from '../../kube/errors.ts';
 import { type Secret, secretKind } from '../../kube/kinds.ts';
 import type { Cache, Clock, EventRecorder, KubeApi, Stored } from '../../kube/types.ts';
 import type { Members } from '../../members/types.ts';
-import { metadataPatch } from '../../resources/secret-template.ts';
+import { metadataPatch } from '../../resources/user-metadata.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import { limitChanges, limitProblem, limitsOf } from '../limits.ts';
 import { firstLogin } from '../names.ts';

@@ -4,7 +4,7 @@ import { apiVersion, type RaftCluster } from '../../api/types.ts';
 import { type RaftUserSpec, userKindName } from '../../api/user.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import { type ChildMeta, clusterLabels } from '../../resources/child-meta.ts';
-import { templateMetadata } from '../../resources/secret-template.ts';
+import { secretMetadata } from '../../resources/user-metadata.ts';
 
 type SecretOwner = {
   readonly namespace: string;
@@ -14,8 +14,9 @@ type SecretOwner = {
 };
 
 export function userSecretMeta(cluster: RaftCluster, { namespace, name, uid, spec }: SecretOwner): ChildMeta {
-  const template = templateMetadata(spec.secretTemplate);
   const home = cluster.metadata.namespace;
+  // A Secret in another namespace belongs to another team. An annotation could make a controller copy it elsewhere.
+  const template = secretMetadata(namespace === home ? cluster.spec.commonMetadata : {}, spec.secretTemplate);
   return {
     name: userSecret(name, spec.secretName),
     namespace,
