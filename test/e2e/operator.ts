@@ -88,6 +88,6 @@ export async function actingOperator(kubectl: Kubectl): Promise<string> {
   });
 }
 
-function helm(context: string, args: readonly string[]): Promise<string> {
+export function helm(context: string, args: readonly string[]): Promise<string> {
   return command('helm', ['--kube-context', context, '--namespace', operatorNamespace, ...args]);
 }
