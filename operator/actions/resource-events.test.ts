@@ -35,6 +35,7 @@ const writes: { readonly [Verb in ResourceWrite['verb']]: readonly ResourceWrite
     { verb: 'Label', pod: pod('db-3'), role: null },
   ],
   Detach: [{ verb: 'Detach', kind: serviceKind, object: stored('db') }],
+  Annotate: [{ verb: 'Annotate', kind: serviceKind, object: stored('db'), patch: { labels: {}, annotations: {} } }],
 };
 
 test('each kind of write produces one event, regardless of the number of objects', () => {
@@ -52,6 +53,7 @@ test('each kind of write produces one event, regardless of the number of objects
     'Normal Deleted Service db-read: no longer needed.',
     'Normal Labeled pods for the PodDisruptionBudget: db-0, db-1 as voters, db-2 as a learner and db-3 as a non-member.',
     'Normal Applied deletion protection to Service db.',
+    'Normal Applied commonMetadata to Service db.',
   ]);
 });
 
@@ -64,6 +66,7 @@ test('the events of a reconciliation follow the write order, one per kind', () =
     'ObjectsPutBack',
     'ObjectsDeleted',
     'PodsLabelled',
+    'ObjectsChanged',
     'ObjectsChanged',
   ]);
 });
