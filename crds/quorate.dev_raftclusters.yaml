@@ -2012,7 +2012,7 @@ spec:
                   description: The last image with which all members were healthy. A rollback to it starts immediately.
                   type: string
                 failedTemplate:
-                  description: Present while no pod has become ready with a new pod template, and one has failed to. No serving member restarts with this template. Change spec.restartedAt to try it again.
+                  description: Present while the spec's pod template is known to fail. Members return to the last proven template. Change spec.restartedAt to try it again immediately.
                   required:
                     - hash
                     - reason
@@ -2028,6 +2028,57 @@ spec:
                     message:
                       description: The pod that failed, and why.
                       type: string
+                rollout:
+                  description: The trials of a pod template with which not all members have been healthy yet.
+                  required:
+                    - revision
+                  type: object
+                  properties:
+                    revision:
+                      description: Identifies the pod template and the restart request that this state belongs to.
+                      type: string
+                    testingSince:
+                      description: Time when the test Job was requested (RFC 3339). Only with one or two voters.
+                      type: string
+                    trial:
+                      description: The trial in progress.
+                      required:
+                        - since
+                      type: object
+                      properties:
+                        member:
+                          description: The healthy member that restarts. Absent in a repair, which restarts the members that are down.
+                          type: string
+                        since:
+                          description: Time when the trial started (RFC 3339).
+                          type: string
+                    failures:
+                      description: Number of trials that have failed on healthy members.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    retryAt:
+                      description: Earliest time of the next trial after a failure (RFC 3339). With one or two voters, healthy members wait for an edit instead.
+                      type: string
+                    failedRepair:
+                      description: Present if the template did not help members that were already down.
+                      required:
+                        - failures
+                        - retryAt
+                        - message
+                      type: object
+                      properties:
+                        failures:
+                          description: Number of repairs that have failed in a row.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        retryAt:
+                          description: Earliest time of the next repair (RFC 3339).
+                          type: string
+                        message:
+                          description: Why the last repair failed.
+                          type: string
                 target:
                   description: The size that the operator is scaling to. A spec change takes effect at the next safe point.
                   required:

@@ -97,7 +97,7 @@ rules:
   - apiGroups: [quorate.dev]
     resources: [raftusers/status]
     verbs: [patch]
-  # Run backup Jobs under a dedicated ServiceAccount that has no permissions.
+  # Run backup Jobs under a dedicated ServiceAccount that has no permissions, and the Jobs that test a pod template.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [list, watch, create, delete]
@@ -370,7 +370,7 @@ spec:
               memory: 512Mi
             requests:
               cpu: 50m
-              memory: 192Mi
+              memory: 320Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -43,7 +43,8 @@ logLevel: info
 resources:
   requests:
     cpu: 50m
-    memory: 192Mi
+    # Covers the peak with 100 RaftClusters.
+    memory: 320Mi
   limits:
     memory: 512Mi
 

@@ -18,10 +18,10 @@ export type MemberFetch = {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** @param tls the TLS credentials, in which the client certificate is optional; null if the members use plain HTTP */
+/** @param readTls returns the TLS credentials for a pod; null if the members use plain HTTP */
 export function memberFetch(
   server: ApiServer,
-  tls: Partial<MemberTls> | null,
+  readTls: ((pod: string) => Promise<MemberTls | null>) | null,
   deadlineMs: number = CONNECT_TIMEOUT_MS,
 ): MemberFetch {
   const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, deadlineMs);
@@ -29,6 +29,7 @@ export function memberFetch(
   const open = async (options: buildConnector.Options): Promise<Duplex> => {
     // The host name has the form that `podHost` returns: POD.PEERS.NAMESPACE.svc.
     const [name = '', , namespace = ''] = options.hostname.split('.');
+    const tls = options.protocol === 'https:' ? await readTls?.(name) : null;
     const stream = await openPodStream(server, { namespace, name }, Number(options.port), connectTimeoutMs);
     if (options.protocol !== 'https:') return stream;
     return startTls(stream, options.hostname, tls ?? {});

@@ -4,10 +4,10 @@
 import { adminTokenSecret, peerService, podHost, ports, tlsSecret } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
-import { type Secret, secretKind } from '../../operator/kube/kinds.ts';
+import { podKind, type Secret, secretKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
-import type { Fetch } from '../../operator/members/connections.ts';
-import { adminTokenIn, memberTlsIn } from '../../operator/members/credentials.ts';
+import type { Fetch, MemberTls } from '../../operator/members/connections.ts';
+import { adminTokenIn, findMountedSecret, memberTlsIn } from '../../operator/members/credentials.ts';
 import { httpMembers } from '../../operator/members/http-members.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { clientScheme, prestopKey } from '../../operator/resources/member-arguments.ts';
@@ -47,7 +47,12 @@ export async function openMembers(
     scheme === 'https' ? read(tlsName) : null,
   ]);
   const token = adminTokenIn(tokens);
-  const { fetch, refusal, close } = memberFetch(server, memberTlsIn(certificates), deadlineMs);
+  const readTls = async (pod: string): Promise<MemberTls | null> => {
+    const isReplaceable = cluster.spec.tls.client.mode === 'Secret';
+    const mounted = isReplaceable ? findMountedSecret(await api.get(podKind, { namespace, name: pod })) : undefined;
+    return memberTlsIn((mounted === undefined || mounted === tlsName ? null : await read(mounted)) ?? certificates);
+  };
+  const { fetch, refusal, close } = memberFetch(server, readTls, deadlineMs);
   const urlOf = (pod: string, protocol: string, port: number): string =>
     `${protocol}://${podHost(peerService(cluster), namespace, pod)}:${port}`;
   return {

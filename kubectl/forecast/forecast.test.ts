@@ -13,6 +13,7 @@ import {
   podOf,
   settledOf,
   slotOf,
+  votersSet,
 } from '../../operator/status/testing/healthy.ts';
 import { type Forecast, forecast } from './forecast.ts';
 import { forecastLines } from './forecast-lines.ts';
@@ -57,7 +58,11 @@ test('scaling in during a halted rollout ends with the refusal to restart a heal
   const predicted = of(
     { replicas: 2, image: 'quorate:typo' },
     { image: 'quorate:typo' },
-    { slots, configuration: configurationOf(3) },
+    {
+      slots,
+      configuration: configurationOf(3),
+      sets: { Voters: { ...votersSet, templateHash: 'next' }, Readers: null },
+    },
   );
   assert.deepEqual(reported(predicted), [
     'Record db',

@@ -39,6 +39,7 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
     ...observed,
     cluster: { ...observed.cluster, status: { ...observed.cluster.status, failedTemplate } },
   };
+  let actions = 0;
   for (;;) {
     const decision = decide(viewOf(now));
     const { action, plan } = decision;
@@ -50,8 +51,10 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
       now = next;
       continue;
     }
-    steps.push({ action, subject: plan.subject, reason: plan.reason });
-    const after = steps.length < MOST_STEPS ? afterAction(next, action) : null;
+    // Every restart of a rollout is a trial, so these records would only repeat the restarts.
+    const isRoutine = action.kind === 'Record' && ['TrialStarted', 'TrialPassed'].includes(action.event.reason);
+    if (!isRoutine) steps.push({ action, subject: plan.subject, reason: plan.reason });
+    const after = ++actions < MOST_STEPS ? afterAction(next, action) : null;
     if (after === null) return { steps, end: 'Open', plan };
     now = { ...after, templateHashes: templateHashes(after.cluster) };
   }

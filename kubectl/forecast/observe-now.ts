@@ -57,6 +57,11 @@ export async function observeNow(
     }),
     refused: () => [],
     blocked: () => [],
+    // A test that fails keeps failing, and any other passes.
+    readTemplateTest: async ({ status: { rollout, failedTemplate } }) =>
+      rollout?.testingSince !== undefined && failedTemplate?.hash === ownHashes(cluster).Voters
+        ? { kind: 'Failing', ...failedTemplate }
+        : { kind: 'Passed' },
     warningsOf: new Warnings(api, { wallMs: Date.now }).of,
   });
   if (observed === null) throw new Error('observe() found no RaftCluster, although the source always returns one');
@@ -72,6 +77,10 @@ export async function observeNow(
  */
 function hashesLikeOperators(own: TemplateHashes, current: RaftCluster | null, { sets }: Observed): TemplateHashes {
   if (current === null || current.status.observedGeneration !== current.metadata.generation) return own;
+  // During a rollout, the StatefulSets may hold the proven template instead of the spec's.
+  const { rollout, conditions = [] } = current.status;
+  const isRollingOut = rollout !== undefined || conditions.some(({ reason }) => reason === 'Outdated');
+  if (isRollingOut && sets.Voters?.proven !== undefined) return own;
   const before = own(current);
   const hashOf = (set: 'Voters' | 'Readers', hash: string): string =>
     hash === before[set] ? (sets[set]?.templateHash ?? hash) : hash;

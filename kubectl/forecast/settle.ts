@@ -7,6 +7,7 @@
  * Anything that is currently broken stays broken. Pure.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
+import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { peerService, podHost, podName, ports, type SetName, volumeName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import { archiveToRestore, snapshotSource } from '../../operator/api/restore.ts';
@@ -33,13 +34,15 @@ export function settle(before: Observed, decision: Decision): Observed {
 function apply(now: Observed, { desired }: Decision): Observed {
   const setOf = (set: SetName): SetView | null => {
     const live = now.sets[set];
-    const templateHash = now.templateHashes[set];
+    const choice = desired.templates?.[set];
+    const templateHash = choice?.holdsFallback ? choice.proven.hash : now.templateHashes[set];
     const snapshot = set === 'Voters' ? snapshotIn(now.cluster) : null;
     if (live !== null) {
       const { requiresAuth: _, ...lenient } = live;
       return {
         ...(now.cluster.spec.authentication === 'Enabled' ? live : lenient),
         templateHash,
+        ...(choice && { proven: choice.proven }),
         snapshot,
         isObserved: true,
       };
@@ -267,7 +270,7 @@ function identityOf(slot: Slot, reported: ApiStatus | undefined, incarnation: st
     peer_address: slot.peerAddress,
     client_url: reported?.client_url ?? '',
     version: reported?.version ?? '',
-    format: reported?.format ?? 0,
+    format: reported?.format ?? NEWEST_FORMAT,
     uptime_seconds: reported?.uptime_seconds ?? 0,
     quorum_critical: false,
     ...diskOf(slot, reported),

@@ -21,7 +21,11 @@ const metadata: Allowed = {
   ...fieldsOf('name', 'namespace', 'uid', 'resourceVersion', 'generation', 'creationTimestamp'),
   ...fieldsOf('deletionTimestamp', 'deletionGracePeriodSeconds', 'finalizers', 'ownerReferences'),
   labels: fieldsOf(...Object.values(labels), 'topology.kubernetes.io/zone', 'kubernetes.io/arch', 'kubernetes.io/os'),
-  annotations: fieldsOf(...Object.values(annotations), 'volume.kubernetes.io/selected-node'),
+  annotations: {
+    ...fieldsOf(...Object.values(annotations), 'volume.kubernetes.io/selected-node'),
+    // It contains the user's environment variables.
+    [annotations.provenTemplate]: false,
+  },
 };
 
 const container: Allowed = fieldsOf('name', 'image', 'imagePullPolicy', 'resources');

@@ -8,7 +8,7 @@ import { annotations, labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { isKubeError } from '../kube/errors.ts';
-import { secretKind, statefulSetKind } from '../kube/kinds.ts';
+import { jobKind, secretKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import { isDetachedFrom, ownerUidOf } from '../observe/ownership.ts';
@@ -85,6 +85,8 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
     await api.delete(kind, { namespace, name }, { ...versionOf(live!), ...fence.options });
     return null;
   }
+  // The operator has no permission to get or patch Jobs.
+  if (kind.kind === jobKind.kind) return api.create(kind, object, fence.options);
   if (live === null) await refuseForeign(kind, object, api);
   // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
   // Otherwise a delayed apply request could undo scaling, or reset an existing cluster to its initial size.

@@ -41,6 +41,8 @@ export const operatorNamespaceLabel = 'kubernetes.io/metadata.name';
 export const annotations = {
   /** On pods: the hash of the template that they were created from. */
   templateHash: 'quorate.dev/template-hash',
+  /** On StatefulSets: the last pod template with which all members were healthy. See saved-template.ts. */
+  provenTemplate: 'quorate.dev/proven-template',
   /** On pods: the image that the operator requested. An admission webhook may rewrite the one in the container. */
   image: 'quorate.dev/image',
   /** On child objects: the hash of the last applied state. */
@@ -138,6 +140,14 @@ export const readService = (cluster: string): string => `${cluster}-read`;
 export const deletionMarker = (cluster: string): string => `${cluster}-deletion-marker`;
 /** The Deployment that turns a backup archive into the snapshot that the initial members start from. */
 export const restorer = (cluster: string): string => `${cluster}-restore`;
+/** The Job that tests the pod template of a rollout, and the labels of its pod. */
+export const templateTest = (cluster: string, revision: string): string => `${cluster}-test-${revision.slice(0, 8)}`;
+export const templateTestLabels = (cluster: string): Readonly<Record<string, string>> => ({
+  [labels.instance]: cluster,
+  [labels.task]: 'template-test',
+});
+/** The volume of a member's pod that holds the client TLS Secret. */
+export const clientTlsVolume = 'quorate-client-tls';
 /** The name of a cluster's PodMonitor, PrometheusRule and GrafanaDashboard. */
 export const monitor = (cluster: string): string => cluster;
 /** The Secret that holds the admin token under the key `token`. */

@@ -117,6 +117,37 @@ const backupStatus = z.object({
     .describe('The latest backup failure. Absent if the latest backup succeeded.'),
 });
 
+const rollout = z.object({
+  revision: z.string().describe('Identifies the pod template and the restart request that this state belongs to.'),
+  testingSince: time
+    .optional()
+    .describe('Time when the test Job was requested (RFC 3339). Only with one or two voters.'),
+  trial: z
+    .object({
+      member: z
+        .string()
+        .optional()
+        .describe('The healthy member that restarts. Absent in a repair, which restarts the members that are down.'),
+      since: time.describe('Time when the trial started (RFC 3339).'),
+    })
+    .optional()
+    .describe('The trial in progress.'),
+  failures: z.int().min(0).optional().describe('Number of trials that have failed on healthy members.'),
+  retryAt: time
+    .optional()
+    .describe(
+      'Earliest time of the next trial after a failure (RFC 3339). With one or two voters, healthy members wait for an edit instead.',
+    ),
+  failedRepair: z
+    .object({
+      failures: z.int().min(0).describe('Number of repairs that have failed in a row.'),
+      retryAt: time.describe('Earliest time of the next repair (RFC 3339).'),
+      message: z.string().describe('Why the last repair failed.'),
+    })
+    .optional()
+    .describe('Present if the template did not help members that were already down.'),
+});
+
 export const raftClusterStatus = z.object({
   // The CRD defaults this to -1, so that kstatus clients (Flux, Helm) wait until the operator has seen the object.
   observedGeneration: z
@@ -239,8 +270,11 @@ export const raftClusterStatus = z.object({
     })
     .optional()
     .describe(
-      'Present while no pod has become ready with a new pod template, and one has failed to. No serving member restarts with this template. Change spec.restartedAt to try it again.',
+      "Present while the spec's pod template is known to fail. Members return to the last proven template. Change spec.restartedAt to try it again immediately.",
     ),
+  rollout: rollout
+    .optional()
+    .describe('The trials of a pod template with which not all members have been healthy yet.'),
   target: z
     .object({
       replicas: count.describe('Number of voting members.'),
@@ -348,6 +382,7 @@ export const raftClusterStatus = z.object({
 });
 
 export type RaftClusterStatus = z.output<typeof raftClusterStatus>;
+export type Rollout = z.output<typeof rollout>;
 export type BackupStatus = z.output<typeof backupStatus>;
 export type OperatorInCharge = NonNullable<RaftClusterStatus['operator']>;
 export type Condition = z.output<typeof condition>;

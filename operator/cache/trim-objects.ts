@@ -1,5 +1,7 @@
 /** A KubeApi for caching large objects. It drops unused fields on arrival. */
 
+import { clientTlsVolume } from '../api/names.ts';
+import { isReloaderVariable } from '../api/restart-request.ts';
 import type { Node, PersistentVolume, Pod } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectList, Stored, WatchEvent } from '../kube/types.ts';
 import { definedOf } from './defined-of.ts';
@@ -60,12 +62,16 @@ export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status })
   spec: {
     ...definedOf({
       nodeName: spec?.nodeName,
+      volumes: spec?.volumes?.filter(({ name }) => name === clientTlsVolume),
       initContainers: spec?.initContainers?.map(({ name, restartPolicy }) => ({
         name,
         ...definedOf({ restartPolicy }),
       })),
     }),
-    containers: (spec?.containers ?? []).map(({ name, image }) => ({ name, ...definedOf({ image }) })),
+    containers: (spec?.containers ?? []).map(({ name, image, env }) => ({
+      name,
+      ...definedOf({ image, env: env?.filter(isReloaderVariable) }),
+    })),
   },
   status: definedOf({
     phase: status?.phase,

@@ -126,7 +126,7 @@ test('withdrawing the acknowledgment before data is discarded lets the quorum re
   world.spec = { ...world.spec, quorumRecovery: { ...quorumRecovery, acknowledge: nonce } };
   untilQuiet(world, decide, []);
   assert.equal(world.status.quorumRecovery?.step, 'StoppingOthers');
-  assert.deepEqual(world.sets.Voters, { start: 2, replicas: 1 });
+  assert.partialDeepStrictEqual(world.sets.Voters, { start: 2, replicas: 1 });
 
   world.spec = { ...world.spec, quorumRecovery };
   world.deadNodes = {};
@@ -149,7 +149,7 @@ test('mode Never offers no quorum recovery and withdraws an existing offer', () 
     assert.equal(plan.reason, 'quorum is lost');
     assert.match(
       plan.blockers.join('; '),
-      /2 of 3 voters are unavailable: c-0, c-1; spec\.quorumRecovery\.mode is Never/,
+      /2 of 3 voters are unavailable: c-0, c-1; .*out-of-service.*; spec\.quorumRecovery\.mode is Never/,
     );
     assert.deepEqual(Object.keys(world.volumes), before);
     world.deadNodes = {};
@@ -172,7 +172,7 @@ test('a survivor with any ordinal resumes if it hibernates before the others are
     reconcileOnce(world, decide, []);
     for (const { apply } of progressMoves(world).slice(0, 1)) apply(world);
   }
-  assert.deepEqual(world.sets.Voters, { start: 2, replicas: 1 });
+  assert.partialDeepStrictEqual(world.sets.Voters, { start: 2, replicas: 1 });
 
   world.spec = { ...world.spec, replicas: 0 };
   untilQuiet(world, decide, []);
@@ -245,7 +245,7 @@ test('a healthy member leaves the Services before its removal, with a timeout of
 
 test('external scale-down of a StatefulSet is reverted even without quorum', () => {
   const world = structuredClone(three);
-  world.sets.Voters = { start: 0, replicas: 0 };
+  world.sets.Voters!.replicas = 0;
   world.pods = {};
   untilQuiet(world, decide, []);
   assert.ok(isConverged(world));

@@ -52,6 +52,10 @@ export function decide(view: ClusterView): Decision {
     }
   }
   const blockers = [...causes, ...consequences, ...refusedWrites(view)];
+  const unready = view.instances.find(
+    ({ isWanted, pod }) => isWanted && (pod?.isReady !== true || pod.deletionDueMs !== null),
+  );
+  if (blockers.length === 0 && unready !== undefined) blockers.push(`pod ${unready.name} is not ready yet`);
   const plan: Plan =
     blockers.length > 0
       ? { action: 'Wait', subject: '', reason: blockers[0]!, blockers }

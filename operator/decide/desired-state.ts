@@ -5,14 +5,20 @@
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import type { DesiredState } from './types.ts';
-import { type ClusterView, endOfData, endOfMembers, quorumOf } from './view/cluster-view.ts';
+import { type ClusterView, endOfData, endOfMembers, pendingVoters, quorumOf, setNames } from './view/cluster-view.ts';
+import { presumeVoters } from './view/connectivity.ts';
+import { chooseTemplate } from './view/held-template.ts';
 import { endangeredData } from './view/last-copy.ts';
+import { currentRollout, findProvenTemplate } from './view/proven-template.ts';
 import { usableSize } from './volumes/foreign-volumes.ts';
 
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;
+  const rollout = currentRollout(view);
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
+    templates: chooseTemplates(view),
+    ...(rollout?.testingSince === undefined || spec.replicas === 0 ? {} : { revisionToTest: rollout.revision }),
     setReplicas: { Voters: replicasOf(view, 'Voters'), Readers: replicasOf(view, 'Readers') },
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
@@ -30,6 +36,15 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
       status.image !== undefined &&
       status.target !== undefined,
   };
+}
+
+function chooseTemplates(view: ClusterView): NonNullable<DesiredState['templates']> {
+  const choices = setNames.flatMap((set) => {
+    const proven = findProvenTemplate(view, set);
+    const holdsFallback = chooseTemplate(view, set) !== view.observed.templateHashes[set];
+    return proven === null ? [] : [[set, { proven, holdsFallback }] as const];
+  });
+  return Object.fromEntries(choices);
 }
 
 /**
@@ -63,18 +78,21 @@ function replicasOf(view: ClusterView, set: SetName): number {
 }
 
 /**
- * The number of pods that must stay available during a drain: a quorum of the current or target voters, whichever is
- * larger. It is an absolute number, because a percentage would shrink while a member is being replaced and let a drain
- * break the quorum. Null for one or two voters, which tolerate no failure.
+ * The number of pods that must stay available during a drain: a quorum of the voters, including the learners that are
+ * about to be promoted. It is an absolute number, because a percentage would shrink while a member is being replaced and
+ * let a drain break the quorum. Null for one or two voters, which tolerate no failure, unless a drain would lose data.
  */
 function minAvailable(view: ClusterView): number | null {
   const { spec, voters, target, configuration, observed, status } = view;
   if (spec.disruption.mode === 'Disabled') return null;
+  const forLastCopy = endangeredData(view) === null ? null : quorumOf(presumeVoters(view).length);
   // While the gate refuses a hibernation, the pods keep running, and a drain must not stop them either.
-  if (spec.replicas === 0 || status.hibernation !== undefined)
-    return endangeredData(view) === null ? null : (observed.pdb?.minAvailable ?? null);
-  if (configuration === null && status.hasFormed === true) return observed.pdb?.minAvailable ?? budget(target.Voters);
-  return budget(Math.max(voters.length, target.Voters));
+  if (spec.replicas === 0 || status.hibernation !== undefined) return forLastCopy;
+  if (status.hasFormed !== true) return budget(Math.max(voters.length, target.Voters));
+  if (configuration === null) return observed.pdb?.minAvailable ?? budget(target.Voters) ?? forLastCopy;
+  const size = voters.length + pendingVoters(view).filter(({ isWanted }) => isWanted).length;
+  // Two voters keep their budget while the third is being replaced.
+  return budget(size === 2 && target.Voters > 2 ? 3 : size) ?? forLastCopy;
 }
 
 function budget(voters: number): number | null {

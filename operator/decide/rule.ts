@@ -101,12 +101,14 @@ export function externalBlocker(blocker: string, requeueAfterMs: number | null =
 }
 
 /** A note about a blocker whose cause another rule handles. The blocker is listed after the cause. */
-export function consequence(blocker: string): Outcome {
+export function consequence(blocker: string): Remark {
   return { kind: 'Note', blockers: [blocker], requeueAfterMs: null, isConsequence: true, mayTakeAnyTime: false };
 }
 
 /** The first outcome that acts or waits, or else all notes combined. */
 export function firstOf(outcomes: readonly Outcome[]): Outcome {
+  const relevant = outcomes.filter(({ kind }) => kind !== 'Skip');
+  if (relevant.length === 1) return relevant[0]!;
   const skipped: PlannedAction[] = [];
   const blockers: string[] = [];
   let requeueAfterMs: number | null = null;

@@ -4,6 +4,7 @@
 import type { ApiBootstrap, ApiJoin } from '../../client/types.ts';
 import type { SetName } from '../api/names.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
+import type { ProvenTemplate } from '../observe/types.ts';
 
 export type Decision = {
   /** The action for this reconciliation; null if the cluster is waiting or idle. */
@@ -35,9 +36,16 @@ export type Plan = {
   readonly blockers: readonly string[];
 };
 
+/** The template to save as proven, and whether the StatefulSet holds it instead of the spec's. */
+export type TemplateChoice = { readonly proven: ProvenTemplate; readonly holdsFallback: boolean };
+
 /** The inputs to the child objects other than the spec. */
 export type DesiredState = {
   readonly image: string;
+  /** A StatefulSet without an entry has no proven template, and holds the spec's. */
+  readonly templates?: Readonly<Partial<Record<SetName, TemplateChoice>>>;
+  /** Set while a Job should test the spec's template: `status.rollout.revision`. */
+  readonly revisionToTest?: string;
   /** The initial size of each StatefulSet. Only `ScaleSet` resizes an existing one. */
   readonly setReplicas: Readonly<Record<SetName, number>>;
   /** The PodDisruptionBudget's `minAvailable`; null for no budget. */

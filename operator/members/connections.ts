@@ -24,7 +24,7 @@ const KEEP_ALIVE_MS = 3000;
 export class MemberConnections {
   readonly #lookup: LookupFunction;
   readonly #plain: Agent;
-  /** Connections with TLS, by the key of the RaftCluster. */
+  /** Connections with TLS, by the key of the RaftCluster and the name of the pod. */
   readonly #secured = new Map<string, { readonly tls: MemberTls; readonly agent: Agent; readonly fetch: Fetch }>();
   readonly #plainFetch: Fetch;
 
@@ -43,21 +43,25 @@ export class MemberConnections {
    * @param cluster the key of the RaftCluster, as passed to `forget`
    * @param tls the TLS credentials; null for plain HTTP
    */
-  fetchFor(cluster: string, tls: MemberTls | null): Fetch {
+  fetchFor(cluster: string, pod: string, tls: MemberTls | null): Fetch {
     if (tls === null) return this.#plainFetch;
-    const known = this.#secured.get(cluster);
+    const key = `${cluster}/${pod}`;
+    const known = this.#secured.get(key);
     if (known !== undefined && isDeepStrictEqual(known.tls, tls)) return known.fetch;
     // The certificates were rotated. close() lets requests over the old connections finish.
     void known?.agent.close();
     const agent = this.#agent(tls);
     const fetch = fetchOver(agent);
-    this.#secured.set(cluster, { tls, agent, fetch });
+    this.#secured.set(key, { tls, agent, fetch });
     return fetch;
   }
 
   forget(cluster: string): void {
-    void this.#secured.get(cluster)?.agent.close();
-    this.#secured.delete(cluster);
+    for (const [key, { agent }] of this.#secured) {
+      if (!key.startsWith(`${cluster}/`)) continue;
+      void agent.close();
+      this.#secured.delete(key);
+    }
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,7 @@
 /** Reads the credentials for connecting to the members from the Secrets of a RaftCluster. */
+
+import { clientTlsVolume } from '../api/names.ts';
+import type { Pod } from '../kube/kinds.ts';
 import type { MemberTls } from './connections.ts';
 
 type Secret = { readonly data?: Readonly<Record<string, string>> | undefined };
@@ -18,4 +21,9 @@ export function memberTlsIn(secret: Secret | null): MemberTls | null {
 
 function decoded(base64: string): string {
   return Buffer.from(base64, 'base64').toString('utf8');
+}
+
+/** The client TLS Secret that a pod mounts. During a rollout, it may differ from the one in the spec. */
+export function findMountedSecret(pod: Pod | null): string | undefined {
+  return pod?.spec?.volumes?.find(({ name }) => name === clientTlsVolume)?.secret?.secretName;
 }

@@ -33,6 +33,7 @@ import type {
   RestorerView,
   SetView,
   Slot,
+  TemplateTest,
   VolumeView,
 } from './types.ts';
 import { setView, volumeView } from './volume-view.ts';
@@ -50,6 +51,8 @@ export type ObserverParts = {
   refused(cluster: ObjectName): readonly RefusedWrite[];
   blocked(cluster: ObjectName): readonly BlockedAction[];
   readonly warningsOf: WarningsOf;
+  /** Absent if the operator cannot run Jobs. */
+  readonly readTemplateTest?: ((cluster: RaftCluster) => Promise<TemplateTest>) | undefined;
 };
 
 /** How long a pod may take to start before the operator looks up why it is waiting. */
@@ -111,6 +114,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
+    ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),
     pdb:
       budget === null
         ? null
@@ -142,7 +146,9 @@ async function warningOf(
   }
   const isExplained = pod.unschedulable !== null || pod.waitingReason !== null || pod.deletionDueMs !== null;
   if (pod.phase !== 'Pending' || isExplained || nowMs - pod.createdMs < STARTS_WITHIN_MS) return undefined;
-  return (await warningsOf({ namespace, by: { uid: pod.uid } }))[0];
+  const warnings = await warningsOf({ namespace, by: { uid: pod.uid } });
+  // A volume is attached, and then mounted. Only the latest step's warning still applies.
+  return warnings.findLast((warning) => warning.includes('for volume "')) ?? warnings[0];
 }
 
 /**

@@ -53,7 +53,7 @@ export function rollingElsewhere(
  * not to the image.
  */
 function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): boolean {
-  const { image, lastGoodImage, members = [], failedTemplate, plan }: RaftClusterStatus = cluster.status ?? {};
+  const { image, lastGoodImage, members = [], failedTemplate, rollout, plan }: RaftClusterStatus = cluster.status ?? {};
   const isUpToDate = conditionOf(cluster, 'MembersUpToDate')?.status === 'True';
   if (isUpToDate && conditionOf(cluster, 'Ready')?.status === 'True') return false;
   const reasons = [...members, failedTemplate].flatMap((one) => one?.reason ?? []);
@@ -63,6 +63,8 @@ function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): bool
     return isUpToDate && reasons.includes('CrashLoopBackOff') && conditionOf(cluster, 'MemorySufficient') === undefined;
   }
   if (reasons.some((reason) => startupFailures.has(reason) || (!isPullable && isImagePullFailure(reason)))) return true;
+  // Retries change the plan, but do not advance the rollout.
+  if (rollout?.retryAt !== undefined) return false;
   const { minReadySeconds = 0 } = specOf(cluster).updateStrategy ?? {};
   return plan === undefined || nowMs - Date.parse(plan.since) < STUCK_AFTER_MS + minReadySeconds * 1000;
 }

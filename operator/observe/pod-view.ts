@@ -1,6 +1,7 @@
 /** Extracts the pod and node fields that decisions depend on. */
 
 import { annotations, labels, memberContainer } from '../api/names.ts';
+import { readRestartRequest } from '../api/restart-request.ts';
 import { fetchContainer } from '../api/restore.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { Node, Pod } from '../kube/kinds.ts';
@@ -49,7 +50,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     ...(foreignInitContainer === undefined ? {} : { foreignInitContainer }),
     advancedMs: advancedMsOf(pod),
     templateHash: metadata.annotations?.[annotations.templateHash] ?? null,
-    restartedAt: metadata.annotations?.[annotations.kubectlRestartedAt] ?? null,
+    restartedAt: readRestartRequest(pod),
     image,
     ...(container?.image === undefined || container.image === image ? {} : { rewrittenImage: container.image }),
     ...(oomKilledMs === null ? {} : { oomKilledMs }),

@@ -51,6 +51,8 @@ export type Observed = {
   readonly criticalNode: CriticalNode | null;
   /** The pod that restores the bootstrap archive; null if there is none. */
   readonly restorer: RestorerView | null;
+  /** The state of the Job that tests the spec's pod template. Absent if the operator cannot run Jobs. */
+  readonly templateTest?: TemplateTest;
   readonly pdb: { readonly minAvailable: number; readonly disruptionsAllowed: number } | null;
   /** The objects that the API server is known to refuse. */
   readonly refused: readonly RefusedWrite[];
@@ -134,6 +136,16 @@ export type RestorerView =
    */
   | { readonly kind: 'Serving'; readonly url: string };
 
+export type TemplateTest =
+  | { readonly kind: 'NoPod' | 'NoCapacity' | 'Running' | 'Passed' }
+  | { readonly kind: 'Failing'; readonly reason: string; readonly message: string };
+
+export type ProvenTemplate = {
+  readonly hash: string;
+  /** The newest data format that the template's image supports. */
+  readonly format: number;
+};
+
 export type SetView = {
   readonly uid: string;
   readonly resourceVersion: string;
@@ -144,7 +156,9 @@ export type SetView = {
   readonly start: number;
   /** The template's hash, from the annotation in its pod template. */
   readonly templateHash: string | null;
-  /** The time of the last `kubectl rollout restart`; null if there was none. */
+  /** The template that the StatefulSet's annotation saves. */
+  readonly proven?: ProvenTemplate;
+  /** The last restart request of `kubectl rollout restart` or Reloader; null if there was none. */
   readonly restartedAt: string | null;
   /** The snapshot that new pods restore; null for none. */
   readonly snapshot: string | null;
@@ -197,7 +211,7 @@ export type PodView = {
   readonly advancedMs?: number;
   /** The hash of the pod's template. The pod is outdated if this differs from the desired hash. */
   readonly templateHash: string | null;
-  /** The last `kubectl rollout restart` that the pod reflects; null for none. */
+  /** The last restart request that the pod reflects; null for none. */
   readonly restartedAt: string | null;
   /** The image that the operator requested for the member. */
   readonly image: string | null;
@@ -300,6 +314,8 @@ export type VolumeView = {
   /** Whether the operator or the user has set Argo CD options on the volume. */
   readonly hasArgoCdProtection: boolean;
   readonly disk: Disk;
+  /** The name of the PersistentVolume; absent until the claim has one. */
+  readonly diskName?: string;
   /**
    * The identity of the volume's data, from its annotations. The operator checks it before deleting the volume. See
    * docs/internals/operator-contract.md, "Deleting a member's data".

@@ -2,6 +2,8 @@
 
 import { annotations, argoCdProtection, labels, operatorName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
+import { readRestartRequest } from '../api/restart-request.ts';
+import { readSavedTemplate } from '../api/saved-template.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { PersistentVolumeClaim, StatefulSet, StorageClass } from '../kube/kinds.ts';
@@ -55,6 +57,7 @@ export function volumeView(
     isReleased: known[annotations.released] === 'true',
     hasArgoCdProtection: Object.keys(argoCdProtection).some((name) => name in known),
     disk,
+    ...(spec?.volumeName ? { diskName: spec.volumeName } : {}),
     incarnation: known[annotations.incarnation] ?? null,
     clusterId: known[annotations.clusterId] ?? null,
     memberId: Number.isSafeInteger(memberId) ? memberId : null,
@@ -68,13 +71,15 @@ export function volumeView(
 export function setView(set: Stored<StatefulSet>): SetView {
   const template = set.spec?.template.metadata?.annotations ?? {};
   const claimOwnerUid = set.spec?.volumeClaimTemplates?.[0]?.metadata?.annotations?.[annotations.ownerUid];
+  const saved = readSavedTemplate(set.metadata.annotations);
   return {
     uid: set.metadata.uid,
     resourceVersion: set.metadata.resourceVersion,
     replicas: set.spec?.replicas ?? 1,
     start: set.spec?.ordinals?.start ?? 0,
     templateHash: template[annotations.templateHash] ?? null,
-    restartedAt: template[annotations.kubectlRestartedAt] ?? null,
+    ...(saved === null ? {} : { proven: { hash: saved.hash, format: saved.format } }),
+    restartedAt: readRestartRequest(set.spec?.template ?? {}),
     snapshot: template[annotations.snapshot] ?? null,
     isObserved: (set.status?.observedGeneration ?? 0) >= (set.metadata.generation ?? 0),
     ownerUid: controllerOf(set.metadata)?.uid ?? null,

@@ -60,13 +60,19 @@ export class Warnings {
           .filter(({ reason }) => reason !== 'FailedScheduling')
           .filter((event) => nowMs - lastMs(event) < GIVEN_WITHIN_MS)
           .toSorted((a, b) => firstMs(a) - firstMs(b))
-          .flatMap(({ note }) => (note ? [stableMessage(note)] : []))
+          .flatMap(({ note }) => (note ? [stableWarning(note)] : []))
       );
     } catch (error) {
       if (isKubeError(error)) return [];
       throw error;
     }
   }
+}
+
+/** Keeps the name of the volume, which often contains a UID, because it tells the member's disk from other volumes. */
+function stableWarning(note: string): string {
+  const volume = /for volume "[^"]+"/;
+  return stableMessage(note).replace(volume, (masked) => volume.exec(note)?.[0] ?? masked);
 }
 
 function firstMs({ metadata }: Stored<Event>): number {

@@ -32,8 +32,8 @@ export class ClusterMemory {
     readonly untilMs: number;
     readonly certificates: RaftClusterStatus['certificates'];
   } | null = null;
-  /** Caches the certificate from a user-provided Secret, which no watch cache contains. */
-  userTls: { readonly tls: MemberTls | null; readonly untilMs: number } | null = null;
+  /** Caches the certificates from user-provided Secrets, which no watch cache contains, by the Secret's name. */
+  readonly userTls = new Map<string, { readonly tls: MemberTls | null; readonly untilMs: number }>();
   /** The last result that the `LeaderPoller` got from a member; null before the first poll. */
   lastPollResult: string | null = null;
 

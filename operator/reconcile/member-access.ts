@@ -5,7 +5,7 @@ import type { OperatorCaches } from '../cache/caches.ts';
 import { secretKind } from '../kube/kinds.ts';
 import type { Clock, KubeApi } from '../kube/types.ts';
 import { MemberConnections, type MemberTls } from '../members/connections.ts';
-import { adminTokenIn, memberTlsIn } from '../members/credentials.ts';
+import { adminTokenIn, findMountedSecret, memberTlsIn } from '../members/credentials.ts';
 import { httpMembers } from '../members/http-members.ts';
 import type { Members } from '../members/types.ts';
 import { clientScheme, prestopKey } from '../resources/member-arguments.ts';
@@ -13,6 +13,7 @@ import type { ClusterMemories } from './cluster-memory.ts';
 
 /** How long a user-provided Secret is cached. It lacks the operator's label, so no watch cache contains it. */
 const USER_SECRET_MS = 60_000;
+const MISSING_SECRET_MS = 5_000;
 
 export class MemberAccess {
   readonly #api: KubeApi;
@@ -37,15 +38,25 @@ export class MemberAccess {
   async membersOf(cluster: RaftCluster): Promise<Members> {
     const { namespace, name } = cluster.metadata;
     const scheme = clientScheme(cluster);
-    const tls = scheme === 'https' ? await this.#tlsOf(cluster) : null;
+    // Read the Secrets now, so that a failure of the API server does not look like an unreachable member.
+    if (scheme === 'https') for (const pod of cluster.status.members ?? []) await this.tlsFor(cluster, pod.name);
     return httpMembers({
       peerServiceName: peerService(cluster),
       namespace,
       scheme,
       token: adminTokenIn(this.#caches.secrets.get(namespace, adminTokenSecret(name))),
       prestopKey: prestopKey(cluster),
-      fetch: this.#connections.fetchFor(`${namespace}/${name}`, tls),
+      fetch: async (url, init) => {
+        const [pod = ''] = new URL(String(url)).hostname.split('.');
+        return this.#connections.fetchFor(`${namespace}/${name}`, pod, await this.tlsFor(cluster, pod))(url, init);
+      },
     });
+  }
+
+  /** The credentials from the Secret that the pod mounts or, if that is gone, from the spec's; null without TLS. */
+  async tlsFor(cluster: RaftCluster, pod: string): Promise<MemberTls | null> {
+    const mounted = findMountedSecret(this.#caches.pods.get(cluster.metadata.namespace, pod));
+    return (await this.#tlsOf(cluster, mounted)) ?? this.#tlsOf(cluster);
   }
 
   /** The CA of the members' client-facing certificates as PEM; null if it is unknown or TLS is disabled. */
@@ -62,15 +73,20 @@ export class MemberAccess {
     return this.#connections.close();
   }
 
-  async #tlsOf(cluster: RaftCluster): Promise<MemberTls | null> {
+  async #tlsOf(cluster: RaftCluster, secretName = cluster.spec.tls.client.secretName): Promise<MemberTls | null> {
     const { namespace, name } = cluster.metadata;
-    const { mode, secretName } = cluster.spec.tls.client;
+    const { mode } = cluster.spec.tls.client;
     if (mode === 'OperatorManaged') return memberTlsIn(this.#caches.secrets.get(namespace, tlsSecret(name, 'client')));
     if (secretName === undefined) return null;
-    const memory = this.#memories.of(`${namespace}/${name}`);
-    if (memory.userTls !== null && this.#clock.nowMs() < memory.userTls.untilMs) return memory.userTls.tls;
-    const tls = memberTlsIn(await this.#api.get(secretKind, { namespace, name: secretName }));
-    memory.userTls = { tls, untilMs: this.#clock.nowMs() + USER_SECRET_MS };
+    const { userTls } = this.#memories.of(`${namespace}/${name}`);
+    const known = userTls.get(secretName);
+    if (known !== undefined && this.#clock.nowMs() < known.untilMs) return known.tls;
+    // A running pod keeps the files of a deleted Secret.
+    const tls = memberTlsIn(await this.#api.get(secretKind, { namespace, name: secretName })) ?? known?.tls ?? null;
+    userTls.set(secretName, {
+      tls,
+      untilMs: this.#clock.nowMs() + (tls === null ? MISSING_SECRET_MS : USER_SECRET_MS),
+    });
     return tls;
   }
 

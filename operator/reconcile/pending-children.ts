@@ -3,16 +3,18 @@
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { annotations, deletionMarker, type SetName, setName } from '../api/names.ts';
+import { readSavedTemplate } from '../api/saved-template.ts';
 import { finalizer, orphanFinalizer, type RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { DesiredState } from '../decide/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import { type StatefulSet, secretKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
+import { jobKind, type StatefulSet, secretKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Cache, KubeObject, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
 import { deletionMarkerService } from '../resources/deletion-protection.ts';
+import { templateTestJob } from '../resources/template-test-job.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
 import { withCommonMetadata } from '../resources/user-metadata.ts';
 
@@ -42,7 +44,25 @@ export function pendingChildren(
   );
   // Never restore the marker's owner reference: the user may have orphaned it since the cluster was observed.
   const marker = deletionMarker(observed.cluster.metadata.name);
-  return writes.filter(({ verb, object }) => object.metadata.name !== marker || verb === 'Create' || verb === 'Delete');
+  return [
+    ...writes.filter(({ verb, object }) => object.metadata.name !== marker || verb === 'Create' || verb === 'Delete'),
+    ...pendingTestJobs(observed.cluster, desired, caches),
+  ];
+}
+
+/** A Job's template is immutable, so an outdated Job is deleted, and a later reconciliation creates it again. */
+function pendingTestJobs(cluster: RaftCluster, desired: DesiredState, caches: OperatorCaches): readonly ChildWrite[] {
+  const { revisionToTest } = desired;
+  const jobs = caches.backups?.jobs.ownedBy(cluster.metadata.uid) ?? [];
+  return childWrites(
+    revisionToTest === undefined
+      ? []
+      : [{ kind: jobKind, object: withCommonMetadata(cluster, templateTestJob(cluster, desired, revisionToTest)) }],
+    jobs.map((object) => ({ kind: jobKind, object })),
+    (_, name) => jobs.find(({ metadata }) => metadata.name === name) ?? null,
+  )
+    .filter(({ verb }) => verb !== 'PutBack')
+    .map((write) => (write.verb === 'Change' ? { ...write, verb: 'Delete' } : write));
 }
 
 /** The only writes during a pause. Without them, a foreground deletion would remove a protected cluster's objects. */
@@ -113,6 +133,8 @@ function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set
   return {
     replicas: live.spec?.replicas ?? 1,
     start: live.spec?.ordinals?.start ?? 0,
+    template: live.spec?.template,
+    savedTemplate: readSavedTemplate(live.metadata.annotations)?.template,
     claimSize: claim?.spec?.resources?.requests?.['storage'] ?? cluster.spec.storage.size,
     claimLabels: claim?.metadata?.labels,
     claimOwnerUid: claim?.metadata?.annotations?.[annotations.ownerUid] ?? cluster.metadata.uid,

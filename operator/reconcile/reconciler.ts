@@ -16,6 +16,7 @@ import type { Work } from '../kube/work-queue.ts';
 import { SpecNotUnderstood } from '../observe/cluster-kind.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import { cacheSource, clustersOf, freshSource, type Source } from '../observe/source.ts';
+import { readTemplateTest } from '../observe/template-test.ts';
 import { Warnings } from '../observe/warning-events.ts';
 import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';
@@ -73,7 +74,15 @@ export class Reconciler {
   constructor(parts: ReconcilerParts) {
     this.#parts = parts;
     const warnings = new Warnings(parts.api, parts.clock);
-    this.#evaluationParts = { ...parts, observer: { ...parts.observer, warningsOf: warnings.of } };
+    const jobs = parts.caches.backups?.jobs;
+    this.#evaluationParts = {
+      ...parts,
+      observer: {
+        ...parts.observer,
+        warningsOf: warnings.of,
+        readTemplateTest: jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of)),
+      },
+    };
     this.#cached = cacheSource(parts.caches);
     this.#fresh = freshSource(parts.api, parts.caches);
   }

@@ -95,9 +95,11 @@ test("the CLI in a member's container connects to that member with the required 
   const variables = (
     client: NonNullable<RaftClusterSpecInput['tls']>['client'],
   ): Record<string, string | undefined> => {
-    const env = memberOf(podOf({ tls: { client } })).env ?? [];
+    const env = memberOf(podOf({ tls: { client }, authentication: 'Enabled' })).env ?? [];
     return Object.fromEntries(
-      env.filter(({ name }) => name.startsWith('QUORATE_')).map((one) => [one.name, one.value]),
+      env
+        .filter(({ name }) => name.startsWith('QUORATE_') && name !== 'QUORATE_REQUIRE_AUTH')
+        .map((one) => [one.name, one.value]),
     );
   };
   const QUORATE_CA = '/etc/quorate/client-tls/ca.crt';
@@ -110,6 +112,11 @@ test("the CLI in a member's container connects to that member with the required 
     QUORATE_CERT: '/etc/quorate/client-tls/tls.crt',
     QUORATE_KEY: '/etc/quorate/client-tls/tls.key',
   });
+});
+
+test("without authentication, the CLI in a member's container uses the admin token", () => {
+  const variable = memberOf(podOf({})).env?.find(({ name }) => name === 'QUORATE_TOKEN_FILE');
+  assert.equal(variable?.value, '/etc/quorate/admin/token');
 });
 
 test("the operator's own settings override user additions", () => {

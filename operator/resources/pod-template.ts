@@ -4,7 +4,7 @@ import { fetchContainer as fetchContainerName } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
-import { adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
+import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { clusterLabels } from './child-meta.ts';
 import { hashOf } from './hash.ts';
 import {
@@ -45,6 +45,8 @@ type TemplateState = Pick<DesiredState, 'image'>;
  * - settings derived from the volume size, which apply at the next restart
  * - variables that only commands under `kubectl exec` read
  * - QUORATE_REQUIRE_AUTH, which a running member does not need, because the operator enables authentication for it
+ *
+ * proven-template.ts copies these parts into a saved template.
  */
 export function templateHash(cluster: RaftCluster, desired: TemplateState, set: names.SetName): string {
   const storage = { ...cluster.spec.storage, size: '1Gi' };
@@ -187,7 +189,10 @@ function execVariables(cluster: RaftCluster): Variables {
   // A user-provided certificate has the host name that the operator uses, but may lack `localhost`.
   const ownHost = names.podHost(names.peerService(cluster), '$(POD_NAMESPACE)', '$(POD_NAME)');
   const host = cluster.spec.tls.client.mode === 'Secret' ? ownHost : 'localhost';
-  return [endpointsVariable(cluster, host), ...clientTlsVariables(cluster)];
+  // With authentication, the token would silently turn every command into one of root.
+  const token =
+    cluster.spec.authentication === 'Enabled' ? [] : [{ name: 'QUORATE_TOKEN_FILE', value: adminTokenFile }];
+  return [endpointsVariable(cluster, host), ...token, ...clientTlsVariables(cluster)];
 }
 
 /**
@@ -211,7 +216,7 @@ function secretMounts({ metadata: { name }, spec: { tls } }: RaftCluster): reado
       : [{ volume: 'quorate-peer-tls', path: paths.peerTls, secret: secretOf('peer') }]),
     ...(tls.client.mode === 'Disabled'
       ? []
-      : [{ volume: 'quorate-client-tls', path: paths.clientTls, secret: secretOf('client') }]),
+      : [{ volume: names.clientTlsVolume, path: paths.clientTls, secret: secretOf('client') }]),
   ];
 }
 

@@ -5,22 +5,30 @@ import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import { childMeta, clusterLabels } from './child-meta.ts';
 import { podTemplate } from './pod-template.ts';
+import { renderTemplates } from './proven-template.ts';
 import type { LiveSet, ResourceContext } from './types.ts';
 
 type Spec = NonNullable<StatefulSet['spec']>;
 
 export function statefulSet(
   cluster: RaftCluster,
-  desired: Pick<DesiredState, 'image' | 'setReplicas' | 'snapshotUrl'>,
+  desired: Pick<DesiredState, 'image' | 'setReplicas' | 'snapshotUrl' | 'templates'>,
   set: names.SetName,
   { sets }: Pick<ResourceContext, 'sets'>,
 ): StatefulSet {
   const { name } = cluster.metadata;
   const live = sets[set];
+  const { template, annotations } = renderTemplates(
+    cluster,
+    podTemplate(cluster, desired, set),
+    live,
+    desired.templates?.[set],
+  );
+  const metadata = childMeta(cluster, names.setName(name, set), { [names.labels.set]: names.setLabel(set) });
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: childMeta(cluster, names.setName(name, set), { [names.labels.set]: names.setLabel(set) }),
+    metadata: { ...metadata, ...(annotations && { annotations: { ...metadata.annotations, ...annotations } }) },
     spec: {
       replicas: live?.replicas ?? desired.setReplicas[set],
       ordinals: { start: live?.start ?? 0 },
@@ -37,7 +45,7 @@ export function statefulSet(
       // undo`.
       revisionHistoryLimit: 1,
       selector: { matchLabels: { [names.labels.cluster]: name, [names.labels.set]: names.setLabel(set) } },
-      template: podTemplate(cluster, desired, set),
+      template,
       volumeClaimTemplates: [claimTemplate(cluster, set, live)],
     },
   };

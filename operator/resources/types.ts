@@ -1,6 +1,7 @@
 /** The inputs to the child object builders other than the spec and desired state, and their result type. */
 import type { SetName } from '../api/names.ts';
 import type { Kind, KubeObject } from '../kube/types.ts';
+import type { PodTemplate } from './pod-template.ts';
 
 export type ResourceContext = {
   /**
@@ -27,6 +28,9 @@ export type LiveSet = {
   readonly claimLabels?: Readonly<Record<string, string>> | undefined;
   /** The RaftCluster UID in the owner annotation of the StatefulSet's claim template. */
   readonly claimOwnerUid: string;
+  readonly template?: PodTemplate | undefined;
+  /** The proven template from the StatefulSet's annotation. */
+  readonly savedTemplate?: PodTemplate | undefined;
 };
 
 export type LeaderAddress = {

@@ -1,8 +1,12 @@
 /** Derived facts that several conditions share: members, voters, and desired and outdated pods. */
+
+import type { Rollout } from '../api/status.ts';
 import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import { type ClosedWindow, closedWindow } from '../decide/rollout/begin-upgrade.ts';
 import type { Decision } from '../decide/types.ts';
 import { type ClusterView, quorumOf } from '../decide/view/cluster-view.ts';
+import { failedTemplateOf } from '../decide/view/failed-template.ts';
+import { currentRollout } from '../decide/view/proven-template.ts';
 import type { Observed, Slot } from '../observe/types.ts';
 
 export type Facts = {
@@ -23,6 +27,8 @@ export type Facts = {
   readonly voters: Voters;
   /** Names of the pods with an outdated template; pods that are being deleted do not count. */
   readonly outdated: readonly string[];
+  readonly rollout: Rollout | null;
+  readonly failedTemplate: RaftClusterStatus['failedTemplate'];
   /** The closed maintenance window that delays the upgrade to the operator's image; null if there is none. */
   readonly closedWindow: ClosedWindow | null;
 };
@@ -45,6 +51,11 @@ export function factsOf(
 ): Facts {
   const { cluster, observed } = view;
   const size = { Voters: cluster.spec.replicas, Readers: cluster.spec.readReplicas };
+  const recorded = {
+    ...view,
+    status: { ...view.status, rollout: previous.rollout, failedTemplate: previous.failedTemplate },
+  };
+  const rollout = currentRollout(recorded);
   return {
     view,
     observed,
@@ -56,6 +67,9 @@ export function factsOf(
     wantedSlots: cluster.spec.replicas === 0 ? [] : observed.slots.filter(({ set, ordinal }) => ordinal < size[set]),
     voters: votersOf(view, previous, members),
     outdated: outdatedIn(view, previous),
+    // Only a `Record` action adds the field, because it detects a CRD that lacks it.
+    rollout: rollout === previous.rollout ? rollout : null,
+    failedTemplate: failedTemplateOf(recorded),
     closedWindow: closedWindow(view),
   };
 }

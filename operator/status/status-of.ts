@@ -14,7 +14,6 @@ import {
 } from '../api/types.ts';
 import type { Decision } from '../decide/types.ts';
 import type { ClusterView } from '../decide/view/cluster-view.ts';
-import { failedTemplateOf } from '../decide/view/failed-template.ts';
 import { dataFormatOf } from '../decide/view/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { available } from './conditions/available.ts';
@@ -70,8 +69,8 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const goodImage = lastGoodImage(facts);
   const volumeSize = smallestVolume(facts);
   const requestedSize = revertibleSize(facts);
-  const failedTemplate = failedTemplateOf(view);
-  const { leader: _, failedTemplate: __, ...kept } = previous;
+  const { failedTemplate, rollout } = facts;
+  const { leader: _, failedTemplate: __, rollout: ___, ...kept } = previous;
   return {
     ...kept,
     observedGeneration: generation,
@@ -85,6 +84,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
     ...(dataFormat === undefined ? {} : { dataFormat }),
     ...(goodImage === undefined ? {} : { lastGoodImage: goodImage }),
     ...(failedTemplate === undefined ? {} : { failedTemplate }),
+    ...(rollout === null ? {} : { rollout }),
     ...(volumeSize === null ? {} : { volumeSize: bytesText(volumeSize) }),
     ...(requestedSize === null ? {} : { requestedSize: bytesText(requestedSize) }),
     members: [...members],

@@ -31,7 +31,7 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: [quorate.dev]
   resources: [raftusers/status]
   verbs: [patch]
-# Run backup Jobs under a dedicated ServiceAccount that has no permissions.
+# Run backup Jobs under a dedicated ServiceAccount that has no permissions, and the Jobs that test a pod template.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]

@@ -7,12 +7,12 @@ import type { ApiMember } from '../../../client/types.ts';
 import { labels } from '../../api/names.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
 import { bootstrapRecordOf, type ClusterView, type Instance, reportOfLeader } from '../view/cluster-view.ts';
-import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
+import { certificateAdvice, hasCertificateError } from '../view/connectivity.ts';
+import { failedTemplateAdvice, findHeldFailure } from '../view/failed-template.ts';
 import { isKeptFromRunning, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
+import { findDiskFailure, isDiskAtFault } from '../view/mount-failure.ts';
 import { eventsOfSet, fileRestoreBlocker, nodeFencingAdvice, whyUnresponsive } from '../view/pod-diagnosis.ts';
-
-/** The kubelet's warnings about a claim's own disk. Those about Secrets and other volumes name `MountVolume.SetUp`. */
-const mountFailure = /AttachVolume|Multi-Attach|MountVolume\.(?:MountDevice|WaitForAttach|NewMounter)/;
+import { findFallback, isTemplateRuledOut } from '../view/proven-template.ts';
 
 type Verdict =
   | { readonly kind: 'Replace'; readonly why: string }
@@ -72,6 +72,7 @@ function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }
 }
 
 function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
+  if (hasCertificateError(instance)) return { kind: 'Await', why: certificateAdvice(instance) };
   if (isHeardByLeader(view, member)) return { kind: 'Leave', why: null };
   const { pod, volume } = instance;
   const lostMs = lostForMs(view, instance.name);
@@ -109,18 +110,32 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     return { kind: 'Leave', why: `${unavailable}, but it is running and still opening its data` };
   }
   // A pod that has not started has not read its volume. A late initial member, which fetches a snapshot, has no data.
-  const isVolumeUntried =
-    pod.phase === 'Pending' && pod.snapshot === null && !mountFailure.test(instance.warning ?? '');
+  const isVolumeUntried = pod.phase === 'Pending' && pod.snapshot === null && !isDiskAtFault(view, instance);
   if (isVolumeUntried || isKeptFromRunning(view, instance)) return { kind: 'Await', why: whyUnresponsive(instance) };
+  const doubt = templateDoubt(view, instance);
+  if (doubt !== null) return { kind: 'Leave', why: `${unavailable}, but ${doubt}` };
+  return { kind: 'Replace', why: `${unavailable}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
+}
+
+/** Why a pod template, rather than the volume, may keep the member down; null if the templates are ruled out. */
+function templateDoubt(view: ClusterView, instance: Instance): string | null {
+  const { pod, set } = instance;
+  if (isTemplateRuledOut(view, instance)) return null;
+  const fallback = findFallback(view, set);
+  if (fallback !== null) {
+    const hasNoRepair = instance.isOpening || findDiskFailure(instance) !== null;
+    return hasNoRepair && pod?.templateHash === fallback
+      ? null
+      : 'it must fail with both the new and the proven pod template first';
+  }
   const worksElsewhere = view.instances.some(
-    (other) => other.isHealthy && other.set === instance.set && other.pod?.templateHash === pod.templateHash,
+    (other) => other.isHealthy && other.set === set && other.pod?.templateHash === pod?.templateHash,
   );
   if (!worksElsewhere)
-    return { kind: 'Leave', why: `${unavailable}, but no other member is healthy with the same pod template yet` };
+    return 'no other member is healthy with the same pod template yet: revert the spec or, if its disk has failed, delete its PersistentVolumeClaim and its pod';
   // A new volume comes with a new pod, which would not start.
-  const failed = failedTemplateOf(view);
-  if (failed !== undefined) return { kind: 'Leave', why: `${unavailable}, but ${failedTemplateAdvice(failed)}` };
-  return { kind: 'Replace', why: `${unavailable}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
+  const failed = findHeldFailure(view);
+  return failed === undefined ? null : failedTemplateAdvice(view, failed);
 }
 
 /**

@@ -2,8 +2,11 @@
 import { isLeaving } from '../../api/deletion.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
-import { failedTemplateAdvice, failedTemplateOf, isLeftByRevert } from '../view/failed-template.ts';
+import { hasCertificateError, isCutOff, presumeVoters } from '../view/connectivity.ts';
+import { failedTemplateAdvice, findHeldFailure } from '../view/failed-template.ts';
+import { awaitsTrialPod } from '../view/held-template.ts';
 import { endangeredData, holdsVoterData, terminatingVolumeAdvice } from '../view/last-copy.ts';
+import { findFallback } from '../view/proven-template.ts';
 import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
 
 export function stopRefusal(view: ClusterView, instance: Instance): string | null {
@@ -21,7 +24,7 @@ function memberBlocker(view: ClusterView, instance: Instance): string | null {
   const { pod, status, member } = instance;
   const isListed = view.configuration === null ? view.status.hasFormed === true : member !== null;
   if (!isListed || pod?.node?.isOutOfService === true || status?.state === 'Parked') return null;
-  if (isLeftByRevert(view, instance)) return null;
+  if (isCutOff(view, instance)) return null;
   if (status !== null || pod?.isReady === true) return serviceBlocker(view, instance);
   return pod?.phase === 'Running' ? crashBlocker(view) : null;
 }
@@ -31,14 +34,17 @@ function memberBlocker(view: ClusterView, instance: Instance): string | null {
  * responds is exempt, because its pod may only lack the quorum that this restart restores.
  */
 function crashBlocker(view: ClusterView): string | null {
-  const failed = failedTemplateOf(view);
+  const failed = findHeldFailure(view);
   const responds = ({ pod, status }: Instance): boolean => status !== null && pod?.templateHash === failed?.hash;
-  return failed === undefined || view.instances.some(responds) ? null : failedTemplateAdvice(failed);
+  return failed === undefined || view.instances.some(responds) ? null : failedTemplateAdvice(view, failed);
 }
 
 function serviceBlocker(view: ClusterView, instance: Instance): string | null {
-  const failed = failedTemplateOf(view);
-  if (failed !== undefined) return failedTemplateAdvice(failed);
+  const failed = findHeldFailure(view);
+  if (failed !== undefined) return failedTemplateAdvice(view, failed);
+  if (getsUnprovenTemplate(view, instance) && !awaitsTrialPod(view, instance))
+    return 'its StatefulSet holds an unproven pod template';
+  if (instance.status === null && canRestartUnreachable(view, instance)) return unprotectedRestartBlocker(view);
   if (instance.member === null) return 'no quorum confirms the membership';
   if (instance.member.role !== 'Voter') return null;
   const unprotected = unprotectedRestartBlocker(view);
@@ -47,6 +53,25 @@ function serviceBlocker(view: ClusterView, instance: Instance): string | null {
   if (others > 1) return `only ${healthy} of the other ${others} voters are healthy`;
   // With one or two voters, a restart always interrupts service. Allow it anyway, or they could never be upgraded.
   return healthy === others ? null : 'the other voter is not healthy';
+}
+
+function getsUnprovenTemplate(view: ClusterView, { set }: Instance): boolean {
+  const fallback = findFallback(view, set);
+  const live = view.sets[set];
+  return fallback !== null && (live?.templateHash !== fallback || !live.isObserved);
+}
+
+/**
+ * Whether the other voters can spare a ready member that the operator cannot reach. A bad client certificate hides all
+ * members from the operator. A failed handshake then shows that a member is alive, and its readiness that it serves.
+ */
+function canRestartUnreachable(view: ClusterView, instance: Instance): boolean {
+  const voters = presumeVoters(view);
+  const others = voters.filter((voter) => voter !== instance);
+  const serves = (voter: Instance): boolean =>
+    voter.pod?.isReady === true && (voter.isHealthy || hasCertificateError(voter));
+  const isRestarting = others.some(({ pod }) => pod?.deletionDueMs !== null);
+  return !isRestarting && others.filter(serves).length >= Math.min(others.length, quorumOf(voters.length));
 }
 
 function hasQuorumWithout(view: ClusterView, { name }: Instance): boolean {

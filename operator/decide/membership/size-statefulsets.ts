@@ -12,13 +12,14 @@ import {
   isForeign,
   setNames,
 } from '../view/cluster-view.ts';
+import { currentRollout, isServing } from '../view/proven-template.ts';
 import { foreignVolumeProblem } from '../volumes/foreign-volumes.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
 
 function size(view: ClusterView, set: SetName): Outcome {
   const live = view.sets[set];
-  const wanted = Math.max(view.target[set], endOfMembers(view, set));
+  const wanted = Math.max(limitGrowth(view, set), endOfMembers(view, set));
   if (live === null) {
     return wanted === 0 ? skip : note('a StatefulSet is being created', SOON_MS);
   }
@@ -33,6 +34,22 @@ function size(view: ClusterView, set: SetName): Outcome {
     );
   }
   return obstacle === null ? skip : note(obstacle.why, obstacle.requeueAfterMs);
+}
+
+/**
+ * The target size, without the additional pods that have not started, for as long as a rollout has a member down. Those
+ * pods would take the capacity that the member needs to return.
+ */
+function limitGrowth(view: ClusterView, set: SetName): number {
+  const rollout = currentRollout(view);
+  const isRestoring =
+    Date.parse(rollout?.retryAt ?? '') > view.nowMs &&
+    view.instances.some((one) => one.member !== null && !isServing(one));
+  if (rollout?.trial?.member === undefined && !isRestoring) return view.target[set];
+  return Math.max(
+    0,
+    ...instancesOf(view, set).map(({ isWanted, pod, ordinal }) => (isWanted && pod?.node != null ? ordinal + 1 : 0)),
+  );
 }
 
 /** The first ordinal that must not start yet, because its pod would mount a leftover volume. */

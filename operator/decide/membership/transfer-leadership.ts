@@ -1,7 +1,7 @@
 /** Transfers leadership to another voter before the leader restarts or is removed. */
 
 import { action, note, type Outcome } from '../rule.ts';
-import { type ClusterView, canBeUpdated, type Instance, reportOfLeader } from '../view/cluster-view.ts';
+import { type ClusterView, type Instance, reportOfLeader } from '../view/cluster-view.ts';
 
 /** @param reason the reason why the leader must step down */
 export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {
@@ -22,9 +22,7 @@ function successorOf(view: ClusterView, leader: Instance): Instance | null {
   const peers = reportOfLeader(leader)?.peers ?? [];
   const matchOf = ({ member }: Instance): number => peers.find(({ id }) => id === member?.id)?.match ?? 0;
   const score = (instance: Instance): number =>
-    (instance.isWanted ? 4 : 0) +
-    (canBeUpdated(view, instance) ? 0 : 2) +
-    (instance.pod?.node?.isCordoned === true ? 0 : 1);
+    (instance.isWanted ? 4 : 0) + (instance.isOutdated ? 0 : 2) + (instance.pod?.node?.isCordoned === true ? 0 : 1);
   const candidates = view.instances.filter(
     (instance) =>
       instance.isHealthy &&

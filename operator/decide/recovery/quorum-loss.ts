@@ -5,6 +5,7 @@
  */
 
 import type { ApiMember, ApiStatus } from '../../../client/types.ts';
+import { tlsSecret } from '../../api/names.ts';
 import { verb } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type Outcome, type Rule, record, SOON_MS, skip, wait } from '../rule.ts';
@@ -16,10 +17,13 @@ import {
   isoTime,
   quorumOf,
 } from '../view/cluster-view.ts';
+import { certificateAdvice, hasCertificateError, isCutOff } from '../view/connectivity.ts';
 import { digest } from '../view/digest.ts';
 import { holdsVoterData } from '../view/last-copy.ts';
 import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
-import { fileRestoreBlocker, problemsOf } from '../view/pod-diagnosis.ts';
+import { isDiskAtFault } from '../view/mount-failure.ts';
+import { fileRestoreBlocker, nodeFencingAdvice, problemsOf } from '../view/pod-diagnosis.ts';
+import { isTemplateRuledOut } from '../view/proven-template.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
 import { startMembersWithData } from './start-members-with-data.ts';
 
@@ -49,7 +53,7 @@ export const quorumLoss: Rule = (view) => {
   }
   const home = originalLocation(view);
   if (home !== null) return wait(movedClusterReason, [movedClusterAdvice(home)]);
-  if (hasQuorumWithout(halves, lost)) return wait(reason, [], { requeueAfterMs: SOON_MS });
+  if (hasQuorumWithout(halves, lost)) return wait(reason, peerAdvice(view), { requeueAfterMs: SOON_MS });
 
   const names = lost.map(({ name }) => name).sort();
   const opening = names.filter((name) => instanceNamed(view, name)?.isOpening === true);
@@ -57,6 +61,11 @@ export const quorumLoss: Rule = (view) => {
     `${lost.length} of ${voters.length} voters are unavailable: ${names.join(', ')}`,
     ...opening.map((name) => `${name} is running and still opening its data`),
     ...problemsOf(view, names),
+    ...view.instances.flatMap(({ name, pod }) =>
+      names.includes(name) && pod?.node?.isReady === false
+        ? [`${name} is on a node that is not ready: ${nodeFencingAdvice(pod.node)}`]
+        : [],
+    ),
     ...names.flatMap((name) => whyDataReturns(view, name) ?? damageOf(view, name) ?? []),
   ];
 
@@ -90,6 +99,14 @@ export const quorumLoss: Rule = (view) => {
   ]);
 };
 
+function peerAdvice(view: ClusterView): readonly string[] {
+  if (!view.instances.some((instance) => isCutOff(view, instance))) return [];
+  const { mode, secretName = tlsSecret(view.cluster.metadata.name, 'peer') } = view.spec.tls.peer;
+  const certificate =
+    mode === 'Disabled' ? '' : `an expired or untrusted peer certificate (Secret ${secretName}), and for `;
+  return [`enough voters run, but they elect no leader: check their logs for ${certificate}network errors`];
+}
+
 /** Clears the offer. Otherwise the conditions would keep asking the user to acknowledge it. */
 function withdrawOffer({ cluster }: ClusterView, why: string): Outcome {
   const message = `Quorum recovery is no longer offered: ${why}`;
@@ -110,6 +127,7 @@ function mayStartAll({ spec, status }: ClusterView): boolean {
 function whyDataReturns(view: ClusterView, name: string): string | null {
   const instance = instanceNamed(view, name);
   if (instance === null || isOnLostNode(instance)) return null;
+  if (hasCertificateError(instance)) return certificateAdvice(instance);
   if (instance.status?.reason === 'NewerFormat')
     return `the data of ${name} is intact, but its image is too old for it: upgrade the operator, or set spec.image to a newer image`;
   const advice = `the data of ${name} is intact: fix the cause, or revert the last change of the spec`;
@@ -121,9 +139,12 @@ function isOnlyPodBroken(view: ClusterView, instance: Instance): boolean {
   const { pod, volume, status, warning } = instance;
   if (status !== null || !holdsVoterData(view, instance) || volume?.isTerminating === true) return false;
   if (pod === null) return warning !== null;
+  if (pod.phase === 'Pending' && pod.node !== null && pod.snapshot === null) return !isDiskAtFault(view, instance);
   const responding = view.instances.filter((other) => other.set === instance.set && hasData(other.status));
   const isTemplateSuspect =
-    responding.length > 0 && responding.every((other) => other.pod?.templateHash !== pod.templateHash);
+    !isTemplateRuledOut(view, instance) &&
+    responding.length > 0 &&
+    responding.every((other) => other.pod?.templateHash !== pod.templateHash);
   // The scheduler mentions volumes or taints if the disk's zone or node is down. No spec changes that.
   const isTooLarge = /Insufficient/.test(pod.unschedulable ?? '') && !/volume|taint/i.test(pod.unschedulable ?? '');
   return isTemplateSuspect || isTooLarge || isKeptFromRunning(view, instance);

@@ -11,6 +11,7 @@
 
 import { consequence, externalBlocker, type Outcome, type Rule, record, skip } from '../rule.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
+import { isServing } from '../view/proven-template.ts';
 import { refusedVersion, wantedImage } from '../view/upgrade-path.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
 
@@ -84,10 +85,8 @@ function interimAdvice(view: ClusterView): string {
  */
 function needsAnotherImage(view: ClusterView): boolean {
   const wanted = view.instances.filter(({ isWanted }) => isWanted);
-  const isVerified = wanted.some(isReadyAndHealthy) && !wanted.some((instance) => runsOtherImage(view, instance));
-  return (
-    !isVerified && wanted.some((instance) => !isReadyAndHealthy(instance) && isBrokenByCurrentImage(view, instance))
-  );
+  const isVerified = wanted.some(isServing) && !wanted.some((instance) => runsOtherImage(view, instance));
+  return !isVerified && wanted.some((instance) => !isServing(instance) && isBrokenByCurrentImage(view, instance));
 }
 
 /**
@@ -101,12 +100,8 @@ function firstToWaitFor(view: ClusterView): Instance | undefined {
   // Without a quorum no member is healthy. If the current image broke the quorum, only another image restores it.
   if (view.configuration === null && needsAnotherImage(view)) return undefined;
   return instances.find(
-    (instance) => instance.isWanted && !isReadyAndHealthy(instance) && !isBrokenByCurrentImage(view, instance),
+    (instance) => instance.isWanted && !isServing(instance) && !isBrokenByCurrentImage(view, instance),
   );
-}
-
-function isReadyAndHealthy({ isHealthy, pod }: Instance): boolean {
-  return isHealthy && pod?.isReady === true;
 }
 
 /**

@@ -4,27 +4,39 @@
  */
 
 import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
-import { type ClusterView, canBeUpdated, type Instance, isEmpty, ref } from '../view/cluster-view.ts';
-import { isLeftByRevert } from '../view/failed-template.ts';
+import { type ClusterView, type Instance, isEmpty, ref } from '../view/cluster-view.ts';
+import { hasCertificateError, isCutOff } from '../view/connectivity.ts';
+import { canBeUpdated, needsRepair } from '../view/held-template.ts';
 import { fileRestoreBlocker } from '../view/pod-diagnosis.ts';
+import { currentRollout, findProvenTemplate } from '../view/proven-template.ts';
+import { isOverdue } from '../view/start-delay.ts';
+import { restart } from './restart.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
-  if (view.spec.updateStrategy.type === 'Manual') return skip;
+  if (view.spec.updateStrategy.type === 'Manual' || currentRollout(view)?.trial?.member !== undefined) return skip;
   return firstOf(view.instances.map((instance) => replaceIfBroken(view, instance)));
 };
 
 function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
-  const { pod, status } = instance;
-  if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) return skip;
-  if (status !== null && status.state !== 'Parked' && !isLeftByRevert(view, instance)) return skip;
+  const { pod } = instance;
+  if (pod === null || !canBeUpdated(view, instance) || !isBroken(view, instance)) return skip;
   if (isLateInitialMember(view, instance)) return skip;
   const blocker = fileRestoreBlocker(view, instance);
   if (blocker !== null) return note(blocker);
+  if (pod.isReady) return restart(view, instance, 'the pod is outdated and the operator cannot reach its member');
   return action(
     { kind: 'DeletePod', pod: ref(pod) },
     pod.name,
     'the pod is outdated and its member is not participating',
   );
+}
+
+function isBroken(view: ClusterView, instance: Instance): boolean {
+  const { pod, status, set } = instance;
+  if (currentRollout(view)?.trial !== undefined) return needsRepair(view, instance);
+  if (!pod!.isReady) return status === null || status.state === 'Parked' || isCutOff(view, instance);
+  const isUnproven = pod!.templateHash !== (findProvenTemplate(view, set)?.hash ?? pod!.templateHash);
+  return (isUnproven || hasCertificateError(instance)) && isOverdue(view, instance);
 }
 
 /**

@@ -96,7 +96,7 @@ test('a revert restarts the second of two voters, whose new pod has cost the quo
   };
   assert.equal(step(60_000, 1), 'DeletePod db-1');
   assert.doesNotMatch(step(59_000, 1), /Pod/, 'the members may still elect a leader');
-  assert.doesNotMatch(step(60_000, 0), /Pod/, 'without a revert, the rollout stays halted');
+  assert.equal(step(60_000, 0), 'DeletePod db-0', 'a corrected spec reaches the older pod too');
 });
 
 test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {

@@ -2,42 +2,44 @@
  * Updates outdated pods one at a time. Each member must catch up and stay ready for `minReadySeconds` before the next
  * one restarts. Stuck pods go first, then non-voters, followers from the highest ordinal down, and finally the leader
  * after a leadership transfer. Ready voters are evicted through the Eviction API, so that the API server arbitrates
- * between rollouts and drains.
+ * between rollouts and drains. Until the template is proven, each restart is a trial (trial.ts).
  */
 import type { PodView, VolumeView } from '../../observe/types.ts';
-import { transferLeadership } from '../membership/transfer-leadership.ts';
-import {
-  action,
-  consequence,
-  externalBlocker,
-  firstOf,
-  note,
-  type Outcome,
-  type Rule,
-  SOON_MS,
-  skip,
-} from '../rule.ts';
-import {
-  type ClusterView,
-  type ConfiguredView,
-  canBeUpdated,
-  endOfMembers,
-  type Instance,
-  ref,
-} from '../view/cluster-view.ts';
-import { problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
+import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
+import { type ClusterView, type ConfiguredView, endOfMembers, type Instance } from '../view/cluster-view.ts';
+import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
+import { canBeUpdated, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
+import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
+import { currentRollout, findFallback, remainingReadyMs } from '../view/proven-template.ts';
+import { isOverdue } from '../view/start-delay.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
+import { beginTrial, isTrialDue } from './begin-trial.ts';
+import { restart } from './restart.ts';
 
+const OUTDATED = 'the pod template is outdated';
 const RESIZE_TIMEOUT_MS = 300_000;
-/** How long the rollout waits for an outdated member to become healthy without a restart. */
-const RECOVERY_TIMEOUT_MS = 60_000;
 
 export const rollingUpdate: Rule<ConfiguredView> = (view) => {
-  const outdated = view.instances.filter((instance) => instance.isWanted && needsRestart(view, instance));
+  const rollout = currentRollout(view);
+  if (rollout?.trial !== undefined) {
+    const subject = view.instances.find(({ name }) => name === rollout.trial?.member);
+    if (subject?.isOutdated !== true) return skip;
+    return canBeUpdated(view, subject)
+      ? restart(view, subject, OUTDATED)
+      : consequence('the rollout is waiting for the update of the StatefulSet');
+  }
+  const failed = rollout === null || isTrialDue(view, rollout) ? undefined : failedTemplateOf(view);
+  const needsTrial = (one: Instance): boolean =>
+    failed === undefined && one.isOutdated && one.isHealthy && findFallback(view, one.set) !== null;
+  const outdated = view.instances.filter((one) => one.isWanted && (needsTrial(one) || needsRestart(view, one)));
+  if (outdated.length === 0 && failed !== undefined) return note(failedTemplateAdvice(view, failed));
   if (outdated.length === 0) {
     const mismatches = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);
-    return mismatches[0] === undefined ? skip : externalBlocker(mismatches[0]);
+    if (mismatches[0] !== undefined) return externalBlocker(mismatches[0]);
+    return rollout === null
+      ? skip
+      : consequence('the rollout is waiting until all members are healthy with the new pod template');
   }
   const names = outdated.map(({ name }) => name).join(', ');
   if (view.spec.updateStrategy.type === 'Manual') {
@@ -53,16 +55,20 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   const awaited = view.instances.filter((one) => one.isWanted && !isStuck(view, one));
   const unsettled = firstOf(awaited.map((instance) => settled(view, instance)));
   if (unsettled.kind !== 'Skip') return unsettled;
-  const reason = canBeUpdated(view, next)
-    ? 'the pod template is outdated'
-    : 'the volume was expanded, and resizing its file system requires a restart';
-  return restart(view, next, reason);
+  if (rollout !== null && needsTrial(next)) return restart(view, next, OUTDATED, beginTrial(view, rollout, next));
+  return restart(
+    view,
+    next,
+    next.isOutdated ? OUTDATED : 'the volume was expanded, and resizing its file system requires a restart',
+  );
 };
 
+/** Whether the pod needs a restart with the template that its StatefulSet holds outside of trials. */
 function needsRestart(view: ClusterView, instance: Instance): boolean {
-  const { pod, volume } = instance;
+  const { pod, volume, set } = instance;
   if (pod === null || pod.deletionDueMs !== null) return false;
-  return canBeUpdated(view, instance) || (volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod));
+  if (canBeUpdated(view, instance) && (findFallback(view, set) === null || isStuck(view, instance))) return true;
+  return volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod);
 }
 
 /**
@@ -79,6 +85,9 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
   if (member === null && instance.ordinal >= usableSize(view, instance.set)) return skip;
+  // An additional pod that cannot start says nothing about replacing an existing one, which may even make room for it.
+  const isUnrelated = pod === null || instance.isOutdated || lacksCapacity(pod);
+  if (member === null && isUnrelated && currentRollout(view) !== null && isOverdue(view, instance)) return skip;
   if (pod === null && instance.warning !== null)
     return isRefusedNewVolume(view, instance) ? skip : note(whyUnresponsive(instance));
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
@@ -90,13 +99,9 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   if (instance.differs) return note(`the rollout is waiting until the data of ${name} matches the majority's`, null);
   if (!isHealthy) return note(`the rollout is waiting until ${name} is healthy and has caught up`, SOON_MS);
   if (!pod.isReady) return note(`the rollout is waiting until pod ${name} is ready`, SOON_MS);
-  const readyMs = view.nowMs - (pod.readyChangedMs ?? view.nowMs);
-  if (readyMs < minReadySeconds * 1000) {
-    return note(
-      `the rollout is waiting until ${name} has been ready for ${minReadySeconds} s`,
-      minReadySeconds * 1000 - readyMs,
-    );
-  }
+  const remainingMs = remainingReadyMs(view, instance);
+  if (remainingMs > 0)
+    return note(`the rollout is waiting until ${name} has been ready for ${minReadySeconds} s`, remainingMs);
   const mismatch = otherVersion(view, instance);
   return mismatch === null ? skip : externalBlocker(`the rollout is stopped: ${mismatch}`);
 }
@@ -116,7 +121,7 @@ function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instanc
  */
 function isStuck(view: ClusterView, instance: Instance): boolean {
   const { pod, status, isHealthy, differs } = instance;
-  if (pod === null || pod.isReady || pod.deletionDueMs !== null || !canBeUpdated(view, instance)) return false;
+  if (pod === null || pod.isReady || !instance.isOutdated) return false;
   if (status?.state !== 'Member' || differs) return false;
   const unreadyMs = view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
   return pod.containerProblem !== undefined || (!isHealthy && unreadyMs >= RECOVERY_TIMEOUT_MS);
@@ -127,19 +132,4 @@ function rank(view: ClusterView, instance: Instance): number {
   if (isStuck(view, instance)) return !instance.isHealthy ? -3 : isLeader ? -1 : -2;
   if (instance.member?.role !== 'Voter') return 0;
   return isLeader ? 2 : 1;
-}
-
-/**
- * Restarts a member. A ready voter is evicted if there is a budget. An unready pod already counts as disrupted, and the
- * API server would reject its eviction while too few others are ready.
- */
-export function restart(view: ClusterView, instance: Instance, reason: string): Outcome {
-  const { name, member, pod } = instance;
-  const { pdb } = view.observed;
-  const isEvicted = member?.role === 'Voter' && pdb !== null && pod!.isReady;
-  let first: Outcome | null = null;
-  if (view.leader?.name === name && view.voters.length > 1) first = transferLeadership(view, instance, reason);
-  else if (isEvicted && pdb.disruptionsAllowed === 0)
-    first = note(`the PodDisruptionBudget does not currently allow evicting ${name}`, SOON_MS);
-  return action({ kind: isEvicted ? 'EvictPod' : 'DeletePod', pod: ref(pod!) }, name, reason, first);
 }

@@ -13,7 +13,7 @@ import {
   instancesOf,
   isoTime,
 } from '../view/cluster-view.ts';
-import { restart } from './rolling-update.ts';
+import { restart } from './restart.ts';
 
 /** How long all voters must have been ready before one is moved, because a node-by-node drain may be in progress. */
 const STABLE_MS = 60_000;
@@ -64,6 +64,7 @@ function isStable(view: ClusterView): boolean {
   return (
     view.voters.length === view.target.Voters &&
     view.status.replacing === undefined &&
+    view.status.rollout?.trial === undefined &&
     voters.every(
       ({ isHealthy, isWanted, pod }) =>
         isHealthy && isWanted && pod?.isReady === true && view.nowMs - (pod.readyChangedMs ?? view.nowMs) >= STABLE_MS,

@@ -5,7 +5,7 @@ import type { Decision } from '../types.ts';
 import { consequencesOf, outlookOf } from './consequences.ts';
 import { violationsOf } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
-import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
+import { clusterIdOf, directoryOf, runs, templateOf, type World } from './world.ts';
 
 /** Mutates `world` according to the decision and returns the invariant violations. */
 export function applyDecision(world: World, decision: Decision): string[] {
@@ -24,9 +24,15 @@ export function applyDecision(world: World, decision: Decision): string[] {
 function applyDesiredState(world: World, { desired }: Decision): void {
   for (const set of ['Voters', 'Readers'] as const) {
     if (world.sets[set] === null && (set === 'Voters' || desired.setReplicas.Readers > 0)) {
-      world.sets[set] = { replicas: desired.setReplicas[set], start: 0 };
+      world.sets[set] = { replicas: desired.setReplicas[set], start: 0, template: templateOf(world) };
     }
+    const live = world.sets[set];
+    if (live === null) continue;
+    const choice = desired.templates?.[set];
+    live.template = choice?.holdsFallback ? choice.proven.hash : templateOf(world);
+    live.proven = choice?.proven.hash;
   }
+  world.minAvailable = desired.minAvailable;
   for (const [name, role] of Object.entries(desired.roleLabels)) {
     const pod = world.pods[name];
     if (pod !== undefined) pod.role = role;
@@ -85,7 +91,7 @@ function apply(world: World, effect: Effect): void {
       return;
     case 'SetScaled': {
       const { set, replicas, start } = effect;
-      if (world.sets[set] !== null) world.sets[set] = { replicas, start };
+      if (world.sets[set] !== null) world.sets[set] = { ...world.sets[set], replicas, start };
       return;
     }
     case 'PodStopped': {

@@ -7,7 +7,7 @@ import { parsePodName } from '../../api/names.ts';
 import type { Action } from '../types.ts';
 import { isRecovering, isServing } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
-import { hasQuorum, neverStarts, templateOf, votersOf, type World } from './world.ts';
+import { BROKEN, hasQuorum, neverStarts, templateOf, votersOf, type World } from './world.ts';
 
 /** The cluster's members, by name, once Kubernetes has finished every deletion that has begun. */
 export type Outlook = {
@@ -57,7 +57,13 @@ export function watchTemplate(world: World): void {
   const template = templateOf(world);
   const isFailing = Object.entries(world.pods).some(
     ([name, pod]) =>
-      pod.template === template && pod.phase === 'Starting' && pod.injected === undefined && !(name in world.deadNodes),
+      pod.template === template &&
+      pod.isRepair !== true &&
+      // An additional pod's lack of capacity says nothing about replacing an existing pod.
+      (template.includes(BROKEN) || outlookOf(world).members.includes(name)) &&
+      pod.phase === 'Starting' &&
+      pod.injected === undefined &&
+      !(name in world.deadNodes),
   );
   if (neverStarts(template) && isFailing) world.seenFailing = template;
   else if (world.seenFailing !== template) delete world.seenFailing;
@@ -67,7 +73,7 @@ export function watchTemplate(world: World): void {
 export function consequencesOf({ kind }: Action, before: Outlook, world: World): string[] {
   // The user has agreed to lose data, or the action only selects the cluster.
   if (world.isDeleting || isRecovering(world) || kind === 'Record') return [];
-  const isTemplateFailed = world.seenFailing === templateOf(world);
+  const isTemplateFailed = world.seenFailing !== undefined && world.seenFailing === world.sets.Voters?.template;
   return harmDone(before, outlookOf(world), { isHibernating: world.spec.replicas === 0, isTemplateFailed });
 }
 

@@ -4,6 +4,7 @@ import type { RaftClusterSpec } from '../../api/types.ts';
 import type { Decision } from '../types.ts';
 import { type ClusterView, viewOf } from '../view/cluster-view.ts';
 import { failedTemplateOf } from '../view/failed-template.ts';
+import { currentRollout } from '../view/proven-template.ts';
 import { applyDecision } from './apply-decision.ts';
 import { failedRevert, needlessRecovery, watchTemplate } from './consequences.ts';
 import { observeWorld } from './observe-world.ts';
@@ -24,10 +25,14 @@ export function reconcileOnce(world: World, decide: Decide, trace: string[]): De
   watchTemplate(world);
   const view = viewOf(observeWorld(world));
   const decision = decide(view);
-  // A reconciliation writes the status before it acts. Of the computed fields, the model keeps only this one.
-  const { failedTemplate: _, ...status } = world.status;
+  // A reconciliation writes the status before it acts. Of the computed fields, the model keeps only these.
+  const { failedTemplate: _, rollout, ...status } = world.status;
   const failedTemplate = failedTemplateOf(view);
-  world.status = failedTemplate === undefined ? status : { ...status, failedTemplate };
+  world.status = {
+    ...status,
+    ...(rollout === currentRollout(view) && { rollout }),
+    ...(failedTemplate && { failedTemplate }),
+  };
   if (decision.action !== null)
     trace.push(`  operator: ${decision.action.kind} ${decision.plan.subject}: ${decision.plan.reason}`);
   const problems = applyDecision(world, decision);

@@ -270,8 +270,10 @@ function setView(world: World, set: SetName): Observed['sets'][SetName] {
   return {
     uid: set,
     resourceVersion: '1',
-    ...live,
-    templateHash: templateOf(world),
+    replicas: live.replicas,
+    start: live.start,
+    templateHash: live.template,
+    ...(live.proven === undefined ? {} : { proven: { hash: live.proven, format: 1 } }),
     restartedAt: null,
     snapshot: null,
     isObserved: true,
@@ -283,9 +285,8 @@ function setView(world: World, set: SetName): Observed['sets'][SetName] {
 
 /** The PodDisruptionBudget status that the disruption controller would compute from the labels. */
 function pdbOf(world: World): Observed['pdb'] {
-  const voters = Math.max(world.status.target?.replicas ?? 0, 0);
-  if (voters < 3) return null;
-  const minAvailable = Math.floor(voters / 2) + 1;
+  const { minAvailable = null } = world;
+  if (minAvailable === null) return null;
   const healthy = Object.keys(world.pods).filter(
     (name) => world.pods[name]!.role === 'voter' && podView(world, name)!.isReady,
   ).length;

@@ -1,6 +1,6 @@
 /** The model world's own transitions: single steps by Kubernetes controllers, members, faults and users. */
 import { sourceToFollow } from '../../api/follow.ts';
-import { podName } from '../../api/names.ts';
+import { parsePodName, podName } from '../../api/names.ts';
 import { CLUSTER } from './observe-world.ts';
 import {
   clusterIdOf,
@@ -18,6 +18,8 @@ export type Move = { readonly name: string; readonly apply: (world: World) => vo
 
 /** The ID of the source cluster of a standby. */
 const SOURCE = '00000000000000ff';
+
+const LONG_AGO = new Date(0).toISOString();
 
 /** Moves that must eventually happen. */
 export function progressMoves(world: World): Move[] {
@@ -87,6 +89,13 @@ export function progressMoves(world: World): Move[] {
     if (isTimed && !isAboutToStart(world, name))
       moves.push({ name: `wait for ${name}`, apply: letTimeoutExpire(name) });
   }
+  const trial = world.status.rollout?.trial;
+  const isTried = Object.values(world.pods).some(({ isRepair }) => isRepair);
+  if (moves.length === 0 && isTried && trial !== undefined && trial.member === undefined && trial.since !== LONG_AGO)
+    moves.push({
+      name: 'wait for the repair',
+      apply: (w) => void Object.assign(w.status.rollout!.trial!, { since: LONG_AGO }),
+    });
   return moves;
 }
 
@@ -150,13 +159,15 @@ function createPod(name: string): (world: World) => void {
       directory: null,
     };
     const volume = world.volumes[`data-${name}`]!.id;
+    const trial = world.status.rollout?.trial;
     world.pods[name] = {
       id: `p${world.counter++}`,
       volume,
-      template: templateOf(world),
+      template: world.sets[parsePodName(CLUSTER, name)!.set]!.template,
       phase: 'Starting',
       isRecent: 'Created',
       ...(world.injection === undefined ? {} : { injected: world.injection }),
+      ...(trial !== undefined && trial.member === undefined ? { isRepair: true } : {}),
       role: null,
     };
     delete world.deadNodes[name];

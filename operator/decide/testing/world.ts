@@ -48,6 +48,8 @@ export type PodModel = {
   isRestarting?: true;
   /** What an injected init container does until the webhook is fixed. */
   injected?: Injection;
+  /** Set if the pod was created to repair a member that was already down, so that its failure proves nothing. */
+  isRepair?: true;
   /** Whether the pod's member was told to leave the Services. */
   hasLeft?: true;
   role: 'voter' | 'learner' | null;
@@ -79,7 +81,9 @@ export type World = {
   hasFinalizer: boolean;
   isDeleting: boolean;
   isGone: boolean;
-  sets: Record<SetName, { replicas: number; start: number } | null>;
+  sets: Record<SetName, { replicas: number; start: number; template: string; proven?: string | undefined } | null>;
+  /** The PodDisruptionBudget's value; absent or null without a budget. */
+  minAvailable?: number | null;
   pods: Record<string, PodModel>;
   volumes: Record<string, Volume>;
   rafts: Record<string, Raft>;

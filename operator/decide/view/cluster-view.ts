@@ -314,12 +314,3 @@ function keepsUp(memberId: number, leader: ApiStatus | null, { config }: RaftClu
   const lag = (leader.last_index ?? 0) - progress.match;
   return isHeard && progress.state === 'Replicate' && lag <= MAX_LAG_ENTRIES;
 }
-
-/**
- * Whether a pod is outdated and the StatefulSet controller has observed the current template, so that a new pod would
- * be up to date.
- */
-export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set }: Instance): boolean {
-  const live = sets[set];
-  return isOutdated && live?.templateHash === observed.templateHashes[set] && live.isObserved;
-}

@@ -1,61 +1,66 @@
-/**
- * Recognizes a pod template that does not start. The status remembers it, because the pod that shows the failure may
- * disappear, for example in a scale-down.
- */
+/** Computes `status.failedTemplate`, which outlasts the pod that showed the failure. */
 import type { RaftClusterStatus } from '../../api/types.ts';
-import type { ClusterView, Instance } from './cluster-view.ts';
-import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
-import { problemOf, whyUnresponsive } from './pod-diagnosis.ts';
+import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
+import { hasCertificateError, toleratesRestart } from './connectivity.ts';
+import { whyUnresponsive } from './pod-diagnosis.ts';
+import { currentRollout, findProvenTemplate } from './proven-template.ts';
+import { diagnoseStart, isOverdue } from './start-delay.ts';
 
 type FailedTemplate = NonNullable<RaftClusterStatus['failedTemplate']>;
 
-/** How long a pod may stay unready without a reported problem. */
-const STARTS_WITHIN_MS = 60_000;
-
-/** The failure of the template that a restarted pod would get; undefined if none is known. */
+/** The failure of the spec's template; undefined if none is known. */
 export function failedTemplateOf(view: ClusterView): FailedTemplate | undefined {
+  const rollout = currentRollout(view);
+  if (rollout === null) return findHeldFailure(view);
+  const { templateTest: test, templateHashes } = view.observed;
+  if (rollout.testingSince !== undefined && test?.kind === 'Failing')
+    return { hash: templateHashes.Voters, reason: test.reason, message: test.message };
+  const subject = instanceNamed(view, rollout.trial?.member ?? '');
+  if (subject !== null && failsToStart(view, subject)) return describeFailure(view, subject);
+  return rollout.retryAt === undefined ? undefined : view.status.failedTemplate;
+}
+
+/** The failure of a template that every new pod gets, because there is none to fall back to. */
+export function findHeldFailure(view: ClusterView): FailedTemplate | undefined {
+  if (currentRollout(view) !== null) return undefined;
   const { instances, sets, status } = view;
   const { templateHashes } = view.observed;
   const hash = templateHashes.Voters;
   const known = status.failedTemplate;
   // The StatefulSet keeps the failed template until the operator has updated it.
   if (known !== undefined && known.hash !== hash && known.hash === sets.Voters?.templateHash) return known;
-  if (instances.some(({ pod, set }) => pod?.isReady === true && pod.templateHash === templateHashes[set]))
-    return undefined;
+  const runs = instances.some(({ pod, set }) => pod?.isReady === true && pod.templateHash === templateHashes[set]);
+  if (runs || findProvenTemplate(view, 'Voters')?.hash === hash) return undefined;
   const isRollingOut = instances.some(({ pod, set }) => pod !== null && pod.templateHash !== templateHashes[set]);
   const failing = isRollingOut ? instances.find((instance) => failsToStart(view, instance)) : undefined;
-  if (failing === undefined) return known?.hash === hash ? known : undefined;
-  return { hash, reason: reasonOf(failing), message: whyUnresponsive({ ...failing, error: null }) };
+  if (failing !== undefined) return describeFailure(view, failing);
+  return known?.hash === hash ? known : undefined;
 }
 
-/**
- * Whether a pod runs a template that was reverted after it had cost the quorum, as the second of two voters can. The
- * other pod is older and runs the current template, so that template is known to work.
- */
-export function isLeftByRevert({ configuration, instances, nowMs }: ClusterView, instance: Instance): boolean {
-  const { pod, isOutdated } = instance;
-  if (configuration !== null || pod === null || pod.isReady || !isOutdated) return false;
-  const others = instances.filter((other) => other !== instance && other.set === 'Voters' && other.pod !== null);
-  const isProven = (other: Instance): boolean =>
-    !other.isOutdated && other.status !== null && other.pod!.createdMs < pod.createdMs;
-  const unreadyMs = nowMs - (pod.readyChangedMs ?? pod.createdMs);
-  return others.length === 1 && others.every(isProven) && unreadyMs >= STARTS_WITHIN_MS;
+export function describeFailure({ observed }: ClusterView, instance: Instance): FailedTemplate {
+  return { hash: observed.templateHashes.Voters, reason: reasonOf(instance), message: explainFailure(instance) };
 }
 
-export function failedTemplateAdvice({ message }: FailedTemplate): string {
-  return `the pod template has failed (${message}): revert or fix the spec, or change spec.restartedAt to try it again`;
+export function failedTemplateAdvice(view: ClusterView, { message }: FailedTemplate): string {
+  const retryAt = toleratesRestart(view) ? currentRollout(view)?.retryAt : undefined;
+  const retry = retryAt === undefined ? 'change spec.restartedAt to try it again' : `wait for the retry at ${retryAt}`;
+  return `the pod template has failed (${message}): revert or fix the spec, or ${retry}`;
 }
 
 function failsToStart(view: ClusterView, instance: Instance): boolean {
-  const { pod, volume, set, status, warning } = instance;
-  const hash = view.observed.templateHashes[set];
-  if (pod === null) return warning !== null && volume !== null && view.sets[set]?.templateHash === hash;
-  if (pod.templateHash !== hash || pod.deletionDueMs !== null || isOnLostNode(instance)) return false;
-  if (status?.state === 'Parked') return status.reason === 'NewerFormat';
-  if (problemOf(pod) !== null || warning !== null || pod.containerProblem !== undefined) return true;
-  // A member that responds is unready for other reasons too: it is catching up, leaving, or has no quorum.
-  const isStuck = status === null ? !instance.isOpening : view.configuration !== null && (status.leader ?? 0) === 0;
-  return isStuck && view.nowMs - runnableSinceMs(pod) >= STARTS_WITHIN_MS;
+  const { pod, set } = instance;
+  if ((pod ?? view.sets[set])?.templateHash !== view.observed.templateHashes[set]) return false;
+  return diagnoseStart(view, instance)?.kind === 'Error' || isOverdue(view, instance);
+}
+
+function explainFailure(instance: Instance): string {
+  const { name, pod, status } = instance;
+  if (status === null || pod?.containerProblem !== undefined)
+    return whyUnresponsive({ ...instance, error: hasCertificateError(instance) ? instance.error : null });
+  if (status.reason === 'NewerFormat') return `the image of ${name} is too old for its data`;
+  return (status.leader ?? 0) === 0
+    ? `${name} finds no leader; check its log for peer certificate and network errors`
+    : `${name} does not become ready`;
 }
 
 function reasonOf({ pod, status }: Instance): string {

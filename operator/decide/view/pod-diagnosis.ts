@@ -69,7 +69,9 @@ function imageText({ image, rewrittenImage }: PodView): string {
 
 /** The known reasons why the pods of these members are not running. */
 export function problemsOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
-  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (causeIn(pod) ?? []) : []));
+  return instances
+    .filter(({ name }) => names.includes(name))
+    .flatMap((one) => (one.warning === null ? ((one.pod && causeIn(one.pod)) ?? []) : whyUnresponsive(one)));
 }
 
 /**

@@ -1,11 +1,12 @@
 /** Available: whether a quorum of voters is serving. */
 
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
+import { endangeredData } from '../../decide/view/last-copy.ts';
 import { problemsOf } from '../../decide/view/pod-diagnosis.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {
-  if (cluster.spec.replicas === 0) {
+  if (cluster.spec.replicas === 0 && endangeredData(view) === null) {
     return no('Hibernating', 'spec.replicas is 0: the pods are stopped, and the volumes are retained.');
   }
   if (observed.configuration !== null) {
@@ -17,7 +18,7 @@ export const available: Finder = ({ view, observed, cluster, voters, previous, m
     }
     return yes('QuorumServes', 'A quorum of voters serves reads and writes.');
   }
-  if (previous.hibernation !== undefined)
+  if (previous.hibernation !== undefined && cluster.spec.replicas > 0)
     return no('Waking', 'The members are starting on existing volumes, and have no quorum yet.');
   if (previous.hasFormed !== true) return no('NotFormed', 'The cluster is not bootstrapped yet.');
   const { names, ready, quorum } = voters;

@@ -28,7 +28,7 @@ export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }
   if (observed.pdb === null) return no('Missing', 'The PodDisruptionBudget does not exist yet.');
   return yes(
     'QuorumKept',
-    `Drains leave at least ${minAvailable} of ${Math.max(voters.wanted, voters.names.length)} voters running.`,
+    `Drains leave at least ${minAvailable} of ${Math.max(minAvailable, voters.names.length || voters.wanted)} voters running.`,
   );
 };
 

@@ -5,6 +5,7 @@ import { parsePodName } from '../../api/names.ts';
 import { reasonOf } from '../../api/plan-text.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { isAuthenticationPending } from '../../decide/lifecycle/authentication.ts';
+import { endangeredData } from '../../decide/view/last-copy.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
@@ -45,6 +46,7 @@ function deleting({ cluster, decision }: Facts): Finding | null {
 function hibernating(facts: Facts): Finding | null {
   if (facts.cluster.spec.replicas > 0) return null;
   const pods = facts.observed.slots.filter(({ pod }) => pod !== null).map(({ name }) => name);
+  if (endangeredData(facts.view) !== null) return no('Stopping', wholeSentence(facts.decision.plan.reason));
   if (pods.length > 0)
     return no('Stopping', `spec.replicas is 0: ${listed(pods)} ${verb(pods, 'is', 'are')} stopping.`);
   return falseOf(available(facts));
@@ -105,7 +107,8 @@ function scaling({ observed, cluster, voters }: Facts): Finding | null {
 
 function outdated(facts: Facts): Finding | null {
   const { reason, message } = membersUpToDate(facts);
-  if (facts.outdated.length === 0 && !versionReasons.includes(reason)) return null;
+  if (facts.outdated.length === 0 && facts.rollout?.trial === undefined && !versionReasons.includes(reason))
+    return null;
   return reason === 'Outdated' ? no('RollingOut', `${causeOf(facts)}${message}`) : no(reason, message);
 }
 

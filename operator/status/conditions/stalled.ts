@@ -3,6 +3,7 @@
  * waiting for Ready. A transient problem never counts, however severe.
  */
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
+import { toleratesRestart } from '../../decide/view/connectivity.ts';
 import type { Facts } from '../facts.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
@@ -12,6 +13,9 @@ import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
+
+/** Three trials span about seven minutes, in which a late node or image usually arrives. */
+const PERSISTENT_FAILURES = 3;
 
 export const stalled: Finder = (facts) => {
   const { cluster, previous } = facts;
@@ -23,11 +27,18 @@ export const stalled: Finder = (facts) => {
       becauseOf(clusterIdConsistent(facts), ['SeveralClusters', 'ForeignData', 'MembersMoved', 'RestoreHindered']) ??
       restoreFailed(facts) ??
       becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
-      becauseOf(membersUpToDate(facts), [...versionReasons, 'TemplateFailed']) ??
+      becauseOf(membersUpToDate(facts), [...versionReasons, ...(mayPassOnRetry(facts) ? [] : ['TemplateFailed'])]) ??
       becauseOf(storageReady(facts), ['NoSpace', 'CannotGrow', 'GrowthFailed', 'GrowthRefused']) ??
       becauseOf(progressing(facts), ['DeadlineExceeded']));
   return cause ?? lastCopy(facts) ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
 };
+
+function mayPassOnRetry({ view, rollout }: Facts): boolean {
+  if (rollout === null) return false;
+  return (
+    rollout.testingSince !== undefined || (toleratesRestart(view) && (rollout.failures ?? 0) < PERSISTENT_FAILURES)
+  );
+}
 
 /** The cluster keeps serving, but the user must decide how to proceed, because Kubernetes cannot undo a deletion. */
 function deletionHeldBack({ cluster }: Facts): Finding | null {

@@ -1,14 +1,25 @@
 /** MembersUpToDate: whether all pods match the spec and run the current image. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
-import { failedTemplateAdvice, failedTemplateOf } from '../../decide/view/failed-template.ts';
+import { failedTemplateAdvice } from '../../decide/view/failed-template.ts';
 import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/view/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 /** The reasons that block the rollout until the user changes `spec.version` or `spec.image`. */
 export const versionReasons: readonly string[] = ['VersionRefused', 'OtherVersion'];
 
-export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, wantedSlots, previous, closedWindow }) => {
+export const membersUpToDate: Finder = (facts) => {
+  const {
+    view,
+    observed,
+    cluster,
+    outdated,
+    wantedSlots,
+    previous,
+    closedWindow,
+    rollout,
+    failedTemplate: failed,
+  } = facts;
   const { spec } = cluster;
   const refusal = refusedVersion(view);
   if (refusal !== null) {
@@ -19,17 +30,18 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, wan
   if (mismatch !== undefined && previous.image === view.status.image) {
     return no('OtherVersion', `${capitalized(mismatch)}: set spec.image to an image of that version.`);
   }
-  const failed = failedTemplateOf(view);
   const isWanted = failed?.hash === observed.templateHashes.Voters && previous.image === view.status.image;
   // While a pod still has the template, it may yet become ready.
-  if (isWanted && wantedSlots.length > 0 && wantedSlots.every(({ name }) => outdated.includes(name)))
-    return no('TemplateFailed', `${capitalized(failedTemplateAdvice(failed))}.`);
+  const isGivenUp = rollout?.retryAt !== undefined || wantedSlots.every(({ name }) => outdated.includes(name));
+  if (isWanted && wantedSlots.length > 0 && isGivenUp)
+    return no('TemplateFailed', `${capitalized(failedTemplateAdvice({ ...view, status: previous }, failed))}.`);
   if (outdated.length > 0) {
     const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} an outdated pod template`;
     return spec.updateStrategy.type === 'Manual'
       ? no('RestartPending', `${what}; spec.updateStrategy.type is Manual, so delete each pod to update it.`)
       : no('Outdated', `${what}.`);
   }
+  if (rollout?.trial !== undefined) return no('Outdated', 'The new pod template is not proven yet.');
   if (spec.image === undefined && previous.image !== undefined && previous.image !== wantedImage(view)) {
     if (closedWindow !== null)
       return no(closedWindow.reason, `The members run ${previous.image}: ${closedWindow.why}.`);

@@ -110,6 +110,7 @@ export function volumeOf(ordinal: number, change: Partial<VolumeView> = {}): Vol
     isReleased: false,
     hasArgoCdProtection: true,
     disk: { kind: 'OnNetwork' },
+    diskName: 'pvc-1',
     incarnation: `i${ordinal}`,
     clusterId,
     memberId: ordinal + 1,

@@ -1,0 +1,158 @@
+/**
+ * Judges the trials of an unproven pod template, and returns the members that fail with it to the proven one.
+ *
+ * - A member's trial restarts one healthy member. `rollingUpdate` begins it. Its failure counts against the template.
+ * - A repair gives the template to the members that are already down. Its failure says nothing about the template.
+ */
+import type { Rollout } from '../../api/status.ts';
+import { consequence, firstOf, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
+import { type ClusterView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
+import { presumeVoters } from '../view/connectivity.ts';
+import { describeFailure } from '../view/failed-template.ts';
+import { awaitsTrialPod, holdsChosenTemplate, isNeeded, needsRepair } from '../view/held-template.ts';
+import { isOnLostNode } from '../view/lost-members.ts';
+import { findDiskFailure } from '../view/mount-failure.ts';
+import { currentRollout, findFallback, isServing, remainingReadyMs, runsCandidate } from '../view/proven-template.ts';
+import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
+import { restart } from './restart.ts';
+
+const FIRST_RETRY_MS = 60_000;
+/** How long a pod without an error may take to start while another voter is down. */
+const URGENT_START_MS = 30_000;
+/** A repair is given up if it has created no pod for this long, and none is starting. */
+const IDLE_REPAIR_MS = 180_000;
+
+export const judgeTrial: Rule = (view) => {
+  const rollout = currentRollout(view);
+  if (rollout === null) return skip;
+  const { trial } = rollout;
+  const step = view.status.quorumRecovery?.step ?? 'Done';
+  const isStopping = view.spec.replicas === 0 || (step !== 'Offered' && step !== 'Done');
+  if (trial?.member !== undefined) return judgeMember(view, rollout, trial.member, isStopping);
+  if (isStopping) return trial === undefined ? skip : interrupt(view, rollout, 'the members are stopping');
+  if (trial === undefined) return firstOf([restoreMembers(view, rollout), beginRepair(view, rollout)]);
+  return judgeRepair(view, rollout, Date.parse(trial.since));
+};
+
+function judgeMember(view: ClusterView, rollout: Rollout, name: string, isStopping: boolean): Outcome {
+  const subject = instanceNamed(view, name);
+  if (subject === null) return interrupt(view, rollout, `${name} was removed`);
+  const hasPod = runsCandidate(view, subject);
+  if (
+    findFallback(view, subject.set) === null ||
+    (hasPod && isServing(subject) && remainingReadyMs(view, subject) === 0)
+  ) {
+    const { trial: _, retryAt: __, ...passed } = rollout;
+    return record({ rollout: passed }, 'Normal', 'TrialPassed', `${name} is healthy with the new pod template`, name);
+  }
+  if (hasOwnFault(view, subject)) return interrupt(view, rollout, `the node or the volume of ${name} has failed`);
+  const isTried = hasPod || subject.pod === null;
+  const delay = isTried ? diagnoseStart(view, subject) : null;
+  const down = findOtherVoterDown(view, subject);
+  const obstacle = isStopping || !subject.isWanted ? `${name} is stopping` : down && `${down.name} is unavailable`;
+  if (isTried && (isOverdue(view, subject, rollout.failures) || (obstacle !== undefined && delay?.kind === 'Error')))
+    return fail(view, rollout, subject);
+  if (obstacle !== undefined) return interrupt(view, rollout, obstacle);
+  if (subject.isOutdated) return subject.isHealthy ? skip : interrupt(view, rollout, `${name} is not healthy`);
+  const progress = `the rollout is waiting until ${name} has been ready for ${view.spec.updateStrategy.minReadySeconds} s`;
+  return note(delay?.kind === 'Error' ? describeFailure(view, subject).message : progress, SOON_MS);
+}
+
+function hasOwnFault(view: ClusterView, instance: Instance): boolean {
+  const { status, member, differs } = instance;
+  const hasLostData = status?.state === 'Parked' && status.reason !== 'NewerFormat';
+  const isRemoved = view.configuration !== null && member === null;
+  return hasLostData || isRemoved || differs || isOnLostNode(instance) || findDiskFailure(instance) === 'Mount';
+}
+
+function findOtherVoterDown(view: ClusterView, subject: Instance): Instance | undefined {
+  return presumeVoters(view).find((voter) => voter !== subject && voter.status?.state !== 'Member');
+}
+
+function interrupt({ cluster }: ClusterView, { trial: _, ...rollout }: Rollout, why: string): Outcome {
+  const message = `Interrupted the trial of the new pod template: ${why}`;
+  return record({ rollout }, 'Normal', 'TrialInterrupted', message, cluster.metadata.name);
+}
+
+function fail(view: ClusterView, { trial: _, failures = 0, ...rest }: Rollout, instance: Instance): Outcome {
+  const failedTemplate = describeFailure(view, instance);
+  const rollout = { ...rest, failures: failures + 1, retryAt: isoTime(view.nowMs + retryDelayMs(failures)) };
+  const message = `Returning ${instance.name} to the proven pod template: ${failedTemplate.message}`;
+  return record({ rollout, failedTemplate }, 'Warning', 'TrialFailed', message, instance.name);
+}
+
+function retryDelayMs(earlierFailures: number): number {
+  return FIRST_RETRY_MS * 2 ** Math.min(earlierFailures, 6);
+}
+
+/** Also covers members that fail after their trial, and pods that Kubernetes created during the trial of another. */
+function restoreMembers(view: ClusterView, rollout: Rollout): Outcome {
+  const isRecorded = rollout.retryAt !== undefined || rollout.failedRepair !== undefined;
+  return firstOf(
+    view.instances.map((instance) => {
+      const delay = runsCandidate(view, instance) ? diagnoseStart(view, instance) : null;
+      if (delay === null) return skip;
+      const isUrgent =
+        findOtherVoterDown(view, instance) !== undefined &&
+        !instance.isOpening &&
+        (delay.kind === 'Error' || delay.elapsedMs >= URGENT_START_MS);
+      const hasBadDisk = findDiskFailure(instance) === 'Mount';
+      const isLate = isOverdue(view, instance);
+      const isTemplateSuspect = !hasBadDisk && (delay.kind === 'Error' || isLate) && instance.volume?.clusterId != null;
+      if (!isRecorded && isTemplateSuspect) return fail(view, rollout, instance);
+      if (!(isUrgent || hasBadDisk || isLate) || !holdsChosenTemplate(view, instance.set)) return skip;
+      return restart(view, instance, 'the member returns to the proven pod template');
+    }),
+  );
+}
+
+function beginRepair(view: ClusterView, rollout: Rollout): Outcome {
+  const names = view.instances.flatMap((one) => (needsRepair(view, one) ? [one.name] : [])).join(', ');
+  if (names === '') return skip;
+  const { failedRepair, retryAt } = rollout;
+  const isAhead = (time: string | undefined): boolean => time !== undefined && Date.parse(time) > view.nowMs;
+  // Another attempt would withdraw an offered recovery while the user considers it.
+  if (failedRepair !== undefined && (isAhead(failedRepair.retryAt) || view.status.quorumRecovery?.step === 'Offered'))
+    return consequence(`the new pod template did not repair ${names}: ${failedRepair.message}`);
+  if (isAhead(retryAt)) return skip;
+  const trial = { since: isoTime(view.nowMs) };
+  return record(
+    { rollout: { ...rollout, trial } },
+    'Normal',
+    'RepairStarted',
+    `Trying the new pod template to repair ${names}`,
+    names,
+  );
+}
+
+function judgeRepair(view: ClusterView, { trial: _, failedRepair, ...rollout }: Rollout, sinceMs: number): Outcome {
+  const { instances, configuration, nowMs, spec } = view;
+  const { name } = view.cluster.metadata;
+  const failures = failedRepair?.failures ?? 0;
+  const tried = instances.filter((one) => isNeeded(view, one) && (one.pod === null || runsCandidate(view, one)));
+  const delayed = tried.filter((one) => diagnoseStart(view, one) !== null);
+  const untried = instances.filter((one) => awaitsTrialPod(view, one) && !delayed.includes(one));
+  if (configuration !== null && delayed.length + untried.length === 0)
+    return record(
+      { rollout },
+      'Normal',
+      'RepairFinished',
+      'No member needs the new pod template as a repair anymore',
+      name,
+    );
+  const isIdle = nowMs - Math.max(sinceMs, ...tried.map(({ pod }) => pod?.createdMs ?? 0)) >= IDLE_REPAIR_MS;
+  const isStarting = delayed.some((one) => !isOverdue(view, one, failures));
+  if (isStarting || (!isIdle && (untried.length > 0 || delayed.length === 0)))
+    return { ...consequence('the unavailable members are trying the new pod template'), requeueAfterMs: SOON_MS };
+  const message = delayed[0] === undefined ? 'too few voters are healthy' : describeFailure(view, delayed[0]).message;
+  // Every new pod restarts the healing timer, which must be able to expire between two repairs.
+  const healingMs = configuration === null && failures < 2 ? 0 : 2000 * spec.healing.notReadyAfterSeconds;
+  const failure = { failures: failures + 1, retryAt: isoTime(nowMs + retryDelayMs(failures) + healingMs), message };
+  return record(
+    { rollout: { ...rollout, failedRepair: failure } },
+    'Warning',
+    'RepairFailed',
+    `The new pod template did not repair the members: ${message}`,
+    name,
+  );
+}

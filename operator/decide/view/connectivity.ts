@@ -1,0 +1,49 @@
+/** Recognizes members that run, but cannot reach each other or be reached by the operator. Needs no quorum. */
+import { type ClusterView, type Instance, instancesOf, quorumOf } from './cluster-view.ts';
+import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
+
+/** How long running voters may need to find each other and elect a leader. */
+const ELECTS_WITHIN_MS = 30_000;
+/** A shorter loss of the leader, as in a network glitch, is no reason for a restart. */
+const LEADERLESS_MS = 60_000;
+
+/** The voters according to the quorum, or else the status, or else their ordinals. */
+export function presumeVoters(view: ClusterView): readonly Instance[] {
+  const instances = instancesOf(view, 'Voters');
+  if (view.configuration !== null) return instances.filter(({ member }) => member?.role === 'Voter');
+  const recorded = (view.status.members ?? []).filter(({ role }) => role === 'Leader' || role === 'Follower');
+  return instances.filter(({ name, isWanted }) =>
+    recorded.length === 0 ? isWanted : recorded.some((member) => member.name === name),
+  );
+}
+
+/** Whether the cluster keeps its quorum while one voter restarts. */
+export function toleratesRestart(view: ClusterView): boolean {
+  return presumeVoters(view).length > 2;
+}
+
+/** Whether the member is unready although enough voters have been running for long enough to elect a leader. */
+export function isCutOff(view: ClusterView, { pod, status }: Instance): boolean {
+  if (view.configuration !== null || pod === null || pod.isReady || status?.state !== 'Member') return false;
+  const voters = presumeVoters(view);
+  const isRestarting = (voter: Instance): boolean =>
+    voter.pod === null
+      ? voter.warning === null
+      : voter.pod.deletionDueMs !== null || view.nowMs - runnableSinceMs(voter.pod) < ELECTS_WITHIN_MS;
+  return (
+    view.nowMs - (pod.readyChangedMs ?? pod.createdMs) >= LEADERLESS_MS &&
+    voters.filter((voter) => voter.status?.state === 'Member').length >= quorumOf(voters.length) &&
+    !voters.some((voter) => isRestarting(voter) && !isOnLostNode(voter))
+  );
+}
+
+/** Whether the member's client port accepts connections, but the TLS handshake with the operator fails. */
+export function hasCertificateError({ error, pod }: Instance): boolean {
+  if (error === null || pod?.deletionDueMs !== null) return false;
+  // A member that rejects the operator's certificate closes the connection, but so does one that crashes.
+  return /certificate/i.test(error) && (pod.isReady || !error.includes('closed the connection'));
+}
+
+export function certificateAdvice({ name, error }: Instance): string {
+  return `the TLS handshake with ${name} fails (${error}): renew the certificate in its Secret, or correct spec.tls.client`;
+}

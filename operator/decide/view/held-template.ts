@@ -1,0 +1,61 @@
+/** Determines which pod template each StatefulSet should hold now, and which pods a restart would therefore change. */
+import type { SetName } from '../../api/names.ts';
+import { type ClusterView, type Instance, instancesOf } from './cluster-view.ts';
+import { hasCertificateError, isCutOff, toleratesRestart } from './connectivity.ts';
+import { isOnLostNode } from './lost-members.ts';
+import { findDiskFailure } from './mount-failure.ts';
+import { fileRestoreBlocker, lacksCapacity } from './pod-diagnosis.ts';
+import { currentRollout, findFallback, runsCandidate } from './proven-template.ts';
+import { diagnoseStart } from './start-delay.ts';
+
+/** The shortest healing timeout, so that the spec's template is tried before a volume is given up. */
+const REPAIR_ERROR_AFTER_MS = 10_000;
+/** How long an outdated member may take to become healthy without a restart. */
+export const RECOVERY_TIMEOUT_MS = 60_000;
+
+/** Returns the template's hash. An unproven template is held only until the pods of its trial exist. */
+export function chooseTemplate(view: ClusterView, set: SetName): string {
+  const fallback = findFallback(view, set);
+  const isProvenHeld = fallback !== null && !instancesOf(view, set).some((one) => awaitsTrialPod(view, one));
+  return isProvenHeld ? fallback : view.observed.templateHashes[set];
+}
+
+export function awaitsTrialPod(view: ClusterView, instance: Instance): boolean {
+  const trial = currentRollout(view)?.trial;
+  if (trial === undefined || runsCandidate(view, instance)) return false;
+  if (trial.member !== undefined) return trial.member === instance.name;
+  const isBetweenPods = instance.pod?.deletionDueMs !== null && !isOnLostNode(instance);
+  return isBetweenPods ? isNeeded(view, instance) : needsRepair(view, instance);
+}
+
+/** Whether a member is down for a reason that the spec's template may remove. */
+export function needsRepair(view: ClusterView, instance: Instance): boolean {
+  const { name, pod, set, isOutdated, isHealthy, isOpening } = instance;
+  if (isHealthy || isOpening || (pod !== null && !isOutdated) || findFallback(view, set) === null) return false;
+  if (!isNeeded(view, instance) || view.status.replacing?.name === name) return false;
+  if (findDiskFailure(instance) !== null || fileRestoreBlocker(view, instance) !== null) return false;
+  const delay = diagnoseStart(view, instance);
+  if (delay === null || (pod?.isReady === true && !hasCertificateError(instance))) return false;
+  const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
+  return isCutOff(view, instance) || delay.elapsedMs >= timeoutMs;
+}
+
+/** False for a pod that is about to be removed, and for an additional one that lacks capacity. */
+export function isNeeded(view: ClusterView, { pod, volume, member, isWanted, warning }: Instance): boolean {
+  if (view.configuration === null) return isWanted || (pod !== null && volume?.clusterId != null);
+  const hasNoCapacity = pod === null ? /exceeded quota/.test(warning ?? '') : lacksCapacity(pod);
+  return isWanted && !(member === null && hasNoCapacity && toleratesRestart(view));
+}
+
+/** Whether the StatefulSet controller would create the next pod from the chosen template. */
+export function holdsChosenTemplate(view: ClusterView, set: SetName): boolean {
+  const live = view.sets[set];
+  return live?.isObserved === true && live.templateHash === chooseTemplate(view, set);
+}
+
+/** Whether a pod is outdated, and a restart would give it the spec's template, or at least the proven one. */
+export function canBeUpdated(view: ClusterView, { isOutdated, set, pod }: Instance): boolean {
+  if (!isOutdated || !holdsChosenTemplate(view, set)) return false;
+  const hash = chooseTemplate(view, set);
+  return hash === view.observed.templateHashes[set] || hash !== pod?.templateHash;
+}

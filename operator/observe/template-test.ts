@@ -1,0 +1,55 @@
+/** Reads the progress of the Job that tests a pod template. Its pod lacks the cluster's label, so no cache has it. */
+import { memberContainer, templateTest, templateTestLabels } from '../api/names.ts';
+import type { RaftCluster } from '../api/types.ts';
+import { controllerOf } from '../kube/controller-of.ts';
+import { type Job, type Pod, podKind } from '../kube/kinds.ts';
+import type { Cache, KubeApi, Stored } from '../kube/types.ts';
+import { podView } from './pod-view.ts';
+import type { TemplateTest } from './types.ts';
+import type { WarningsOf } from './warning-events.ts';
+
+/** @throws KubeError */
+export async function readTemplateTest(
+  { metadata: { namespace, name }, status: { rollout } }: RaftCluster,
+  api: Pick<KubeApi, 'list'>,
+  jobs: Pick<Cache<Job>, 'get'>,
+  warningsOf: WarningsOf,
+): Promise<TemplateTest> {
+  const job = rollout?.testingSince === undefined ? null : jobs.get(namespace, templateTest(name, rollout.revision));
+  if (job === null) return { kind: 'NoPod' };
+  if ((job.status?.succeeded ?? 0) > 0) return { kind: 'Passed' };
+  const labelSelector = Object.entries(templateTestLabels(name))
+    .map((label) => label.join('='))
+    .join(',');
+  const { items } = await api.list(podKind, { namespace, labelSelector });
+  const pod = items.find(
+    ({ metadata, status }) => controllerOf(metadata)?.uid === job.metadata.uid && status?.phase !== 'Failed',
+  );
+  const warnings = await warningsOf({ namespace, by: { uid: (pod ?? job).metadata.uid } });
+  return judgeTest(job.metadata.name, pod, warnings);
+}
+
+function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly string[]): TemplateTest {
+  const fail = (reason: string, cause: string): TemplateTest => ({
+    kind: 'Failing',
+    reason,
+    message: `the pod of Job ${job} ${cause}`,
+  });
+  if (pod === undefined) {
+    // Each attempt has another pod name, which would change the status.
+    const refusal = warnings.at(-1)?.replace(/pods "[^"]*"/, 'the pod');
+    if (refusal === undefined) return { kind: 'NoPod' };
+    return refusal.includes('exceeded quota') ? { kind: 'NoCapacity' } : fail('PodRefused', `is refused: ${refusal}`);
+  }
+  // An injected sidecar may keep the Job from completing.
+  const container = pod.status?.containerStatuses?.find(({ name }) => name === memberContainer);
+  if (container?.state?.terminated?.exitCode === 0) return { kind: 'Passed' };
+  const { unschedulable, waitingReason, exitMessage, image } = podView(pod, 'NotKnown');
+  if (unschedulable !== null)
+    return /Insufficient|Too many pods|were unschedulable/.test(unschedulable)
+      ? { kind: 'NoCapacity' }
+      : fail('Unschedulable', `cannot be scheduled: ${unschedulable}`);
+  if (waitingReason !== null) return fail(waitingReason, `cannot run image ${image}: ${exitMessage ?? waitingReason}`);
+  const mountFailure = warnings.find((warning) => /MountVolume.*(?:not found|non-existent)/.test(warning));
+  return mountFailure === undefined ? { kind: 'Running' } : fail('PodPending', `cannot start: ${mountFailure}`);
+}
