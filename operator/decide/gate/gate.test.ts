@@ -204,3 +204,58 @@ test('a refused hibernation keeps the disruption budget, because its pods keep r
   assert.equal(budgetWith({ 0: terminating(0), 1: terminating(1) }), 2);
   assert.equal(budgetWith({}), null);
 });
+
+test("a member's volume is kept although it has lost its annotations", () => {
+  const volume = volumeOf(2, { incarnation: null, clusterId: null, memberId: null });
+  const observed = cluster(3, { 2: { volume } });
+  const dispose = { kind: 'DisposeVolume', volume, ownerUid: volume.ownerUid! } as const;
+  assert.match(verdict(observed, dispose), /may hold the data of a current member/);
+  assert.equal(verdict({ ...observed, configuration: configurationOf(2) }, dispose), 'allowed');
+});
+
+test('an unavailable voter is not removed while it has the only volume that is not terminating', () => {
+  const shrinking = (changes: Changes) => cluster(3, { ...changes, 2: down(2) }, { replicas: 2 });
+  assert.match(verdict(shrinking({ 0: terminating(0), 1: terminating(1) }), remove(2)), /are being deleted/);
+  assert.equal(verdict(shrinking({ 0: terminating(0) }), remove(2)), 'allowed');
+});
+
+test('raising the start ordinal stops no member', () => {
+  const shift = { kind: 'ScaleSet', set: 'Voters', replicas: 3, start: 1, resourceVersion: '1' } as const;
+  assert.match(verdict(cluster(3), shift), /^db-0 is not stopped/);
+});
+
+test('a member that only the operator cannot reach is not replaced', () => {
+  const unreachable = (contactMs: number, error = 'timed out') => {
+    const status = reportedStatusOf(0, {
+      peers: [peerOf(2), { ...peerOf(3), last_contact_ms: contactMs }],
+      last_index: 9,
+    });
+    const changes: Changes = {
+      0: { report: { kind: 'Answered', status } },
+      2: { pod: podOf(2, { createdMs: 0 }), report: { kind: 'Unreachable', error } },
+    };
+    return cluster(
+      3,
+      changes,
+      {},
+      { members: [{ name: 'db-2', role: 'Follower', ready: false, lostSince: '2026-01-01T00:00:00Z' }] },
+    );
+  };
+  assert.match(verdict(unreachable(9_999), remove(2)), /a new volume would not help/);
+  assert.equal(verdict(unreachable(10_000), remove(2)), 'allowed');
+  assert.match(verdict(unreachable(10_000, 'certificate has expired'), remove(2)), /TLS handshake.*has expired/);
+});
+
+test('a budget protects a terminating last copy at any size, and a refused hibernation stays available', () => {
+  const budget = (observed: Observed) => decide(viewOf(observed)).desired.minAvailable;
+  const refused = cluster(1, { 0: terminating(0) }, { replicas: 0 }, { hibernation: { replicas: 1, readReplicas: 0 } });
+  assert.deepEqual(
+    [cluster(1), cluster(1, { 0: terminating(0) }), cluster(2, { 0: terminating(0) }), refused].map(budget),
+    [null, 1, 2, 1],
+  );
+  assert.equal(conditionOf(refused, 'Available'), 'True QuorumServes');
+});
+
+test('the plan is not Steady while a pod restarts', () => {
+  assert.equal(decide(viewOf(cluster(3, { 2: down(2) }))).plan.reason, 'pod db-2 is not ready yet');
+});
