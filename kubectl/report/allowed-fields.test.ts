@@ -14,3 +14,8 @@ test('a report includes maintenance windows and backup settings, but no free-for
     { kind: 'RaftCluster', spec: reported },
   );
 });
+
+test('the saved pod template is omitted, because it contains environment variables', () => {
+  const set = { metadata: { annotations: { 'quorate.dev/proven-template': 'password' } } };
+  assert.doesNotMatch(JSON.stringify(allowedFields('StatefulSet', set, (text) => text)), /password/);
+});

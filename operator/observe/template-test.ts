@@ -49,7 +49,8 @@ function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly
     return /Insufficient|Too many pods|were unschedulable/.test(unschedulable)
       ? { kind: 'NoCapacity' }
       : fail('Unschedulable', `cannot be scheduled: ${unschedulable}`);
-  if (waitingReason !== null) return fail(waitingReason, `cannot run image ${image}: ${exitMessage ?? waitingReason}`);
+  const detail = waitingReason?.startsWith('Create') ? container?.state?.waiting?.message : exitMessage;
+  if (waitingReason !== null) return fail(waitingReason, `cannot run image ${image}: ${detail ?? waitingReason}`);
   const mountFailure = warnings.find((warning) => /MountVolume.*(?:not found|non-existent)/.test(warning));
   return mountFailure === undefined ? { kind: 'Running' } : fail('PodPending', `cannot start: ${mountFailure}`);
 }

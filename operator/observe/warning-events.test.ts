@@ -47,3 +47,8 @@ test('an operator that may not read events continues without warnings', async ()
   });
   assert.deepEqual(await warnings.of(pod), []);
 });
+
+test('a warning keeps the name of its volume, although that contains a UID', async () => {
+  const note = 'MountVolume.SetUp failed for volume "pvc-0b0e7a52-1234-4c6e-9d1f-5a7c3e2b8f10"';
+  assert.deepEqual(await reading(() => [event(note, 1, 0)]).warnings.of(pod), [note]);
+});

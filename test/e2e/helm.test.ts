@@ -27,8 +27,8 @@ test('a rollback repairs an upgrade that also expanded the volume', async (t) =>
   await upgrade(cluster, 'spec.image=localhost/quorate:absent', 'spec.imagePullPolicy=Never', 'spec.storage.size=2Gi');
   await untilCluster(
     cluster,
-    'a larger volume and a broken pod',
-    ({ status }) => status.volumeSize === '2Gi' && status.members[0].reason === 'ErrImageNeverPull',
+    'a larger volume and a failed template',
+    ({ status }) => status.volumeSize === '2Gi' && status.failedTemplate?.reason === 'ErrImageNeverPull',
   );
   await runShell(cluster.kubectl, 'helm rollback shop');
   assert.match(conditionOf(await isSettled(cluster), 'StorageReady')!.message, /2Gi, which is more than storage.size/);

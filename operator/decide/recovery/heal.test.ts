@@ -87,6 +87,22 @@ test('a member that has not started is replaced only if its own disk cannot be m
   assert.equal(replaced(losing({ pod: { ...pod, containerProblem: 'container vault fails' }, warning }, 60)), null);
 });
 
+test('a warning counts against the volume that it names, after a forced detachment, and never for a missing driver', () => {
+  const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
+  const after = (minutes: number, warning: string) => replaced(losing({ pod, warning }, minutes));
+  assert.equal(after(6, 'MountVolume.SetUp failed for volume "pvc-1" : no such directory'), 'db-2');
+  assert.equal(after(60, 'MountVolume.MountDevice failed for volume "pvc-10" : bad superblock'), null);
+  assert.equal(after(14, 'Multi-Attach error for volume "pvc-1"'), null);
+  assert.equal(after(15, 'Multi-Attach error for volume "pvc-1"'), 'db-2');
+  assert.equal(
+    after(
+      60,
+      'MountVolume.MountDevice failed for volume "pvc-1" : driver name x not found in the list of registered CSI drivers',
+    ),
+    null,
+  );
+});
+
 test('a recorded replacement is canceled if the member gets a new chance before its removal', () => {
   const replacing = { name: 'db-2', memberID: '3', incarnation: volumeOf(2).incarnation!, since: minutesAgo(1) };
   assert.equal(decide(viewOf(losing(crashing, 60, { replacing }))).action?.kind, 'RemoveMember');

@@ -4,6 +4,8 @@
  * - A member's trial restarts one healthy member. `rollingUpdate` begins it. Its failure counts against the template.
  * - A repair gives the template to the members that are already down. Its failure says nothing about the template.
  */
+
+import { isImagePullFailure } from '../../api/image-pull.ts';
 import type { Rollout } from '../../api/status.ts';
 import { consequence, firstOf, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
@@ -77,7 +79,7 @@ function interrupt({ cluster }: ClusterView, { trial: _, ...rollout }: Rollout, 
 function fail(view: ClusterView, { trial: _, failures = 0, ...rest }: Rollout, instance: Instance): Outcome {
   const failedTemplate = describeFailure(view, instance);
   const rollout = { ...rest, failures: failures + 1, retryAt: isoTime(view.nowMs + retryDelayMs(failures)) };
-  const message = `Returning ${instance.name} to the proven pod template: ${failedTemplate.message}`;
+  const message = `The new pod template has failed on ${instance.name}: ${failedTemplate.message}`;
   return record({ rollout, failedTemplate }, 'Warning', 'TrialFailed', message, instance.name);
 }
 
@@ -87,7 +89,9 @@ function retryDelayMs(earlierFailures: number): number {
 
 /** Also covers members that fail after their trial, and pods that Kubernetes created during the trial of another. */
 function restoreMembers(view: ClusterView, rollout: Rollout): Outcome {
-  const isRecorded = rollout.retryAt !== undefined || rollout.failedRepair !== undefined;
+  const witness =
+    rollout.retryAt === undefined ? view.instances.find((one) => showsTemplateFailure(view, rollout, one)) : undefined;
+  if (witness !== undefined) return fail(view, rollout, witness);
   return firstOf(
     view.instances.map((instance) => {
       const delay = runsCandidate(view, instance) ? diagnoseStart(view, instance) : null;
@@ -97,19 +101,35 @@ function restoreMembers(view: ClusterView, rollout: Rollout): Outcome {
         !instance.isOpening &&
         (delay.kind === 'Error' || delay.elapsedMs >= URGENT_START_MS);
       const hasBadDisk = findDiskFailure(instance) === 'Mount';
-      const isLate = isOverdue(view, instance);
-      const isTemplateSuspect = !hasBadDisk && (delay.kind === 'Error' || isLate) && instance.volume?.clusterId != null;
-      if (!isRecorded && isTemplateSuspect) return fail(view, rollout, instance);
-      if (!(isUrgent || hasBadDisk || isLate) || !holdsChosenTemplate(view, instance.set)) return skip;
+      if (!(isUrgent || hasBadDisk || isOverdue(view, instance)) || !holdsChosenTemplate(view, instance.set))
+        return skip;
       return restart(view, instance, 'the member returns to the proven pod template');
     }),
   );
 }
 
+/** A missing image fails everywhere. Other errors count only for a member that was not down before. */
+function showsTemplateFailure(view: ClusterView, { failedRepair }: Rollout, instance: Instance): boolean {
+  const { pod, volume, isOutdated } = instance;
+  if (pod === null || pod.deletionDueMs !== null || isOutdated) return false;
+  if (isImagePullFailure(pod.waitingReason ?? '')) return true;
+  if (failedRepair !== undefined || volume?.clusterId == null || findDiskFailure(instance) !== null) return false;
+  return (
+    runsCandidate(view, instance) && (diagnoseStart(view, instance)?.kind === 'Error' || isOverdue(view, instance))
+  );
+}
+
 function beginRepair(view: ClusterView, rollout: Rollout): Outcome {
-  const names = view.instances.flatMap((one) => (needsRepair(view, one) ? [one.name] : [])).join(', ');
+  const { failedRepair, retryAt, testingSince } = rollout;
+  // Resuming with the proven template would only cost another restart, unless the spec's template is in doubt.
+  const isResuming =
+    view.status.hibernation !== undefined &&
+    (failedRepair ?? retryAt ?? testingSince) === undefined &&
+    view.sets.Voters?.replicas === 0;
+  const names = view.instances
+    .flatMap((one) => ((isResuming && one.isWanted) || needsRepair(view, one) ? [one.name] : []))
+    .join(', ');
   if (names === '') return skip;
-  const { failedRepair, retryAt } = rollout;
   const isAhead = (time: string | undefined): boolean => time !== undefined && Date.parse(time) > view.nowMs;
   // Another attempt would withdraw an offered recovery while the user considers it.
   if (failedRepair !== undefined && (isAhead(failedRepair.retryAt) || view.status.quorumRecovery?.step === 'Offered'))
@@ -120,7 +140,7 @@ function beginRepair(view: ClusterView, rollout: Rollout): Outcome {
     { rollout: { ...rollout, trial } },
     'Normal',
     'RepairStarted',
-    `Trying the new pod template to repair ${names}`,
+    `Trying the new pod template on the members that are down: ${names}`,
     names,
   );
 }

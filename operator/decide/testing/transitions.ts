@@ -159,7 +159,7 @@ function createPod(name: string): (world: World) => void {
       directory: null,
     };
     const volume = world.volumes[`data-${name}`]!.id;
-    const trial = world.status.rollout?.trial;
+    const { trial, failedRepair } = world.status.rollout ?? {};
     world.pods[name] = {
       id: `p${world.counter++}`,
       volume,
@@ -167,7 +167,7 @@ function createPod(name: string): (world: World) => void {
       phase: 'Starting',
       isRecent: 'Created',
       ...(world.injection === undefined ? {} : { injected: world.injection }),
-      ...(trial !== undefined && trial.member === undefined ? { isRepair: true } : {}),
+      ...((trial ?? failedRepair) !== undefined && trial?.member === undefined ? { isRepair: true } : {}),
       role: null,
     };
     delete world.deadNodes[name];

@@ -1,0 +1,239 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Rollout } from '../../api/status.ts';
+import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import type { Observed, PodView, Slot } from '../../observe/types.ts';
+import { statusOf } from '../../status/status-of.ts';
+import {
+  configurationOf,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  slotOf,
+  startMs,
+  volumeOf,
+  votersSet,
+} from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { isoTime, viewOf } from '../view/cluster-view.ts';
+import { currentRollout } from '../view/proven-template.ts';
+
+type Situation = {
+  readonly voters?: number;
+  readonly slots?: Readonly<Record<number, Partial<Slot>>>;
+  readonly rollout?: Omit<Rollout, 'revision'>;
+  readonly spec?: RaftClusterSpecInput;
+  readonly status?: RaftClusterStatus;
+  readonly set?: Partial<typeof votersSet>;
+  readonly observed?: Partial<Observed>;
+};
+
+const ago = (seconds: number): string => isoTime(startMs - seconds * 1000);
+
+function pod(ordinal: number, templateHash: string, ageSeconds: number, change: Partial<PodView> = {}): PodView {
+  const createdMs = startMs - ageSeconds * 1000;
+  return podOf(ordinal, { templateHash, createdMs, readyChangedMs: createdMs, ...change });
+}
+
+function down(ordinal: number, templateHash: string, ageSeconds: number, change: Partial<PodView> = {}): Partial<Slot> {
+  return { pod: pod(ordinal, templateHash, ageSeconds, { isReady: false, ...change }), report: null };
+}
+
+/** Reconciles a cluster whose members are healthy with the proven template `old`, while its spec asks for `now`. */
+function reconcile({ voters = 3, slots = {}, rollout, spec, status, set, observed }: Situation) {
+  const ordinals = Array.from({ length: voters }, (_, ordinal) => ordinal);
+  const peers = ordinals.filter((ordinal) => slots[ordinal]?.report !== null).map((ordinal) => peerOf(ordinal + 1));
+  const members = ordinals.map((ordinal) => ({
+    name: `db-${ordinal}`,
+    role: 'Follower' as const,
+    ready: false,
+    lostSince: ago(9000),
+  }));
+  const replicas = spec?.replicas ?? voters;
+  const live = { ...votersSet, replicas, templateHash: 'old', proven: { hash: 'old', format: 1 } };
+  const observe = (recorded: RaftClusterStatus, change: Partial<Observed>) =>
+    viewOf(
+      settledOf(
+        { replicas, ...spec },
+        { target: { replicas, readReplicas: 0, generation: 1 }, members, ...recorded },
+        {
+          slots: Array.from({ length: replicas }, (_, ordinal) =>
+            slotOf(ordinal, {
+              pod: pod(ordinal, 'old', 9000),
+              report: { kind: 'Answered', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
+              ...slots[ordinal],
+            }),
+          ),
+          sets: { Voters: live, Readers: null },
+          configuration: configurationOf(voters),
+          ...(voters < 3 && { pdb: null }),
+          ...change,
+        },
+      ),
+    );
+  const recorded = rollout && { rollout: { ...currentRollout(observe({}, {}))!, ...rollout } };
+  const view = observe(
+    { ...status, ...recorded },
+    { sets: { Voters: { ...live, ...set }, Readers: null }, ...observed },
+  );
+  const decision = decide(view);
+  const { action, plan, desired } = decision;
+  const choice = desired.templates?.Voters;
+  return {
+    ...decision,
+    step: `${action?.kind === 'Record' ? action.event.reason : plan.action} ${plan.subject}`.trim(),
+    held: choice?.holdsFallback ? choice.proven.hash : 'now',
+    proven: choice?.proven.hash,
+    status: statusOf(view, decision, { ...view.status, ...(action?.kind === 'Record' && action.status) }),
+  };
+}
+
+const trial = { member: 'db-2', since: ago(9000) };
+const candidateHeld = { templateHash: 'now' };
+const crashing = { waitingReason: 'CrashLoopBackOff' };
+const unschedulable = { phase: 'Pending', node: null, unschedulable: 'Insufficient cpu' } as const;
+const failedTemplate = { hash: 'now', reason: 'Unschedulable', message: 'Insufficient cpu' };
+const failed = (retryInSeconds: number): Situation => ({
+  rollout: { failures: 1, retryAt: ago(-retryInSeconds) },
+  status: { failedTemplate },
+});
+
+test('the StatefulSet holds the candidate only until the trial pod exists', () => {
+  assert.partialDeepStrictEqual(reconcile({}), { step: 'TrialStarted db-2', held: 'old' });
+  assert.partialDeepStrictEqual(reconcile({ rollout: { trial } }), { step: 'Wait', held: 'now', proven: 'old' });
+  assert.equal(reconcile({ rollout: { trial }, set: candidateHeld }).step, 'EvictPod db-2');
+  assert.equal(reconcile({ rollout: { trial }, set: candidateHeld, slots: { 2: down(2, 'now', 0) } }).held, 'old');
+  assert.equal(
+    reconcile({ rollout: { trial }, slots: { 1: { pod: null, report: null } } }).step,
+    'TrialInterrupted db',
+  );
+});
+
+test('a template is proven once all members respond with it, at the required version, for minReadySeconds', () => {
+  const proven = (last: Partial<Slot>, spec = {}) =>
+    reconcile({ spec, slots: { 0: { pod: pod(0, 'now', 60) }, 1: { pod: pod(1, 'now', 60) }, 2: last } }).proven;
+  assert.equal(proven({ pod: pod(2, 'now', 5) }), 'now');
+  assert.equal(proven({ pod: pod(2, 'now', 4) }), 'old');
+  assert.equal(proven({ pod: pod(2, 'now', 5), report: null }), 'old');
+  assert.equal(proven({ pod: pod(2, 'now', 5) }, { version: '1.1.0' }), 'old');
+  assert.equal(proven({}), 'old');
+});
+
+test('a failure is reported at once, and each retry comes later and waits longer', () => {
+  const after = (seconds: number, failures = 0) =>
+    reconcile({ rollout: { trial, failures }, slots: { 2: down(2, 'now', seconds, unschedulable) } });
+  assert.partialDeepStrictEqual(after(1), { step: 'Wait', status: { failedTemplate: { reason: 'Unschedulable' } } });
+  assert.equal(after(30).status.rollout?.retryAt, ago(-60));
+  assert.equal(after(119, 2).step, 'Wait');
+  assert.equal(after(120, 2).status.rollout?.retryAt, ago(-240));
+  assert.equal(reconcile({ ...failed(60), slots: { 2: down(2, 'now', 30, unschedulable) } }).step, 'DeletePod db-2');
+  assert.partialDeepStrictEqual(reconcile(failed(1)), { step: 'Wait', status: { failedTemplate } });
+  assert.equal(reconcile(failed(0)).step, 'TrialStarted db-2');
+});
+
+test('a slow pull continues, but no trial does once another voter is down', () => {
+  const pulling = down(2, 'now', 1800, { phase: 'Pending' });
+  assert.equal(reconcile({ rollout: { trial }, slots: { 2: pulling } }).step, 'Wait');
+  assert.equal(reconcile({ slots: { 2: pulling, 1: down(1, 'old', 1) } }).step, 'DeletePod db-2');
+  assert.equal(
+    reconcile({ rollout: { trial }, slots: { 2: down(2, 'now', 1, unschedulable), 1: down(1, 'old', 1) } }).step,
+    'TrialFailed db-2',
+  );
+});
+
+test('two voters retry only after an edit or a requested restart', () => {
+  const halted = { ...failed(-9000), voters: 2 };
+  assert.match(reconcile(halted).plan.reason, /change spec\.restartedAt/);
+  assert.equal(reconcile({ ...halted, set: { restartedAt: ago(0) } }).step, 'TrialStarted db-1');
+  const edited = reconcile({ ...halted, observed: { templateHashes: { Voters: 'next', Readers: 'next' } } });
+  assert.deepEqual([edited.step, edited.status.failedTemplate], ['TrialStarted db-1', undefined]);
+});
+
+test('a single voter restarts only after the test Job, unless that lacks capacity', () => {
+  const testing = (templateTest: NonNullable<Observed['templateTest']>) =>
+    reconcile({ voters: 1, rollout: { testingSince: ago(9000) }, observed: { templateTest } });
+  assert.equal(reconcile({ voters: 1, observed: { templateTest: { kind: 'NoPod' } } }).step, 'TestingTemplate db');
+  assert.equal(testing({ kind: 'Running' }).step, 'Wait');
+  assert.partialDeepStrictEqual(testing({ kind: 'Failing', ...failedTemplate }), {
+    step: 'Wait',
+    status: { failedTemplate },
+  });
+  assert.equal(testing({ kind: 'Passed' }).step, 'TrialStarted db-0');
+  assert.equal(testing({ kind: 'NoCapacity' }).step, 'TrialStarted db-0');
+});
+
+test('a dead member is replaced after both templates, and condemns neither', () => {
+  const [withOld, withNew] = [{ 2: down(2, 'old', 400, crashing) }, { 2: down(2, 'now', 400, crashing) }];
+  const repair = { trial: { since: ago(0) } };
+  assert.equal(reconcile({ slots: withOld }).step, 'RepairStarted db-2');
+  assert.equal(reconcile({ slots: withOld, rollout: repair, set: candidateHeld }).step, 'DeletePod db-2');
+  const { status } = reconcile({ slots: withNew, rollout: repair });
+  assert.equal(status.failedTemplate, undefined);
+  assert.equal(reconcile({ slots: withNew, rollout: status.rollout! }).step, 'DeletePod db-2');
+  assert.equal(reconcile({ slots: withOld, rollout: status.rollout! }).step, 'ReplacingMember db-2');
+});
+
+test('a member keeps its volume during its trial, even after the healing timeout', () => {
+  const slots = { 1: { pod: pod(1, 'now', 900) }, 2: down(2, 'now', 400, crashing) };
+  assert.equal(reconcile({ slots, rollout: { trial, failures: 4 } }).step, 'Wait');
+});
+
+test('the spec applies directly with Manual, and if the proven image lacks the data format', () => {
+  assert.equal(reconcile({ spec: { updateStrategy: { type: 'Manual' } } }).held, 'now');
+  assert.equal(reconcile({ status: { dataFormat: 2 } }).held, 'now');
+});
+
+test('the template of an earlier operator is proven only if members are healthy with it', () => {
+  const proven = (templateHash: string) =>
+    reconcile({ observed: { sets: { Voters: { ...votersSet, templateHash }, Readers: null } } }).proven;
+  assert.deepEqual([proven('old'), proven('halted')], ['old', undefined]);
+});
+
+test('an additional pod without capacity neither delays a trial nor competes with it', () => {
+  const growing = {
+    spec: { replicas: 4 },
+    slots: { 3: { ...down(3, 'old', 60, unschedulable), volume: volumeOf(3, { incarnation: null, clusterId: null }) } },
+  };
+  assert.partialDeepStrictEqual(reconcile(growing), { step: 'TrialStarted db-2', desired: { minAvailable: 2 } });
+  assert.partialDeepStrictEqual(reconcile({ ...growing, rollout: { trial } }).action, {
+    kind: 'ScaleSet',
+    replicas: 3,
+  });
+});
+
+const withoutQuorum = (slot: (ordinal: number) => Partial<Slot>): Situation => ({
+  slots: [0, 1, 2].map(slot),
+  observed: { configuration: null },
+});
+
+test('a corrected Secret reaches one pod at a time, although no quorum responds', () => {
+  const peers = withoutQuorum((ordinal) => ({
+    ...down(ordinal, 'old', 60),
+    report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) },
+  }));
+  const clients = withoutQuorum(() => ({ report: { kind: 'Unreachable', error: 'certificate has expired' } }));
+  for (const [expired, step] of [
+    [peers, 'DeletePod db-0'],
+    [clients, 'EvictPod db-0'],
+  ] as const) {
+    assert.equal(reconcile(expired).step, 'RepairStarted db-0, db-1, db-2');
+    const repairing = { ...expired, rollout: { trial: { since: ago(0) } }, set: candidateHeld };
+    assert.equal(reconcile(repairing).step, step);
+    assert.equal(reconcile({ ...repairing, slots: { ...expired.slots, 0: down(0, 'now', 1) } }).step, 'Wait');
+  }
+});
+
+test('a hibernated cluster resumes with an edit, unless that is known to fail', () => {
+  const stopped = { ...withoutQuorum(() => ({ pod: null, report: null })), set: { replicas: 0 } };
+  const status = { hibernation: { replicas: 3, readReplicas: 0 } };
+  const { rollout } = reconcile({ ...stopped, status }).status;
+  assert.partialDeepStrictEqual(reconcile({ ...stopped, status, rollout: rollout! }), {
+    step: 'ScaleSet db',
+    held: 'now',
+  });
+  assert.partialDeepStrictEqual(reconcile({ ...stopped, ...failed(-9000), status }), {
+    step: 'ScaleSet db',
+    held: 'old',
+  });
+});
