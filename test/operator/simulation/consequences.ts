@@ -2,7 +2,7 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { annotations, volumeName } from '../../../operator/api/names.ts';
 import { harmDone, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
-import { BROKEN } from './controllers.ts';
+import { BROKEN } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import { isTooLarge, type Nodes } from './nodes.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';

@@ -1,29 +1,21 @@
 /**
- * Models the Kubernetes controllers: StatefulSets, kubelets, disruption budgets, PVC protection and garbage collection.
+ * Models the Kubernetes controllers: StatefulSets, Jobs, disruption budgets, PVC protection and garbage collection.
  */
-import { memberContainer } from '../../../operator/api/names.ts';
 import { restoreDirectory } from '../../../operator/api/restore.ts';
 import { foregroundFinalizer, orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
+import { isolatedPods } from './certificates.ts';
 import { bytesOf, type DiskGrowth, requestedSize, storageClass } from './disk-growth.ts';
+import { OLD_IMAGE } from './images.ts';
+import { Kubelet } from './kubelet.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
-import { INJECTED, memberContainerOf, type Policies } from './policies.ts';
-
-/** An image with this name does not start. */
-export const BROKEN = 'broken';
-/** An image with this name supports only data format 1. */
-export const OLD_IMAGE = 'operator:0';
-/** A pod with this annotation stays in its init container, as it does while Velero restores its files. */
-export const RESTORING = 'restoring';
-
-/** The output of `quorate snapshot fetch` for the snapshot that the initial members restore. */
-const fetched = JSON.stringify({ cluster_id: 'ff', revision: 7, backup: 'b', as_of: '2029-12-24T00:00:00Z' });
-
-/** How often a warning event is repeated, and a container in a crash loop restarted. */
-const BACKOFF_MS = 300_000;
+import { memberPods, podImage, podStatus } from './pods.ts';
+import type { Policies } from './policies.ts';
+import { recordWarning } from './warning-events.ts';
+import type { World } from './world.ts';
 
 export class Controllers {
   readonly #policies: Policies;
@@ -32,15 +24,11 @@ export class Controllers {
   readonly #nowIso: () => string;
   readonly nodes: Nodes;
   readonly #growth: DiskGrowth;
+  readonly #kubelet: Kubelet;
 
-  constructor(
-    store: ObjectStore,
-    members: ModelMembers,
-    nodes: Nodes,
-    growth: DiskGrowth,
-    policies: Policies,
-    nowIso: () => string,
-  ) {
+  constructor(world: World, growth: DiskGrowth, nowIso: () => string) {
+    const { store, members, nodes, policies } = world;
+    this.#kubelet = new Kubelet(world, nowIso);
     this.#policies = policies;
     this.#growth = growth;
     this.#store = store;
@@ -53,8 +41,9 @@ export class Controllers {
   step(): void {
     this.nodes.step();
     for (const set of this.#store.list('StatefulSet')) this.#statefulSet(set);
+    for (const job of this.#store.list('Job')) this.#job(job);
     for (const pod of this.#store.list('Pod')) this.nodes.schedule(pod);
-    for (const pod of this.#store.list('Pod')) this.#kubelet(pod);
+    for (const pod of this.#store.list('Pod')) this.#kubelet.step(pod);
     this.#run();
     for (const pod of this.#store.list('Pod')) this.#readiness(pod);
     for (const claim of this.#store.list('PersistentVolumeClaim')) this.#protection(claim);
@@ -84,24 +73,28 @@ export class Controllers {
     for (const pod of this.#store.list('Pod')) {
       const status = (pod['status'] ?? {}) as { phase?: string };
       const claim = this.#claimOf(pod);
-      if (this.#policies.isOutOfMemory(pod)) continue;
+      if (this.#kubelet.findCrash(pod) !== null) continue;
       if (status.phase !== 'Running' || claim === null || !this.nodes.isUp(nodeOf(pod))) continue;
       if (pod.metadata.annotations?.['volume-uid'] === claim.metadata.uid)
         running.set(pod.metadata.name, claim.metadata.uid);
       if (JSON.stringify(pod['spec']).includes(`"${restoreDirectory}"`)) withSnapshot.add(pod.metadata.name);
     }
-    const old = this.#store
-      .list('Pod')
-      .filter((pod) => memberContainerOf(pod['spec'] as Fields).image.endsWith(OLD_IMAGE));
+    const pods = memberPods(this.#store);
+    const voters = this.#members.votersOf(this.#members.clusterId()).map(({ name }) => name);
+    this.#members.isolated = isolatedPods(
+      this.#store,
+      pods.filter(({ metadata }) => running.has(metadata.name)),
+      voters,
+    );
+    const old = pods.filter((pod) => podImage(pod).endsWith(OLD_IMAGE));
     this.#members.withOldImage = new Set(old.map(({ metadata }) => metadata.name));
     this.#members.runningAre(running, withSnapshot);
   }
 
-  #since(object: Live, status: string): string {
-    const { conditions = [] } = (object['status'] ?? {}) as {
-      conditions?: { status: string; lastTransitionTime: string }[];
-    };
-    return conditions[0]?.status === status ? conditions[0].lastTransitionTime : this.#nowIso();
+  /** A pod condition, which keeps its transition time while its status stays the same. */
+  #condition(pod: Live, type: string, status: string): Fields {
+    const before = podStatus(pod).conditions?.find((one) => one.type === type && one.status === status);
+    return { type, status, lastTransitionTime: before?.lastTransitionTime ?? this.#nowIso() };
   }
 
   #statefulSet(set: Live): void {
@@ -166,78 +159,57 @@ export class Controllers {
   }
 
   /** Records a warning event for a pod that cannot be created. @returns whether the pod was rejected */
-  #warn({ metadata: set }: Live, pod: string, refusal: string | null): boolean {
+  #warn(set: Live, pod: string, refusal: string | null): boolean {
     if (refusal === null) return false;
-    const { namespace = '' } = set;
-    const note = `create Pod ${pod} in StatefulSet ${set.name} failed error: ${refusal}`;
-    const metadata = { namespace, name: `${set.uid}.${pod}` };
-    const event =
-      this.#store.get('Event', namespace, metadata.name) ??
-      this.#store.create({
-        apiVersion: 'events.k8s.io/v1',
-        kind: 'Event',
-        metadata,
-        type: 'Warning',
-        regarding: { uid: set.uid },
-      });
-    if (event['note'] !== note || this.#hasBackedOff(event['deprecatedLastTimestamp'] as string))
-      this.#patch(event, { note, deprecatedLastTimestamp: this.#nowIso() });
+    const note = `create Pod ${pod} in StatefulSet ${set.metadata.name} failed error: ${refusal}`;
+    recordWarning(this.#store, set, note, this.#nowIso());
     return true;
   }
 
-  #hasBackedOff(since: string): boolean {
-    return Date.parse(this.#nowIso()) - Date.parse(since) >= BACKOFF_MS;
+  /** Runs a Job's pod once. */
+  #job(job: Live): void {
+    if ((job['status'] as Fields | undefined)?.['conditions'] !== undefined) return;
+    const { namespace = '', name, uid, creationTimestamp } = job.metadata;
+    const { template, activeDeadlineSeconds = Number.POSITIVE_INFINITY } = job['spec'] as {
+      template: { metadata?: { labels?: Fields }; spec: Fields };
+      activeDeadlineSeconds?: number;
+    };
+    const end = (type: string, reason: string, counts: Fields): void => {
+      const conditions = [{ type, status: 'True', reason, lastTransitionTime: this.#nowIso() }];
+      this.#patch(job, { status: { ...counts, conditions } });
+    };
+    const podName = `${name}-${uid}x`;
+    const [pod] = this.#podsOf(job);
+    const phase = pod === undefined ? null : podStatus(pod).phase;
+    if (phase === 'Succeeded') return end('Complete', 'CompletionsReached', { succeeded: 1 });
+    if (phase === 'Failed') return end('Failed', 'BackoffLimitExceeded', { failed: 1 });
+    if (Date.parse(this.#nowIso()) - Date.parse(creationTimestamp!) >= 1000 * activeDeadlineSeconds) {
+      this.#store.delete('Pod', namespace, podName, {}, true);
+      return end('Failed', 'DeadlineExceeded', { failed: 1 });
+    }
+    if (pod !== undefined) return;
+    const refusal = this.#policies.refusalOfPod(podName, template.spec);
+    if (refusal !== null) return recordWarning(this.#store, job, `Error creating: ${refusal}`, this.#nowIso());
+    const jobLabels = { 'batch.kubernetes.io/job-name': name, 'batch.kubernetes.io/controller-uid': uid };
+    this.#store.create({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: {
+        ...template.metadata,
+        name: podName,
+        namespace,
+        labels: { ...template.metadata?.labels, ...jobLabels },
+        ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name, uid, controller: true }],
+      },
+      spec: this.#policies.mutatePod(template.spec),
+      status: { phase: 'Pending' },
+    });
   }
 
-  #oomKill(pod: Live): void {
-    type Killed = { containerStatuses?: { lastState?: { terminated: { finishedAt: string } } }[] };
-    const last = (pod['status'] as Killed).containerStatuses?.[0]?.lastState?.terminated.finishedAt;
-    if (last !== undefined && !this.#hasBackedOff(last)) return;
-    const state = { waiting: { reason: 'CrashLoopBackOff' } };
-    const lastState = { terminated: { reason: 'OOMKilled', exitCode: 137, finishedAt: this.#nowIso() } };
-    this.#patch(pod, { status: { containerStatuses: [{ name: memberContainer, state, lastState, restartCount: 2 }] } });
-  }
-
-  #podsOf(set: Live): Live[] {
+  #podsOf(owner: Live): Live[] {
     return this.#store
       .list('Pod')
-      .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === set.metadata.uid) === true);
-  }
-
-  #kubelet(pod: Live): void {
-    const { namespace = '', name, deletionTimestamp } = pod.metadata;
-    const isBound = nodeOf(pod) !== '';
-    if (isBound ? !this.nodes.isUp(nodeOf(pod)) : deletionTimestamp === undefined) return;
-    if (deletionTimestamp !== undefined) {
-      this.#store.delete('Pod', namespace, name);
-      return;
-    }
-    const status = (pod['status'] ?? {}) as { phase?: string };
-    if (status.phase === 'Running' && this.#policies.isOutOfMemory(pod)) this.#oomKill(pod);
-    if (status.phase !== 'Pending' || pod.metadata.annotations?.[RESTORING] !== undefined) return;
-    const { initContainers = [] } = pod['spec'] as { initContainers?: { name: string }[] };
-    const { injection } = this.#policies;
-    if (injection !== null && initContainers[0]?.name === INJECTED) {
-      const state = injection === 'Hangs' ? { running: {} } : { waiting: { reason: 'CrashLoopBackOff' } };
-      this.#patch(pod, { status: { initContainerStatuses: [{ name: INJECTED, state }] } });
-      return;
-    }
-    const container = ((pod['spec'] as Fields)['containers'] as { name: string; image: string }[])[0]!;
-    if (container.image.endsWith(BROKEN)) {
-      const waiting = { reason: 'ImagePullBackOff' };
-      this.#patch(pod, {
-        status: {
-          initContainerStatuses: [],
-          containerStatuses: [{ name: container.name, state: { waiting }, restartCount: 0 }],
-        },
-      });
-      return;
-    }
-    const initContainerStatuses = initContainers.map(({ name }) => ({
-      name,
-      state: { terminated: { exitCode: 0, message: fetched } },
-    }));
-    this.#patch(pod, { status: { phase: 'Running', containerStatuses: [], initContainerStatuses } });
+      .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) === true);
   }
 
   #readiness(pod: Live): void {
@@ -245,7 +217,7 @@ export class Controllers {
     const isUp = this.nodes.isUp(nodeOf(pod)) && this.#members.isServing(pod.metadata.name);
     const status = isUp && (pod['status'] as { phase?: string }).phase === 'Running' ? 'True' : 'False';
     this.#patch(pod, {
-      status: { conditions: [{ type: 'Ready', status, lastTransitionTime: this.#since(pod, status) }] },
+      status: { conditions: [this.#condition(pod, 'Ready', status), this.#condition(pod, 'PodScheduled', 'True')] },
     });
   }
 

@@ -3,15 +3,13 @@ import type { ApiMember } from '../../../client/types.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
-import { BROKEN } from './controllers.ts';
 import { asksForLess, capacityOf, wrongSize } from './disk-growth.ts';
+import { BROKEN } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf, QUARANTINE_MS } from './nodes.ts';
 import type { Live, ObjectStore } from './object-store.ts';
+import { hasQuorumOfData } from './progress/obstacles.ts';
 import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
-
-/** Valid reasons for a cluster to be steady but not fully healthy. */
-const legitimate = [/^spec\.replicas is 0/, /^quorum is lost/, /^too few initial members respond/];
 
 export class InvariantChecker {
   readonly #cluster: StoredCluster;
@@ -114,7 +112,9 @@ export class InvariantChecker {
   mustBeHealed(kind: string): void {
     const status = this.#cluster.status();
     const { reason = '', blockers = [] } = status.plan ?? {};
-    if ([...legitimate, /without Service/, /StatefulSet is being created/].some((one) => one.test(reason))) return;
+    const world = { store: this.#store, members: this.#members, nodes: this.#nodes };
+    if (this.#cluster.spec()['replicas'] === 0 || !hasQuorumOfData(world)) return;
+    if ([/without Service/, /StatefulSet is being created/].some((one) => one.test(reason))) return;
     const set = this.#store.get('StatefulSet', NAMESPACE, NAME)!['spec'] as {
       replicas: number;
       ordinals?: { start?: number };
@@ -141,13 +141,10 @@ export class InvariantChecker {
     }
   }
 
-  /** @returns why the cluster is steady: `converged`, or the plan's reason */
-  mustHaveConverged(): string {
+  /** How the members and their volumes differ from the spec; null if they match. */
+  differenceFromSpec(): string | null {
     const spec = this.#cluster.spec() as { replicas: number; readReplicas: number };
-    const status = this.#cluster.status();
-    const reason = status.plan?.reason ?? '';
-    if (legitimate.some((one) => one.test(reason))) return reason;
-    const id = status.clusterID ?? '';
+    const id = this.#members.clusterId();
     const members = this.#members.rafts.get(id)?.members ?? [];
     const wanted = [
       ...Array.from({ length: spec.replicas }, (_, ordinal) => `Voter ${NAME}-${ordinal}`),
@@ -155,20 +152,15 @@ export class InvariantChecker {
     ].sort();
     const present = members.filter((one) => this.#members.isAlive(id, one)).map(({ role, name }) => `${role} ${name}`);
     if (JSON.stringify(present.sort()) !== JSON.stringify(wanted) || members.length !== wanted.length) {
-      throw new Error(
-        `the steady state has ${present.join(', ')} instead of ${wanted.join(', ')}: ${JSON.stringify(status.plan)}`,
-      );
+      return `the steady state has ${present.join(', ')} instead of ${wanted.join(', ')}`;
     }
-    this.#mustBeLabelled(members);
-    this.#mustHaveVolumesOf(members);
-    this.#mustBeApart(members);
     const wrong = this.#ownVolumes().map((claim) => wrongSize(claim, this.#cluster.sizeAskedFor()));
-    if (wrong.some((one) => one !== null)) throw new Error(`in the steady state, ${wrong.find((one) => one !== null)}`);
+    if (wrong.some((one) => one !== null)) return `in the steady state, ${wrong.find((one) => one !== null)}`;
     const full = this.#ownVolumes().find((claim) => capacityOf(claim) * 0.8 < (this.#members.dataBytes ?? 0));
-    if (full !== undefined) throw new Error(`in the steady state, ${full.metadata.name} is nearly full`);
-    if (this.#cluster.spec()['bootstrap'] !== undefined && status.clusterID === FORMER)
+    if (full !== undefined) return `in the steady state, ${full.metadata.name} is nearly full`;
+    if (this.#cluster.spec()['bootstrap'] !== undefined && id === FORMER)
       throw new Error('the steady state has the data of a deleted RaftCluster instead of the snapshot');
-    return 'converged';
+    return this.#wrongLabel(members) ?? this.#wrongVolume(members) ?? this.#criticalNode(members);
   }
 
   /** Checks that a NetworkPolicy exists if and only if the spec asks for one. */
@@ -178,27 +170,30 @@ export class InvariantChecker {
       throw new Error(`the steady state ${isThere ? 'has an unwanted NetworkPolicy' : 'lacks its NetworkPolicy'}`);
   }
 
-  #mustBeLabelled(members: readonly ApiMember[]): void {
+  #wrongLabel(members: readonly ApiMember[]): string | null {
     for (const { metadata } of this.#store.list('Pod')) {
       const role = members.find(({ name }) => name === metadata.name)?.role.toLowerCase();
       const label = metadata.labels?.[labels.role];
-      if (label !== role)
-        throw new Error(`in the steady state, ${metadata.name} is labeled ${label}, but its role is ${role}`);
+      if (label !== role) return `in the steady state, ${metadata.name} is labeled ${label}, but its role is ${role}`;
     }
+    return null;
   }
 
-  /** Checks that members are on different nodes, unless a move was attempted and no other node had capacity. */
-  #mustBeApart(members: readonly ApiMember[]): void {
+  /** Voters must be on different nodes, unless a move was attempted and no other node had capacity. */
+  #criticalNode(members: readonly ApiMember[]): string | null {
     const voters = members.filter(({ role }) => role === 'Voter').map(({ name }) => name);
-    if (!this.#nodes.areDisksMovable || voters.length <= 2 || this.#cluster.status().lastMove !== undefined) return;
+    if (!this.#nodes.areDisksMovable || voters.length <= 2 || this.#cluster.status().lastMove !== undefined)
+      return null;
     const pods = this.#store.list('Pod').filter(({ metadata }) => voters.includes(metadata.name));
     const byNode = Map.groupBy(pods, nodeOf);
     // Of four voters on three nodes, two must share one.
-    if (byNode.size === this.#store.list('Node').length) return;
+    if (byNode.size === this.#store.list('Node').filter(({ metadata }) => this.#nodes.isUp(metadata.name)).length)
+      return null;
     for (const [node, there] of byNode) {
       if (voters.length - there.length <= voters.length / 2)
-        throw new Error(`in the steady state, quorum depends on node ${node}`);
+        return `in the steady state, quorum depends on node ${node}`;
     }
+    return null;
   }
 
   /** The cluster's volumes, excluding unused ones from a deleted RaftCluster, which are left to the user. */
@@ -209,15 +204,16 @@ export class InvariantChecker {
       .filter(({ metadata }) => metadata.annotations?.[annotations.ownerUid] === uid);
   }
 
-  #mustHaveVolumesOf(members: readonly ApiMember[]): void {
+  #wrongVolume(members: readonly ApiMember[]): string | null {
     for (const { metadata } of this.#ownVolumes()) {
       if (!members.some(({ name }) => metadata.name === volumeName(name))) {
-        throw new Error(`the steady state has ${metadata.name}, which no member needs`);
+        return `the steady state has ${metadata.name}, which no member needs`;
       }
       const known = metadata.annotations ?? {};
       if (Object.entries(argoCdProtection).some(([name, value]) => known[name] !== value)) {
-        throw new Error(`the steady state has ${metadata.name}, which Argo CD may delete`);
+        return `the steady state has ${metadata.name}, which Argo CD may delete`;
       }
     }
+    return null;
   }
 }

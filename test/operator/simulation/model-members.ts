@@ -16,6 +16,8 @@ export type Directory = {
   grant: null | { clusterId: string; id: number; founding?: ApiBootstrap };
   hasState: boolean;
   isDamaged: boolean;
+  /** Damage that the member cannot report, because it crashes or never starts. */
+  diskFault?: 'Unreadable' | 'Unmountable';
 };
 
 export type Raft = {
@@ -43,6 +45,9 @@ export class ModelMembers {
   dataFormat = 1;
   /** The names of the pods whose image supports only data format 1. */
   withOldImage: ReadonlySet<string> = new Set();
+  /** The names of the pods that their peer certificates cut off from the others. */
+  isolated: ReadonlySet<string> = new Set();
+  hasLostDirectory = false;
   /** Volume sizes by UID. */
   diskBytes: ReadonlyMap<string, number> = new Map();
   /** The volume UID of each pod with a running process, by pod name. */
@@ -70,6 +75,12 @@ export class ModelMembers {
     for (const id of this.rafts.keys()) this.#elect(id);
   }
 
+  /** The newest cluster that any volume belongs to; empty if there is none. */
+  clusterId(): string {
+    const granted = new Set(this.directories.values().map(({ grant }) => grant?.clusterId));
+    return [...this.rafts.keys()].findLast((id) => granted.has(id)) ?? '';
+  }
+
   directoryOf(name: string): Directory | null {
     const volume = this.#running.get(name);
     return volume === undefined ? null : (this.directories.get(volume) ?? null);
@@ -83,6 +94,7 @@ export class ModelMembers {
       directory.grant?.clusterId === id &&
       directory.hasState &&
       !directory.isDamaged &&
+      !this.isolated.has(member.name) &&
       !this.lacksFormat(member.name)
     );
   }
@@ -102,7 +114,7 @@ export class ModelMembers {
 
   isServing(name: string): boolean {
     const directory = this.directoryOf(name);
-    if (this.#left.has(name) || this.lacksFormat(name)) return false;
+    if (this.#left.has(name) || this.isolated.has(name) || this.lacksFormat(name)) return false;
     return (
       directory?.grant != null &&
       directory.hasState &&
@@ -124,7 +136,11 @@ export class ModelMembers {
 
   /** Removes the data directories of deleted volumes. */
   keepOnly(volumes: ReadonlySet<string>): void {
-    for (const volume of this.directories.keys()) if (!volumes.has(volume)) this.directories.delete(volume);
+    for (const volume of this.directories.keys()) {
+      if (volumes.has(volume)) continue;
+      this.directories.delete(volume);
+      this.hasLostDirectory = true;
+    }
   }
 
   /** Catches up one learner that was told to join. */
@@ -132,7 +148,8 @@ export class ModelMembers {
     for (const directory of this.directories.values()) {
       const { grant } = directory;
       if (grant === null || directory.hasState || !this.hasQuorum(grant.clusterId)) continue;
-      if (this.#memberOf(directory) !== undefined) directory.hasState = true;
+      const member = this.#memberOf(directory);
+      if (member !== undefined && !this.isolated.has(member.name)) directory.hasState = true;
     }
   }
 
@@ -162,7 +179,7 @@ export class ModelMembers {
     const raft = this.rafts.get(grant.clusterId);
     const member = this.#memberOf(directory);
     if (raft === undefined || member === undefined) return { ...status, reason: 'Removed', message: 'removed' };
-    const leader = this.hasQuorum(grant.clusterId) ? raft.leader : 0;
+    const leader = this.hasQuorum(grant.clusterId) && !this.isolated.has(name) ? raft.leader : 0;
     Object.assign(status, {
       state: directory.hasState ? 'Member' : 'Joining',
       member_id: grant.id,

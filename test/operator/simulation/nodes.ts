@@ -1,15 +1,24 @@
 /** Models nodes, their attachable disks, the scheduler, and the garbage collection of pods on deleted nodes. */
+
+import { labels } from '../../../operator/api/names.ts';
 import { TOO_MANY_CPUS } from '../../../operator/decide/testing/world.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
+import { findClaim, isMemberPod, memberPods, podSpec } from './pods.ts';
 
-const NODES = 3;
+const ZONES = 3;
+/** How long a disk stays attached to a node that disappeared without unmounting it, as in Kubernetes. */
+const FORCED_DETACH_MS = 360_000;
+/** The label of nodes that appear only `LATE_POOL_MS` after a pod first asks for them. */
+export const LATE_POOL = { pool: 'late' };
+const LATE_POOL_MS = 720_000;
 /** How long a Node object must be missing before its pods are deleted, as in Kubernetes. */
 export const QUARANTINE_MS = 40_000;
 
-/** Where a disk can be attached: on its own node, in its zone (one node per zone), or anywhere. */
+/** Where a disk can be attached: on its own node, in its zone, or anywhere. */
 export type DiskKind = 'Local' | 'Zonal' | 'Anywhere';
 
-type Fault = 'Silent' | 'OutOfService' | 'Missing' | 'TaintedAlive' | 'Full';
+/** A `Missing` node has lost only its Node object. A `Deleted` one has also stopped. */
+type Fault = 'Silent' | 'OutOfService' | 'Missing' | 'Deleted' | 'TaintedAlive' | 'Full' | 'NoDriver';
 
 const hostname = 'kubernetes.io/hostname';
 const zone = 'topology.kubernetes.io/zone';
@@ -19,6 +28,10 @@ export class Nodes {
   readonly #disks: DiskKind;
   readonly #nowMs: () => number;
   readonly #faults = new Map<string, { readonly fault: Fault; readonly sinceMs: number }>();
+  readonly #names = Array.from({ length: ZONES }, (_, index) => `node-${index}`);
+  /** The node that last attached each disk. */
+  readonly #attachments = new Map<string, string>();
+  #latePoolDueMs = Number.POSITIVE_INFINITY;
 
   constructor(store: ObjectStore, disks: DiskKind, nowMs: () => number) {
     this.#store = store;
@@ -35,14 +48,54 @@ export class Nodes {
     this.#faults.set(node, { fault, sinceMs: this.#nowMs() });
   }
 
-  repairAll(): void {
-    this.#faults.clear();
+  repair(node: string): void {
+    this.#faults.delete(node);
+  }
+
+  /** Ends all faults, or those of one kind. */
+  repairAll(only?: Fault): void {
+    for (const [node, { fault }] of this.#faults) if (fault === (only ?? fault)) this.repair(node);
+  }
+
+  /** Frees the full nodes, and adds a node to each zone that has none running. @returns whether anything changed */
+  restoreCapacity(): boolean {
+    const isAnyFull = this.#names.some((node) => this.faultOf(node) === 'Full');
+    this.repairAll('Full');
+    const emptyZones = [...Map.groupBy(this.#names, zoneName).values()].filter(
+      (all) => !all.some((node) => this.isUp(node)),
+    );
+    for (const lost of emptyZones) this.#names.push(`node-${nodeIndex(lost.at(-1)!) + ZONES}`);
+    return isAnyFull || emptyZones.length > 0;
+  }
+
+  /** Whether the nodes have room for new pods with these names and this template, given the places of their disks. */
+  canPlace([name, ...others]: readonly string[], template: Fields, taken: readonly string[] = []): boolean {
+    if (name === undefined) return true;
+    const claim = findClaim(this.#store, name);
+    const usable = claim !== null && this.missingForMs(claim) === null ? claim : null;
+    return this.#names.some(
+      (node) =>
+        this.#nodeRefusal(node, usable) === null &&
+        !taken.includes(node) &&
+        this.canPlace(others, template, needsOwnNode(template) ? [...taken, node] : taken),
+    );
+  }
+
+  /** @returns the warning if the node cannot attach the disk yet, or null */
+  attach(disk: string, node: string): string | null {
+    const previous = this.#faults.get(this.#attachments.get(disk) ?? '');
+    if (previous?.fault === 'Deleted' && this.#nowMs() - previous.sinceMs < QUARANTINE_MS + FORCED_DETACH_MS)
+      return `Multi-Attach error for volume "${disk}" Volume is already exclusively attached to one node and can't be attached to another`;
+    if (this.faultOf(node) === 'NoDriver')
+      return `MountVolume.MountDevice failed for volume "${disk}" : kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example not found in the list of registered CSI drivers`;
+    this.#attachments.set(disk, node);
+    return null;
   }
 
   /** Whether the node's kubelet and pods are running. Deleting only the Node object does not stop them. */
   isUp(node: string): boolean {
-    const fault = this.#faultOf(node);
-    return node !== '' && fault !== 'Silent' && fault !== 'OutOfService';
+    const fault = this.faultOf(node);
+    return node !== '' && fault !== 'Silent' && fault !== 'OutOfService' && fault !== 'Deleted';
   }
 
   /**
@@ -52,33 +105,59 @@ export class Nodes {
   missingForMs(claim: Live): number | null {
     const node = this.#disks === 'Local' ? this.#nodeWithDisk(claim) : null;
     const broken = node === null ? undefined : this.#faults.get(node);
-    if (broken?.fault !== 'Missing' && broken?.fault !== 'OutOfService') return null;
+    if (broken === undefined || !(lacksNodeObject(broken.fault) || broken.fault === 'OutOfService')) return null;
     return this.#nowMs() - broken.sinceMs;
   }
 
   step(): void {
-    for (let index = 0; index < NODES; index++) this.#node(`node-${index}`);
+    for (const name of this.#names) this.#node(name);
     for (const pod of this.#store.list('Pod')) this.#collect(pod);
   }
 
   /** Binds a pending pod to a free node that can attach its disk. The first binding provisions the disk. */
   schedule(pod: Live): void {
     const { namespace = '', name } = pod.metadata;
-    const claim = this.#store.get('PersistentVolumeClaim', namespace, `data-${name}`);
-    if (nodeOf(pod) !== '' || pod.metadata.deletionTimestamp !== undefined || claim === null) return;
-    if (isTooLarge(pod)) return this.#refuse(pod, `0/${NODES} nodes are available: ${NODES} Insufficient cpu.`);
+    const claim = findClaim(this.#store, name);
+    if (nodeOf(pod) !== '' || pod.metadata.deletionTimestamp !== undefined) return;
+    if (claim === null && isMemberPod(pod)) return;
+    if (wantsLatePool(pod)) this.#latePoolDueMs = Math.min(this.#latePoolDueMs, this.#nowMs() + LATE_POOL_MS);
     const hosts = this.#store.list('Node').map(({ metadata }) => metadata.name);
-    const bound = this.#disks === 'Anywhere' ? null : this.#nodeWithDisk(claim);
-    const ordinal = Number(name.slice(name.lastIndexOf('-') + 1));
-    const node = hosts
-      .filter((host) => this.#faultOf(host) === null && (bound === null || bound === host))
-      .sort((a, b) => this.#podsOn(a) - this.#podsOn(b) || this.#distance(a, ordinal) - this.#distance(b, ordinal))[0];
+    const refusals = Map.groupBy(hosts, (host) => this.#podRefusal(host, pod) ?? this.#nodeRefusal(host, claim));
+    const ordinal = Number(name.slice(name.lastIndexOf('-') + 1)) || 0;
+    const node = refusals
+      .get(null)
+      ?.sort(
+        (a, b) =>
+          this.#podsOn(a).length - this.#podsOn(b).length || this.#distance(a, ordinal) - this.#distance(b, ordinal),
+      )[0];
     if (node === undefined) {
-      const message = `0/${hosts.length} nodes are available: 1 Insufficient memory, 2 node(s) had volume node affinity conflict.`;
-      return this.#refuse(pod, message);
+      const reasons = [...refusals].map(([reason, { length }]) => `${length} ${reason}`);
+      return this.#refuse(pod, `0/${hosts.length} nodes are available: ${reasons.sort().join(', ')}.`);
     }
     this.#store.patch('Pod', namespace, name, { spec: { nodeName: node } });
-    if (this.#diskOf(claim) === null) this.#makeDisk(claim, node);
+    if (claim !== null && this.#diskOf(claim) === null) this.#makeDisk(claim, node);
+  }
+
+  /** Why the node accepts no pod with this claim, in the scheduler's words. */
+  #nodeRefusal(node: string, claim: Live | null): string | null {
+    const fault = this.faultOf(node);
+    if (fault === 'Full') return 'Insufficient memory';
+    if (fault !== null && fault !== 'NoDriver') return 'node(s) had untolerated taint(s)';
+    const home = claim === null || this.areDisksMovable ? null : this.#nodeWithDisk(claim);
+    const isNear = home === null || (this.#disks === 'Local' ? home === node : zoneName(home) === zoneName(node));
+    return isNear ? null : 'node(s) had volume node affinity conflict';
+  }
+
+  /** Why the pod's own spec keeps it off the node. */
+  #podRefusal(node: string, pod: Live): string | null {
+    if (isTooLarge(pod)) return 'Insufficient cpu';
+    if (wantsLatePool(pod) && this.#nowMs() < this.#latePoolDueMs)
+      return "node(s) didn't match Pod's node affinity/selector";
+    const siblings = this.#podsOn(node).filter(
+      ({ metadata }) => metadata.labels?.[labels.set] === pod.metadata.labels?.[labels.set],
+    );
+    if (siblings.length > 0 && needsOwnNode(pod)) return "node(s) didn't match pod anti-affinity rules";
+    return siblings.some(needsOwnNode) ? "node(s) didn't satisfy existing pods anti-affinity rules" : null;
   }
 
   #refuse({ metadata: { namespace = '', name } }: Live, message: string): void {
@@ -86,27 +165,27 @@ export class Nodes {
     this.#store.patch('Pod', namespace, name, { status: { conditions: [condition] } });
   }
 
-  #podsOn(node: string): number {
-    return this.#store.list('Pod').filter((pod) => nodeOf(pod) === node).length;
+  #podsOn(node: string): Live[] {
+    return memberPods(this.#store).filter((pod) => nodeOf(pod) === node);
   }
 
   #distance(node: string, ordinal: number): number {
-    return (Number(node.slice('node-'.length)) - ordinal + 100 * NODES) % NODES;
+    return (nodeIndex(node) - ordinal + 100 * ZONES) % ZONES;
   }
 
-  #faultOf(node: string): Fault | null {
+  faultOf(node: string): Fault | null {
     return this.#faults.get(node)?.fault ?? null;
   }
 
   #node(name: string): void {
-    const fault = this.#faultOf(name);
-    if (fault === 'Missing') {
+    const fault = this.faultOf(name);
+    if (lacksNodeObject(fault)) {
       this.#store.objects.delete(`Node//${name}`);
       return;
     }
     if (this.#store.get('Node', '', name) === null) {
-      const labels = { [hostname]: name, [zone]: `zone of ${name}` };
-      this.#store.create({ apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, spec: {}, status: {} });
+      const metadata = { name, labels: { [hostname]: name, [zone]: zoneName(name) } };
+      this.#store.create({ apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: {} });
     }
     const isTainted = fault === 'OutOfService' || fault === 'TaintedAlive';
     const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
@@ -126,7 +205,7 @@ export class Nodes {
     const broken = this.#faults.get(nodeOf(pod));
     if (broken === undefined) return;
     const { fault, sinceMs } = broken;
-    if (fault === 'Missing' && this.#nowMs() - sinceMs >= QUARANTINE_MS) this.#store.delete('Pod', namespace, name);
+    if (lacksNodeObject(fault) && this.#nowMs() - sinceMs >= QUARANTINE_MS) this.#store.delete('Pod', namespace, name);
     if (fault !== 'OutOfService' && fault !== 'TaintedAlive') return;
     if (deletionTimestamp === undefined) this.#store.delete('Pod', namespace, name, {}, true);
     else if (fault === 'OutOfService') this.#store.delete('Pod', namespace, name);
@@ -146,7 +225,7 @@ export class Nodes {
     const expression =
       this.#disks === 'Local'
         ? { key: hostname, operator: 'In', values: [node] }
-        : { key: zone, operator: 'In', values: [`zone of ${node}`] };
+        : { key: zone, operator: 'In', values: [zoneName(node)] };
     const required = { nodeSelectorTerms: [{ matchExpressions: [expression] }] };
     const spec: Fields = this.#disks === 'Anywhere' ? {} : { nodeAffinity: { required } };
     this.#store.create({
@@ -164,7 +243,27 @@ export function nodeOf(pod: Live): string {
   return (pod['spec'] as { nodeName?: string }).nodeName ?? '';
 }
 
-export function isTooLarge(pod: Live): boolean {
+export function isTooLarge(pod: Fields): boolean {
   const { containers } = pod['spec'] as { containers: { resources?: { requests?: { cpu?: string } } }[] };
   return containers[0]?.resources?.requests?.cpu === TOO_MANY_CPUS;
+}
+
+function needsOwnNode(pod: Fields): boolean {
+  return podSpec(pod).affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined;
+}
+
+function wantsLatePool(pod: Live): boolean {
+  return podSpec(pod).nodeSelector?.['pool'] === LATE_POOL.pool;
+}
+
+function lacksNodeObject(fault: Fault | null): boolean {
+  return fault === 'Missing' || fault === 'Deleted';
+}
+
+function nodeIndex(node: string): number {
+  return Number(node.slice('node-'.length));
+}
+
+function zoneName(node: string): string {
+  return `zone-${nodeIndex(node) % ZONES}`;
 }

@@ -5,10 +5,12 @@ import type { Injection } from '../../../operator/decide/testing/world.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import { bytesOf, requestedSize } from './disk-growth.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
+import { hasFinished, requestedMillicores } from './pods.ts';
 
 const GIB = 2 ** 30;
 export const MIRROR = 'mirror.example/';
 export const INJECTED = 'injected';
+export const MISSING_PRIORITY_CLASS = 'missing';
 
 /** Operations that a validating webhook may deny. */
 const deniable = ['evictions', 'claim annotations', 'claim deletions'] as const;
@@ -22,6 +24,8 @@ export class Policies {
   #memoryQuota = Number.POSITIVE_INFINITY;
   #maxContainerMemory = Number.POSITIVE_INFINITY;
   readonly #denied = new Set<Deniable>();
+  /** The quota for the CPU requests of all pods. */
+  quotaMillicores = Number.POSITIVE_INFINITY;
   /** Whether a mutating webhook redirects the images of new pods to a mirror. */
   rewritesImages = false;
   /** What the init container does that a webhook adds to new pods. Once this is null again, the container finishes. */
@@ -48,6 +52,7 @@ export class Policies {
   /** Removes all policies that reject requests. */
   lift(): void {
     this.#storageQuota = this.#memoryQuota = this.#maxContainerMemory = Number.POSITIVE_INFINITY;
+    this.quotaMillicores = Number.POSITIVE_INFINITY;
     this.#denied.clear();
   }
 
@@ -79,6 +84,13 @@ export class Policies {
   }
 
   refusalOfPod(name: string, spec: Fields): string | null {
+    if (spec['priorityClassName'] === MISSING_PRIORITY_CLASS)
+      return this.#refuse(
+        `pods "${name}" is forbidden: no PriorityClass with name ${MISSING_PRIORITY_CLASS} was found`,
+      );
+    const millicores = requestedMillicores({ spec });
+    if (this.#activePods().reduce((sum, pod) => sum + requestedMillicores(pod), millicores) > this.quotaMillicores)
+      return this.#refuse(`pods "${name}" is forbidden: exceeded quota: team, requested: requests.cpu=${millicores}m`);
     const limit = memoryLimitOf(spec);
     if (limit > this.#maxContainerMemory) {
       const max = bytesText(this.#maxContainerMemory);
@@ -112,8 +124,12 @@ export class Policies {
     return this.#store.list('PersistentVolumeClaim').reduce((sum, claim) => sum + bytesOf(requestedSize(claim)), 0);
   }
 
+  #activePods(): Live[] {
+    return this.#store.list('Pod').filter((pod) => !hasFinished(pod));
+  }
+
   #usedMemory(): number {
-    return this.#store.list('Pod').reduce((sum, pod) => sum + memoryLimitOf(pod['spec'] as Fields), 0);
+    return this.#activePods().reduce((sum, pod) => sum + memoryLimitOf(pod['spec'] as Fields), 0);
   }
 }
 

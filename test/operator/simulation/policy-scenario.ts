@@ -7,8 +7,8 @@
 
 import { bytesText } from '../../../operator/api/quantity.ts';
 import type { ConditionType } from '../../../operator/api/types.ts';
-import { BROKEN } from './controllers.ts';
 import { bytesOf, capacityOf, LARGEST, largestOf, requestedSize } from './disk-growth.ts';
+import { BROKEN } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import type { Fields, ObjectStore } from './object-store.ts';
 import { MIRROR, memberContainerOf, memoryLimitOf, type Policies } from './policies.ts';
@@ -26,8 +26,8 @@ export type Stage = {
   readonly settle: (afterMs?: number) => Promise<void>;
   /** Restarts the operator with another image and its newest data format, then runs until the cluster is steady. */
   readonly upgradeOperator: (image: string, format?: number) => Promise<void>;
-  /** @returns `converged`, or a valid reason why the cluster is not fully healthy */
-  readonly mustHaveConverged: () => string;
+  /** Runs until the cluster matches its spec; see progress/progress-checker.ts. */
+  readonly mustReachSpec: () => Promise<void>;
 };
 
 /** Longer than both the progress deadline and the downtime after which a member is replaced. */
@@ -59,7 +59,7 @@ export async function changeUnderPolicies(stage: Stage): Promise<void> {
   policies.lift();
   if (policies.memoryNeed !== null) editSpec(LARGE_LIMIT);
   await checkInvariants(stage, 60_000);
-  mustHaveRecovered(stage);
+  await mustHaveRecovered(stage);
 }
 
 /** The mirror lacks the operator's new image. The next operator upgrade must repair the pod that received it. */
@@ -70,7 +70,7 @@ export async function upgradeBehindMirror(stage: Stage): Promise<void> {
   await stage.upgradeOperator('operator:2');
   const stale = stage.store.list('Pod').find((pod) => !memberContainerOf(pod['spec'] as Fields).image.endsWith(':2'));
   if (stale !== undefined) starved(stage, `the upgrade of ${stale.metadata.name}`);
-  mustHaveRecovered(stage);
+  await mustHaveRecovered(stage);
 }
 
 async function checkInvariants(stage: Stage, afterMs: number): Promise<void> {
@@ -118,11 +118,10 @@ function canJoin({ store, cluster, members, policies }: Stage, name: string): bo
   return !policies.denies('claim annotations') && policies.hasStorageFor(needed - bytesOf(requestedSize(claim)));
 }
 
-function mustHaveRecovered({ cluster, mustHaveConverged }: Stage): void {
-  const end = mustHaveConverged();
+async function mustHaveRecovered({ cluster, mustReachSpec }: Stage): Promise<void> {
+  await mustReachSpec();
   const degraded = cluster.status().conditions?.find(({ type }) => type === 'Degraded');
-  if (end !== 'converged' || degraded?.status !== 'False')
-    throw new Error(`not recovered: ${end}: ${degraded?.message}`);
+  if (degraded?.status !== 'False') throw new Error(`not recovered: ${degraded?.message}`);
 }
 
 function mustBeNamed({ cluster }: Stage, type: ConditionType, reason: string): void {

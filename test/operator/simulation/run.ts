@@ -1,35 +1,27 @@
-import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
+import { annotations, argoCdProtection, labels, type SetName, volumeName } from '../../../operator/api/names.ts';
 import { raftClusterSpec } from '../../../operator/api/spec.ts';
-import { orphanFinalizer, type RaftCluster, type RaftClusterSpecInput } from '../../../operator/api/types.ts';
-import type { OperatorCaches } from '../../../operator/cache/caches.ts';
+import {
+  orphanFinalizer,
+  type RaftCluster,
+  type RaftClusterSpec,
+  type RaftClusterSpecInput,
+} from '../../../operator/api/types.ts';
 import { decide as realDecide } from '../../../operator/decide/decide.ts';
 import { type Decide, seeded } from '../../../operator/decide/testing/model-checker.ts';
-import {
-  endpointSliceKind,
-  namespaceKind,
-  networkPolicyKind,
-  nodeKind,
-  persistentVolumeClaimKind,
-  persistentVolumeKind,
-  podDisruptionBudgetKind,
-  podKind,
-  secretKind,
-  serviceKind,
-  statefulSetKind,
-  storageClassKind,
-} from '../../../operator/kube/kinds.ts';
-import type { Kind, KubeObject, Leadership } from '../../../operator/kube/types.ts';
-import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
+import type { KubeObject, Leadership } from '../../../operator/kube/types.ts';
+import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-kind.ts';
 import type { Observed } from '../../../operator/observe/types.ts';
 import { ClusterMemories } from '../../../operator/reconcile/cluster-memory.ts';
+import { MemberAccess } from '../../../operator/reconcile/member-access.ts';
 import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
-import { templateHash } from '../../../operator/resources/pod-template.ts';
+import { podTemplate, templateHash } from '../../../operator/resources/pod-template.ts';
 import { statusOf as realStatusOf } from '../../../operator/status/status-of.ts';
 import type { Log } from '../../../operator/telemetry/logging.ts';
 import { createOperatorMetrics } from '../../../operator/telemetry/metrics.ts';
+import type { AdminStage } from './administrator/stage.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { Consequences } from './consequences.ts';
-import { BROKEN, Controllers } from './controllers.ts';
+import { Controllers } from './controllers.ts';
 import {
   bytesOf,
   capacityOf,
@@ -42,14 +34,21 @@ import {
   waitsForRestart,
 } from './disk-growth.ts';
 import { EventAudit } from './event-audit.ts';
+import { BROKEN } from './images.ts';
 import { InvariantChecker } from './invariant-checker.ts';
+import { withHandshakes } from './member-tls.ts';
 import { ModelMembers } from './model-members.ts';
 import { Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, ObjectStore } from './object-store.ts';
+import { watchStore } from './operator-caches.ts';
 import { Policies } from './policies.ts';
-import { changeUnderPolicies, type Stage, upgradeBehindMirror } from './policy-scenario.ts';
+import { changeUnderPolicies, upgradeBehindMirror } from './policy-scenario.ts';
+import { followAdvice } from './progress/advice.ts';
+import { prepareForLastingFaults } from './progress/lasting-faults.ts';
+import { type Obstacle, obstacles } from './progress/obstacles.ts';
+import { mustReachSpec } from './progress/progress-checker.ts';
 import { type Admission, type Fault, FaultInjector, SimApi } from './sim-api.ts';
-import { PromptCache, StaleCache } from './stale-cache.ts';
+import type { StaleCache } from './stale-cache.ts';
 import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts';
 
 const START_MS = Date.UTC(2030, 0, 1);
@@ -108,7 +107,7 @@ export class SimulationFailure extends Error {
 
 /**
  * @param trace receives a line for each event
- * @returns why the cluster is steady: `converged`, or the plan's reason
+ * @returns why the cluster is steady: `converged` or `hibernated`
  * @throws SimulationFailure
  */
 export async function simulate(
@@ -124,6 +123,7 @@ export async function simulate(
 ): Promise<string> {
   try {
     const run = new Run(seeded(seed), { decide, statusOf, mutated, trace });
+    if (task === 'endureLastingFaults') prepareForLastingFaults(run.stage());
     if (task !== undefined) return await run.administer(task);
     if (seed % SECOND_EVERY === 0) run.installSecond();
     if (seed % FILLING_EVERY === 0) run.fillVolumes();
@@ -139,10 +139,22 @@ export async function simulate(
       await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
     else if (end === 'converged' && decide === realDecide)
       await run.administer(seed % DISRUPTED_EVERY === 0 ? 'combineDisruptions' : undefined);
+    if (decide === realDecide) {
+      trace.push('a new cluster starts');
+      const next = new Run(seeded(seed), { decide, statusOf, mutated, trace });
+      prepareForLastingFaults(next.stage());
+      await next.administer('endureLastingFaults');
+    }
     return end;
   } catch (error) {
     throw new SimulationFailure(seed, trace, error);
   }
+}
+
+/** A RaftCluster that the operator has not seen yet, for scripted tests. */
+export function createStage(seed: number): AdminStage {
+  const mutated: Admission['mutated'] = (_, written) => written;
+  return new Run(seeded(seed), { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] }).stage();
 }
 
 type Process = {
@@ -206,7 +218,8 @@ class Run {
     this.#mutated = mutated;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
-    this.#controllers = new Controllers(this.#store, this.#members, this.#nodes, growth, this.#policies, nowIso);
+    const world = { store: this.#store, members: this.#members, nodes: this.#nodes, policies: this.#policies };
+    this.#controllers = new Controllers(world, growth, nowIso);
     this.#store.create(storageClass);
     this.#store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
     const replicas = this.#pick([1, 2, 3, 3, 5]);
@@ -272,7 +285,11 @@ class Run {
     this.#policies.rewritesImages = rewritesImages;
   }
 
-  stage(): Stage {
+  stage(): AdminStage {
+    const settle = (afterMs = 0): Promise<void> => {
+      this.#nowMs += afterMs;
+      return this.#settle(() => this.#letTimePass());
+    };
     return {
       store: this.#store,
       cluster: this.#cluster,
@@ -281,10 +298,15 @@ class Run {
       trace: this.#trace,
       pick: (items) => this.#pick(items, this.#policyRandom ?? this.#random),
       editSpec: (change) => this.#editSpec(change),
-      settle: (afterMs = 0) => {
-        this.#nowMs += afterMs;
-        return this.#settle(() => this.#letTimePass());
-      },
+      settle,
+      settleUnattended: settle,
+      checker: this.#checker,
+      consequences: this.#consequences,
+      nodes: this.#nodes,
+      reconcileAtOnce: () => this.#reconcileAtOnce(),
+      proceed: (steps) => this.#proceed(steps),
+      spec: () => this.#cluster.spec() as RaftClusterSpec,
+      wantedTemplate: (set) => this.#wantedTemplate(set),
       upgradeOperator: (image, format = Number.POSITIVE_INFINITY) => {
         this.#operatorFormat = format;
         this.#trace.push(`the operator is upgraded to ${image}`);
@@ -292,8 +314,14 @@ class Run {
         this.#startProcess(null);
         return this.#settle(() => this.#letTimePass());
       },
-      mustHaveConverged: () => this.#checker.mustHaveConverged(),
+      mustReachSpec: () => mustReachSpec(this.stage()),
     };
+  }
+
+  #wantedTemplate(set: SetName): Fields {
+    const cluster = readCluster(this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)!);
+    const template = podTemplate(cluster, { image: cluster.spec.image ?? this.#operatorImage, snapshotUrl: null }, set);
+    return (this.#mutated('StatefulSet', { spec: { template } }) as { spec: { template: Fields } }).spec.template;
   }
 
   /** Lets the administrator perform a task on a healthy cluster. The cluster must end up healthy again. */
@@ -304,22 +332,11 @@ class Run {
     };
     await settle();
     this.#trace.push(`administrator: ${task}`);
-    const stage = this.stage();
-    await tasks[task]({
-      ...stage,
-      settle,
-      settleUnattended: stage.settle,
-      checker: this.#checker,
-      consequences: this.#consequences,
-      nodes: this.#nodes,
-      reconcileAtOnce: () => this.#reconcileAtOnce(),
-      proceed: (steps) => this.#proceed(steps),
-    });
+    await tasks[task]({ ...this.stage(), settle });
     await settle();
     this.#checker.releaseGuards();
-    const end = this.#checker.mustHaveConverged();
-    if (end !== 'converged') throw new Error(`not recovered after ${task}: ${end}`);
-    return end;
+    await mustReachSpec(this.stage());
+    return 'converged';
   }
 
   async #reconcileAtOnce(): Promise<void> {
@@ -363,7 +380,7 @@ class Run {
       else if (chance < 0.94 && faults > 0) {
         faults -= 1;
         this.#fault();
-      } else if (chance > 0.96) this.#edit();
+      } else if (chance > 0.96) await this.#edit();
       if (this.#second !== null && this.#random() < 0.3) await this.#reconcileSecond(this.#second);
       this.#updateSomeCaches();
       this.#check();
@@ -418,7 +435,8 @@ class Run {
     }
     this.#trace.push('faults end, and nothing is refused');
     await this.#untilSteady();
-    const end = this.#checker.mustHaveConverged();
+    await mustReachSpec(this.stage());
+    const end = this.#cluster.spec()['replicas'] === 0 ? 'hibernated' : 'converged';
     // Only some runs check this, because the extra reconciliations take as long as the run itself.
     if (end === 'converged' && this.#random() < 0.1) await this.#mustStayQuiet();
     return end;
@@ -486,11 +504,13 @@ class Run {
     for (const { injector } of this.#processes) injector.paused?.resolve();
     await Promise.all(this.#suspended);
     this.#startProcess({ kind: 'Slow', atWrite: 1 + Math.floor(this.#random() * 12) });
-    await this.#settle(() => this.#acknowledgeRecovery() || this.#deleteFormerVolumes() || this.#letTimePass());
+    await this.#settle(
+      async () => (await this.#help('Lost quorum')) || (await this.#help('Conflicting volumes')) || this.#letTimePass(),
+    );
   }
 
   /** @param nudge called in the steady state; returns whether it gave the operator more work */
-  async #settle(nudge: () => boolean): Promise<void> {
+  async #settle(nudge: () => boolean | Promise<boolean>): Promise<void> {
     let still = 0;
     let seen = '';
     this.#awaitedGrowths.clear();
@@ -522,7 +542,7 @@ class Run {
         throw new Error('an event was emitted without a write');
       }
       if (still < IDLE_RECONCILIATIONS) continue;
-      if (!nudge()) return;
+      if (!(await nudge())) return;
       still = 0;
     }
     throw new Error(`no steady state: ${JSON.stringify(this.#cluster.status().plan)}`);
@@ -572,7 +592,7 @@ class Run {
     const stopped = await this.#untilDoneOrPaused(passing, process.injector);
     const { plan } = this.#cluster.status();
     this.#trace.push(
-      `reconciliation: ${process.injector.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`,
+      `reconciliation at ${Math.round(this.#nowMs / 1000)} s: ${process.injector.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`,
     );
     this.#members.problems.push(...harmDone());
     if (stopped) this.#suspended.push(passing);
@@ -658,32 +678,7 @@ class Run {
     const refusedKinds = { has: (kind: string) => this.#refused.has(kind as Refusable) } as ReadonlySet<string>;
     const admission = { refusedKinds, policies: this.#policies, wrote, mutated: this.#mutated };
     const api = new SimApi(this.#store, injector, admission, this.#applied, (pod) => this.#controllers.evict(pod));
-    const all: StaleCache<KubeObject>[] = [];
-    const cacheOf = <T extends KubeObject>(kind: Kind<T>, label: string | null = labels.cluster): StaleCache<T> => {
-      const cache = new StaleCache(kind, this.#store, label);
-      all.push(cache as unknown as StaleCache<KubeObject>);
-      return cache;
-    };
-    const caches: OperatorCaches = {
-      clusters: cacheOf(raftClusterKind, null),
-      statefulSets: cacheOf(statefulSetKind),
-      pods: cacheOf(podKind),
-      claims: cacheOf(persistentVolumeClaimKind),
-      budgets: cacheOf(podDisruptionBudgetKind),
-      secrets: cacheOf(secretKind),
-      services: cacheOf(serviceKind),
-      endpointSlices: cacheOf(endpointSliceKind),
-      deployments: null,
-      networkPolicies: new PromptCache(networkPolicyKind, this.#store, labels.cluster),
-      monitoring: [],
-      backups: null,
-      users: null,
-      nodes: cacheOf(nodeKind, null),
-      persistentVolumes: cacheOf(persistentVolumeKind, null),
-      storageClasses: cacheOf(storageClassKind, null),
-      namespaces: cacheOf(namespaceKind, null),
-      all,
-    };
+    const caches = watchStore(this.#store);
     const leadership = { isLeader: true, validUntilMs: this.#nowMs + LEASE_MS } satisfies Leadership;
     const members = this.#members.apiFor((write) =>
       injector.write(() => {
@@ -698,6 +693,8 @@ class Run {
       after: () => ({ cancel: () => undefined }),
     };
     const memories = new ClusterMemories(this.#random);
+    const access = new MemberAccess(api, caches, clock, memories);
+    const world = { store: this.#store, members: this.#members };
     const reconciler = new Reconciler({
       api,
       caches,
@@ -718,11 +715,18 @@ class Run {
         operatorVersion: '1.0.0',
         operatorFormat: this.#operatorFormat,
         templateHashes: (cluster) => this.#templateHashes(cluster),
-        membersOf: async () => members,
+        membersOf: async (cluster) =>
+          cluster.spec.tls.client.mode === 'Secret'
+            ? withHandshakes(members, world, async () => ({
+                ca: (await access.caOf(cluster)) ?? '',
+                cert: '{}',
+                key: '',
+              }))
+            : members,
         monitoring: () => ({
-          hasPodMonitors: false,
-          hasPrometheusRules: false,
-          hasGrafanaDashboards: false,
+          hasPodMonitors: this.#store.get('CustomResourceDefinition', '', 'PodMonitor') !== null,
+          hasPrometheusRules: this.#store.get('CustomResourceDefinition', '', 'PrometheusRule') !== null,
+          hasGrafanaDashboards: this.#store.get('CustomResourceDefinition', '', 'GrafanaDashboard') !== null,
           chartInstallsAlerts: false,
         }),
       },
@@ -740,7 +744,7 @@ class Run {
       operatorName,
       forget: (key) => memories.forget(key),
     });
-    return { operatorName, injector, reconciler, caches: all, leadership, audit };
+    return { operatorName, injector, reconciler, caches: caches.all, leadership, audit };
   }
 
   /** Cached, because hashing the templates would take a tenth of a run's time. */
@@ -851,8 +855,8 @@ class Run {
     else this.#store.delete(kind, NAMESPACE, name);
   }
 
-  #edit(): void {
-    if (this.#deleteFormerVolumes()) return;
+  async #edit(): Promise<void> {
+    if (await this.#help('Conflicting volumes')) return;
     const leastBytes = largestOf(this.#store.list('PersistentVolumeClaim'));
     const askedBytes = bytesOf(this.#cluster.sizeAskedFor());
     // An expansion can be rolled back only to a size above the current capacity.
@@ -871,25 +875,11 @@ class Run {
     this.#store.patch(raftClusterKind.kind, NAMESPACE, NAME, { spec: change });
   }
 
-  /** Acknowledges the quorum recovery offered in the steady state. Returns true if that creates work. */
-  #acknowledgeRecovery(): boolean {
-    const { quorumRecovery } = this.#cluster.status();
-    if (quorumRecovery?.step !== 'Offered') return false;
-    const spec = this.#cluster.spec()['quorumRecovery'] as { acknowledge?: string };
-    if (spec.acknowledge === quorumRecovery.nonce) return false;
-    this.#members.consents += 1;
-    this.#editSpec({ quorumRecovery: { acknowledge: quorumRecovery.nonce } });
-    return true;
-  }
-
-  /** Deletes the volumes that block a snapshot restore, as the user would. Returns true if there were any. */
-  #deleteFormerVolumes(): boolean {
-    if (this.#cluster.status().plan?.reason.startsWith('volumes of a deleted RaftCluster') !== true) return false;
-    this.#trace.push('user: deletes the volumes of the former RaftCluster');
-    for (const { metadata } of this.#store.list('PersistentVolumeClaim')) {
-      this.#store.delete('PersistentVolumeClaim', NAMESPACE, metadata.name);
-    }
-    return true;
+  /** Follows the status's advice if the obstacle really exists. @returns whether that changed anything */
+  async #help(obstacle: Obstacle): Promise<boolean> {
+    const [stage, before] = [this.stage(), this.#store.state];
+    if (!this.#cluster.isDiscarded() && obstacles[obstacle](stage)) await followAdvice(stage, obstacle);
+    return this.#store.state !== before;
   }
 
   #check(): void {

@@ -1,5 +1,4 @@
 /** Disks that are damaged, wiped or rolled back while their claims stay the same. */
-import assert from 'node:assert/strict';
 import { volumeName } from '../../../../operator/api/names.ts';
 import { copy } from '../object-store.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
@@ -7,15 +6,14 @@ import { type AdminStage, LONG_MS } from './stage.ts';
 
 /** Has a member replaced, and then puts the old contents of its disk back. */
 export async function rollBackOneDisk(stage: AdminStage): Promise<void> {
-  const { store, members, pick, settle } = stage;
+  const { store, members, pick } = stage;
   const name = pick(await threeVoters(stage));
   const disk = (): string => store.get('PersistentVolumeClaim', NAMESPACE, volumeName(name))!.metadata.uid;
   const saved = copy(members.directoryOf(name)!);
   if (pick(['damaged', 'wiped']) === 'damaged') members.directoryOf(name)!.isDamaged = true;
   else members.directories.delete(disk());
   await stage.proceed(20);
-  await settle();
-  assert.equal(stage.mustHaveConverged(), 'converged');
+  await stage.mustReachSpec();
   members.directories.set(disk(), saved);
   await stage.proceed(20);
 }

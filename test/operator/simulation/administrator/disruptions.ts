@@ -4,10 +4,10 @@ import { volumeName } from '../../../../operator/api/names.ts';
 import { bytesText } from '../../../../operator/api/quantity.ts';
 import { isQuorum } from '../../../../operator/decide/testing/consequences.ts';
 import { TOO_MANY_CPUS } from '../../../../operator/decide/testing/world.ts';
-import { BROKEN } from '../controllers.ts';
 import { bytesOf, LARGEST } from '../disk-growth.ts';
+import { BROKEN } from '../images.ts';
 import { nodeOf } from '../nodes.ts';
-import type { Live } from '../object-store.ts';
+import { claimHolders } from '../pods.ts';
 import { NAMESPACE } from '../stored-cluster.ts';
 import { type AdminStage, LONG_MS } from './stage.ts';
 
@@ -45,7 +45,7 @@ export async function combineDisruptions(stage: AdminStage): Promise<void> {
   revert(stage);
   await settleForLong(stage);
   assert.ok(!canRecover || members.hasQuorum(cluster.status().clusterID!), 'the revert does not restore the quorum');
-  await followAdvice(stage);
+  editSpec({ replicas: 3 });
 }
 
 async function settleForLong({ settleUnattended }: AdminStage): Promise<void> {
@@ -90,7 +90,7 @@ function inject(stage: AdminStage): void {
   policies.injection = pick(['Hangs', 'Crashes'] as const);
   trace.push(`a webhook injects an init container that ${policies.injection.toLowerCase()}`);
   const pods = store.list('Pod');
-  if (pods.length > 0 && holders(stage).length === 0)
+  if (pods.length > 0 && claimHolders(store).length === 0)
     store.delete('Pod', NAMESPACE, pick(pods).metadata.name, {}, true);
 }
 
@@ -107,23 +107,4 @@ async function stopNode(stage: AdminStage): Promise<void> {
   nodes.repairAll();
   nodes.step();
   await stage.reconcileAtOnce();
-}
-
-/** Does what the status advises about terminating volumes and a template that failed for another reason. */
-async function followAdvice(stage: AdminStage): Promise<void> {
-  const { store, cluster, editSpec, settle } = stage;
-  editSpec({ replicas: 3 });
-  await settle();
-  for (let pods = holders(stage); pods.length > 0; pods = holders(stage)) {
-    store.delete('Pod', NAMESPACE, pods[0]!.metadata.name, {}, true);
-    await settle();
-  }
-  if (cluster.status().failedTemplate !== undefined) editSpec({ restartedAt: '2030-06-01T00:00:00Z' });
-}
-
-/** The pods that keep a deleted claim from disappearing. */
-function holders({ store }: AdminStage): Live[] {
-  return store
-    .list('Pod')
-    .filter(({ metadata }) => store.get(CLAIM, NAMESPACE, volumeName(metadata.name))?.metadata.deletionTimestamp);
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { annotations, volumeName } from '../../../../operator/api/names.ts';
 import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
-import { RESTORING } from '../controllers.ts';
+import { RESTORING } from '../kubelet.ts';
 import type { Directory, Raft } from '../model-members.ts';
 import { copy, type Fields, type Live } from '../object-store.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';

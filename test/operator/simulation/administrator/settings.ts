@@ -1,7 +1,7 @@
 /** Changes of the operator's version and of the authentication setting. */
 import assert from 'node:assert/strict';
 import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
-import { OLD_IMAGE } from '../controllers.ts';
+import { OLD_IMAGE } from '../images.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
 import { type AdminStage, createCluster, deleteNamespace, LONG_MS } from './stage.ts';
 

@@ -1,5 +1,6 @@
 /** The administrator's tasks. Each starts with a healthy cluster, and leaves one that the operator can make healthy. */
 
+import { endureLastingFaults } from '../progress/lasting-faults.ts';
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
 import { combineDisruptions } from './disruptions.ts';
@@ -18,6 +19,7 @@ export const taskNames = [
   'rollOperatorBack',
   'requireAuthentication',
   'combineDisruptions',
+  'endureLastingFaults',
 ] as const;
 
 export type TaskName = (typeof taskNames)[number];
@@ -33,4 +35,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   rollOperatorBack,
   requireAuthentication,
   combineDisruptions,
+  endureLastingFaults,
 };

@@ -1,0 +1,125 @@
+/** A person who does what the status says, and nothing while the status does not name the cause. */
+import { type AdminStage, createCluster, deleteNamespace } from '../administrator/stage.ts';
+import {
+  type Certificate,
+  canPeer,
+  mountedCertificate,
+  readCertificate,
+  type TlsUse,
+  USER_SECRET,
+  writeCertificate,
+} from '../certificates.ts';
+import { memberPods } from '../pods.ts';
+import { NAMESPACE } from '../stored-cluster.ts';
+import type { Obstacle } from './obstacles.ts';
+
+type Advice = {
+  /** What the plan or a condition must say. */
+  readonly pattern: RegExp;
+  /** @param subject the first group of `pattern` */
+  readonly follow: (stage: AdminStage, subject: string) => void | Promise<void>;
+};
+
+const advice: Readonly<Record<Obstacle, Advice>> = {
+  'Unresponsive node': {
+    pattern: /bring node (\S+) back, taint it with node.kubernetes.io\/out-of-service, or delete it/,
+    follow: ({ nodes, pick, trace }, node) => {
+      const choice = pick(['Back', 'OutOfService', 'Deleted'] as const);
+      trace.push(`${node} is ${choice}`);
+      if (choice === 'Back') nodes.repair(node);
+      else nodes.break(node, choice);
+    },
+  },
+  'Missing storage driver': {
+    pattern: /not found in the list of registered CSI drivers/,
+    follow: ({ nodes }) => nodes.repairAll('NoDriver'),
+  },
+  'Expired certificate': { pattern: /certificate/, follow: renewCertificates },
+  'Insufficient capacity': { pattern: /(exceeded quota|cannot be scheduled)/, follow: makeRoom },
+  'Spec that cannot run': {
+    pattern:
+      /cannot pull|exec format error|Insufficient cpu|exceeded quota|no PriorityClass|secret "\S+" not found|certificate/,
+    follow: revertTemplate,
+  },
+  'Deleted claim': {
+    pattern: /delete pod (\S+) to move/,
+    follow: async ({ store, spec, editSpec, settleUnattended }, pod) => {
+      if (spec().replicas < 3) editSpec({ replicas: 3 });
+      await settleUnattended();
+      store.delete('Pod', NAMESPACE, pod, {}, true);
+    },
+  },
+  'Conflicting volumes': {
+    pattern: /to keep the data in (.+?), or delete/,
+    follow: ({ store }, claims) => {
+      for (const name of claims.split(/, | and /)) store.delete('PersistentVolumeClaim', NAMESPACE, name);
+    },
+  },
+  'Lost quorum': {
+    pattern: /set spec.quorumRecovery.acknowledge to (\w+)/,
+    follow: ({ members, spec, editSpec }, acknowledge) => {
+      if (spec().quorumRecovery.acknowledge !== acknowledge) members.consents += 1;
+      editSpec({ quorumRecovery: { acknowledge } });
+    },
+  },
+  'Lost data': { pattern: /restore a backup|delete and recreate the RaftCluster/, follow: restoreBackup },
+};
+
+/** @returns whether the status has advice for the obstacle */
+export async function followAdvice(stage: AdminStage, obstacle: Obstacle): Promise<boolean> {
+  const { plan, conditions = [] } = stage.cluster.status();
+  const lines = [plan?.reason, ...(plan?.blockers ?? []), ...conditions.map(({ message }) => message)];
+  const match = advice[obstacle].pattern.exec(lines.join('\n'));
+  if (match === null) return false;
+  stage.trace.push(`needs a person: ${obstacle}`);
+  await advice[obstacle].follow(stage, match[1] ?? '');
+  return true;
+}
+
+/** Points the spec to a new Secret. */
+export function switchSecret({ store, editSpec, trace }: AdminStage, use: TlsUse, certificate: Certificate): void {
+  const secretName = `${USER_SECRET}${use}-${store.list('Secret').length}`;
+  trace.push(`${secretName} has ${JSON.stringify(certificate)}`);
+  writeCertificate(store, secretName, certificate);
+  editSpec({ tls: { [use]: { secretName } } });
+}
+
+function renewCertificates(stage: AdminStage): void {
+  for (const use of ['peer', 'client'] as const) {
+    const { secretName = '' } = stage.spec().tls[use];
+    const certificate = readCertificate(stage.store, secretName);
+    if (certificate?.isExpired !== true) continue;
+    const renewed = { ...certificate, isExpired: false };
+    if (stage.pick([true, true, false])) switchSecret(stage, use, renewed);
+    else writeCertificate(stage.store, secretName, renewed);
+  }
+}
+
+function revertTemplate(stage: AdminStage): void {
+  const { store, members, wantedTemplate, editSpec } = stage;
+  editSpec({
+    image: 'a',
+    resources: { requests: { cpu: '100m' } },
+    scheduling: { priorityClassName: null },
+    podTemplate: { volumes: [], volumeMounts: [] },
+  });
+  const serving = memberPods(store).find(({ metadata }) => members.isServing(metadata.name));
+  const working = serving === undefined ? null : mountedCertificate(store, serving, 'peer');
+  if (working !== null && !canPeer(working, mountedCertificate(store, wantedTemplate('Voters'), 'peer')))
+    switchSecret(stage, 'peer', working);
+}
+
+function makeRoom({ spec, nodes, policies, pick, editSpec }: AdminStage, cause: string): void {
+  if (spec().replicas > 3 && pick([true, false])) editSpec({ replicas: 3 });
+  else if (cause === 'exceeded quota') policies.lift();
+  else if (!nodes.restoreCapacity()) editSpec({ scheduling: { defaults: 'Preferred' } });
+}
+
+async function restoreBackup(stage: AdminStage): Promise<void> {
+  const { store } = stage;
+  const spec = { ...stage.spec(), bootstrap: { restore: { url: 'https://backups/snapshot' } } };
+  const secrets = store.list('Secret').filter(({ metadata }) => metadata.name.startsWith(USER_SECRET));
+  await deleteNamespace(stage);
+  for (const secret of secrets) store.create(secret);
+  createCluster(stage, spec);
+}

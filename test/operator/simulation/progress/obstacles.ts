@@ -1,0 +1,82 @@
+/**
+ * The states that need a person. docs/kubernetes/manual-intervention.md lists the same ones. Each is recognized from the
+ * simulated world and the spec, never from the operator's status. In any other state, the operator must finish alone.
+ */
+import { type SetName, setName } from '../../../../operator/api/names.ts';
+import type { RaftClusterSpec } from '../../../../operator/api/types.ts';
+import { canPeer, missingSecretWarning, mountedCertificate } from '../certificates.ts';
+import { BROKEN, CRASHING } from '../images.ts';
+import { isTooLarge, nodeOf } from '../nodes.ts';
+import type { Fields } from '../object-store.ts';
+import { claimHolders, findClaim, memberPods, podImage, podSpec, podStatus, requestedMillicores } from '../pods.ts';
+import { MISSING_PRIORITY_CLASS } from '../policies.ts';
+import { FORMER, NAME } from '../stored-cluster.ts';
+import type { World } from '../world.ts';
+
+export type Situation = World & {
+  readonly spec: () => RaftClusterSpec;
+  /** The pod template that the spec describes, after the mutating webhook. */
+  readonly wantedTemplate: (set: SetName) => Fields;
+};
+
+export const obstacles = {
+  'Unresponsive node': ({ store, nodes }) => memberPods(store).some((pod) => nodes.faultOf(nodeOf(pod)) === 'Silent'),
+  'Missing storage driver': ({ store, nodes }) =>
+    memberPods(store).some((pod) => podStatus(pod).phase === 'Pending' && nodes.faultOf(nodeOf(pod)) === 'NoDriver'),
+  'Expired certificate': ({ store, wantedTemplate }) =>
+    (['peer', 'client'] as const).some((use) => mountedCertificate(store, wantedTemplate('Voters'), use)?.isExpired),
+  'Insufficient capacity': lacksCapacity,
+  'Spec that cannot run': hasUnusableTemplate,
+  'Deleted claim': ({ store }) => claimHolders(store).length > 0,
+  'Conflicting volumes': ({ spec, members }) => spec().bootstrap !== undefined && members.clusterId() === FORMER,
+  'Lost quorum': (world) => countCopies(world) > 0 && !hasQuorumOfData(world),
+  'Lost data': (world) =>
+    countCopies(world) === 0 && (world.members.hasLostDirectory || world.members.clusterId() !== ''),
+} satisfies Record<string, (situation: Situation) => boolean>;
+
+export type Obstacle = keyof typeof obstacles;
+
+export function findObstacles(situation: Situation): Obstacle[] {
+  return (Object.keys(obstacles) as Obstacle[]).filter((name) => obstacles[name](situation));
+}
+
+export function hasQuorumOfData(world: Omit<World, 'policies'>): boolean {
+  return 2 * countCopies(world) > world.members.votersOf(world.members.clusterId()).length;
+}
+
+/** Counts the voters whose data directory is usable. */
+function countCopies({ store, members, nodes }: Omit<World, 'policies'>): number {
+  return members.votersOf(members.clusterId()).filter(({ name, incarnation }) => {
+    const claim = findClaim(store, name);
+    if (claim === null || nodes.missingForMs(claim) !== null) return false;
+    const directory = members.directories.get(claim.metadata.uid);
+    return directory?.incarnation === incarnation && !directory.isDamaged;
+  }).length;
+}
+
+function lacksCapacity({ spec, wantedTemplate, nodes, policies }: Situation): boolean {
+  const { replicas, readReplicas } = spec();
+  const template = wantedTemplate('Voters');
+  if (!isTooLarge(template) && (replicas + readReplicas) * requestedMillicores(template) > policies.quotaMillicores)
+    return true;
+  const fits = (set: SetName, length: number): boolean =>
+    nodes.canPlace(
+      Array.from({ length }, (_, ordinal) => `${setName(NAME, set)}-${ordinal}`),
+      template,
+    );
+  return !fits('Voters', replicas) || !fits('Readers', readReplicas);
+}
+
+function hasUnusableTemplate({ store, members, wantedTemplate }: Situation): boolean {
+  const template = wantedTemplate('Voters');
+  const wanted = mountedCertificate(store, template, 'peer');
+  // A rolling update cannot reach a CA that the serving members do not trust.
+  const serving = memberPods(store).filter(({ metadata }) => members.isServing(metadata.name));
+  return (
+    [BROKEN, CRASHING].some((image) => podImage(template).endsWith(image)) ||
+    isTooLarge(template) ||
+    podSpec(template).priorityClassName === MISSING_PRIORITY_CLASS ||
+    missingSecretWarning(store, template) !== null ||
+    (serving.length > 1 && serving.some((pod) => !canPeer(wanted, mountedCertificate(store, pod, 'peer'))))
+  );
+}

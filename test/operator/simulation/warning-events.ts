@@ -1,0 +1,28 @@
+/** Records the warning events of Kubernetes' controllers. */
+import type { Live, ObjectStore } from './object-store.ts';
+
+/** How often a warning event is repeated, and a container in a crash loop restarted. */
+const BACKOFF_MS = 300_000;
+
+export function hasBackedOff(sinceIso: string, nowIso: string): boolean {
+  return Date.parse(nowIso) - Date.parse(sinceIso) >= BACKOFF_MS;
+}
+
+/** As in Kubernetes, each message has its own event, which outlives the problem. */
+export function recordWarning(store: ObjectStore, { metadata }: Live, note: string, nowIso: string): void {
+  const { namespace = '', uid } = metadata;
+  const name = `${uid}.${note}`;
+  const event = store.get('Event', namespace, name);
+  if (event === null) {
+    store.create({
+      apiVersion: 'events.k8s.io/v1',
+      kind: 'Event',
+      metadata: { namespace, name },
+      type: 'Warning',
+      regarding: { uid },
+      note,
+      deprecatedLastTimestamp: nowIso,
+    });
+  } else if (hasBackedOff(event['deprecatedLastTimestamp'] as string, nowIso))
+    store.patch('Event', namespace, name, { deprecatedLastTimestamp: nowIso });
+}
