@@ -62,5 +62,5 @@ export function isolatedPods(store: ObjectStore, pods: readonly Live[], voters: 
   const running = voters.filter((name) => certificates.has(name));
   const countPeers = (name: string): number => running.filter((other) => connects(name, other)).length;
   const [hub] = running.toSorted((a, b) => countPeers(b) - countPeers(a));
-  return new Set(certificates.keys().filter((name) => hub !== undefined && !connects(hub, name)));
+  return new Set([...certificates.keys()].filter((name) => hub !== undefined && !connects(hub, name)));
 }

@@ -77,7 +77,7 @@ export class ModelMembers {
 
   /** The newest cluster that any volume belongs to; empty if there is none. */
   clusterId(): string {
-    const granted = new Set(this.directories.values().map(({ grant }) => grant?.clusterId));
+    const granted = new Set([...this.directories.values()].map(({ grant }) => grant?.clusterId));
     return [...this.rafts.keys()].findLast((id) => granted.has(id)) ?? '';
   }
 

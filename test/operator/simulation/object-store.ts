@@ -128,7 +128,7 @@ function contains(value: unknown, patch: unknown): boolean {
   return isFields(value) && Object.keys(patch).every((name) => contains(value[name], patch[name]));
 }
 
-function merge(before: unknown, patch: unknown): unknown {
+export function merge(before: unknown, patch: unknown): unknown {
   if (!isFields(patch)) return patch;
   const after: Fields = isFields(before) ? { ...before } : {};
   for (const [key, value] of Object.entries(patch)) {

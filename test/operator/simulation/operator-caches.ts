@@ -1,8 +1,10 @@
 /** The caches of one simulated operator process. */
 import { labels } from '../../../operator/api/names.ts';
+import { raftBackupKind } from '../../../operator/observe/backup-runs.ts';
 import type { OperatorCaches } from '../../../operator/cache/caches.ts';
 import {
   deploymentKind,
+  jobKind,
   endpointSliceKind,
   namespaceKind,
   networkPolicyKind,
@@ -24,7 +26,7 @@ import { prometheusRuleKind } from '../../../operator/resources/prometheus-rule.
 import type { ObjectStore } from './object-store.ts';
 import { PromptCache, StaleCache } from './stale-cache.ts';
 
-const monitoringKinds: readonly Kind<KubeObject>[] = [podMonitorKind, prometheusRuleKind, grafanaDashboardKind];
+export const monitoringKinds: readonly Kind<KubeObject>[] = [podMonitorKind, prometheusRuleKind, grafanaDashboardKind];
 
 export function watchStore(store: ObjectStore): OperatorCaches & { readonly all: readonly StaleCache<KubeObject>[] } {
   const all: StaleCache<KubeObject>[] = [];
@@ -45,7 +47,7 @@ export function watchStore(store: ObjectStore): OperatorCaches & { readonly all:
     deployments: new PromptCache(deploymentKind, store, labels.cluster),
     networkPolicies: new PromptCache(networkPolicyKind, store, labels.cluster),
     monitoring: monitoringKinds.map((kind) => new PromptCache(kind, store, labels.cluster)),
-    backups: null,
+    backups: { runs: new PromptCache(raftBackupKind, store, null), jobs: cacheOf(jobKind) },
     users: null,
     nodes: cacheOf(nodeKind, null),
     persistentVolumes: cacheOf(persistentVolumeKind, null),

@@ -151,10 +151,10 @@ export async function simulate(
   }
 }
 
-/** A RaftCluster that the operator has not seen yet, for scripted tests. */
-export function createStage(seed: number): AdminStage {
+/** A RaftCluster that the operator has not seen yet, for scripted tests. Nothing in its world is random. */
+export function createStage(): AdminStage {
   const mutated: Admission['mutated'] = (_, written) => written;
-  return new Run(seeded(seed), { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] }).stage();
+  return new Run(() => 0.5, { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] }).stage();
 }
 
 type Process = {

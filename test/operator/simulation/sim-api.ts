@@ -223,7 +223,7 @@ function hasField(object: Live, selected: string): boolean {
 }
 
 /** The given fields, plus null for each previously applied field that is now omitted. */
-function withRemovals(before: Fields, given: Fields): Fields {
+export function withRemovals(before: Fields, given: Fields): Fields {
   const patch: Fields = { ...given };
   for (const [key, value] of Object.entries(before)) {
     const now = given[key];

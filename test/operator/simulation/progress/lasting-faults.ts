@@ -112,7 +112,9 @@ function deletePod({ store, trace, pick }: AdminStage): void {
   store.delete('Pod', NAMESPACE, name, {}, true);
 }
 
-function breakDisk({ store, members, consequences, trace, pick }: AdminStage): void {
+/** A user who sees the member fail may try an edit before the operator has replaced it. */
+async function breakDisk(stage: AdminStage): Promise<void> {
+  const { store, members, consequences, trace, pick } = stage;
   const { serving } = consequences.outlook();
   if (serving.length === 0) return;
   const name = pick(serving);
@@ -120,6 +122,8 @@ function breakDisk({ store, members, consequences, trace, pick }: AdminStage): v
   trace.push(`fault: the disk of ${name} is ${diskFault}`);
   Object.assign(members.directoryOf(name)!, { isDamaged: true, diskFault });
   if (diskFault === 'Unmountable') store.delete('Pod', NAMESPACE, name, {}, true);
+  await stage.proceed(pick([0, 10]));
+  if (pick([true, false])) editTemplate(stage);
 }
 
 function breakNode({ store, nodes, trace, pick }: AdminStage): void {
