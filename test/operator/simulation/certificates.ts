@@ -55,12 +55,15 @@ export function canPeer(a: Certificate | null, b: Certificate | null): boolean {
   return verificationError(a, b) === null && verificationError(b, a) === null;
 }
 
-/** The names of the pods that cannot connect to the voter with the most connections to voters. */
+/** The pods outside the largest group of connected voters, or all pods if the certificates leave no group a quorum. */
 export function isolatedPods(store: ObjectStore, pods: readonly Live[], voters: readonly string[]): Set<string> {
   const certificates = new Map(pods.map((pod) => [pod.metadata.name, mountedCertificate(store, pod, 'peer')]));
   const connects = (a: string, b: string): boolean => a === b || canPeer(certificates.get(a)!, certificates.get(b)!);
   const running = voters.filter((name) => certificates.has(name));
   const countPeers = (name: string): number => running.filter((other) => connects(name, other)).length;
   const [hub] = running.toSorted((a, b) => countPeers(b) - countPeers(a));
-  return new Set([...certificates.keys()].filter((name) => hub !== undefined && !connects(hub, name)));
+  if (hub === undefined) return new Set();
+  const isSplit = countPeers(hub) < running.length || certificates.get(hub)?.isExpired === true;
+  const isHubIsolated = isSplit && 2 * countPeers(hub) <= voters.length;
+  return new Set([...certificates.keys()].filter((name) => isHubIsolated || !connects(hub, name)));
 }

@@ -48,6 +48,8 @@ export class ModelMembers {
   /** The names of the pods that their peer certificates cut off from the others. */
   isolated: ReadonlySet<string> = new Set();
   hasLostDirectory = false;
+  /** The cluster that a standby follows. */
+  sourceClusterId: string | null = null;
   /** Volume sizes by UID. */
   diskBytes: ReadonlyMap<string, number> = new Map();
   /** The volume UID of each pod with a running process, by pod name. */
@@ -194,6 +196,7 @@ export class ModelMembers {
       cluster_format: this.dataFormat,
       auth_enabled: raft.isAuthEnabled === true,
     });
+    if (this.sourceClusterId !== null) status.following = this.sourceClusterId;
     if (leader === grant.id) {
       status.peers = raft.members
         .filter(({ id }) => id !== leader)

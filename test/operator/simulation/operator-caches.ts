@@ -1,11 +1,10 @@
 /** The caches of one simulated operator process. */
 import { labels } from '../../../operator/api/names.ts';
-import { raftBackupKind } from '../../../operator/observe/backup-runs.ts';
 import type { OperatorCaches } from '../../../operator/cache/caches.ts';
 import {
   deploymentKind,
-  jobKind,
   endpointSliceKind,
+  jobKind,
   namespaceKind,
   networkPolicyKind,
   nodeKind,
@@ -19,6 +18,7 @@ import {
   storageClassKind,
 } from '../../../operator/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../operator/kube/types.ts';
+import { raftBackupKind } from '../../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { grafanaDashboardKind } from '../../../operator/resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../../../operator/resources/pod-monitor.ts';

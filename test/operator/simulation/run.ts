@@ -717,11 +717,7 @@ class Run {
         templateHashes: (cluster) => this.#templateHashes(cluster),
         membersOf: async (cluster) =>
           cluster.spec.tls.client.mode === 'Secret'
-            ? withHandshakes(members, world, async () => ({
-                ca: (await access.caOf(cluster)) ?? '',
-                cert: '{}',
-                key: '',
-              }))
+            ? withHandshakes(members, world, (pod) => access.tlsFor(cluster, pod))
             : members,
         monitoring: () => ({
           hasPodMonitors: this.#store.get('CustomResourceDefinition', '', 'PodMonitor') !== null,

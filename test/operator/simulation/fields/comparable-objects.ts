@@ -16,6 +16,7 @@ const incidentalKeys: ReadonlySet<string> = new Set([
   'volumeName',
   'volume-uid',
   annotations.appliedHash,
+  annotations.claimUid,
   annotations.clusterId,
   annotations.incarnation,
   annotations.memberId,
@@ -35,7 +36,12 @@ function withoutRandomData(object: Live): Fields {
   if (object.kind !== 'Secret') return object;
   const data = (object['data'] ?? object['stringData']) as Record<string, string>;
   const pem = data['tls.crt'];
-  return { ...object, stringData: undefined, data: Object.keys(data), hosts: pem && new X509Certificate(atob(pem)).subjectAltName };
+  return {
+    ...object,
+    stringData: undefined,
+    data: Object.keys(data),
+    hosts: pem && new X509Certificate(atob(pem)).subjectAltName,
+  };
 }
 
 export type Difference = { readonly path: string; readonly actual: unknown; readonly expected: unknown };
@@ -45,9 +51,9 @@ export function findDifferences(actual: unknown, expected: unknown, path = ''): 
   // The API server does not store empty maps and lists.
   if ((left?.size === 0 && expected === undefined) || (right?.size === 0 && actual === undefined)) return [];
   if (left === null || right === null) return actual === expected ? [] : [{ path, actual, expected }];
-  return [...new Set([...left.keys(), ...right.keys()])].filter((key) => !incidentalKeys.has(key)).flatMap((key) =>
-    findDifferences(left.get(key), right.get(key), path === '' ? key : `${path}.${key}`),
-  );
+  return [...new Set([...left.keys(), ...right.keys()])]
+    .filter((key) => !incidentalKeys.has(key))
+    .flatMap((key) => findDifferences(left.get(key), right.get(key), path === '' ? key : `${path}.${key}`));
 }
 
 /** A list entry is identified by its name if it has one. Null for a scalar. */

@@ -13,6 +13,7 @@ import { monitoringKinds } from '../operator-caches.ts';
 import { provideCertificates } from '../progress/lasting-faults.ts';
 import { createStage } from '../run.ts';
 import { withRemovals } from '../sim-api.ts';
+import { NAME, NAMESPACE } from '../stored-cluster.ts';
 import { comparableObjects, findDifferences } from './comparable-objects.ts';
 import { type FieldChange, fieldCases } from './field-cases.ts';
 
@@ -41,12 +42,20 @@ async function checkField(path: string, schema: Schema, change: FieldChange): Pr
   const originalObjects = comparableObjects(stage);
   const mustEqual = (expected: Fields): void => {
     const differences = findDifferences(comparableObjects(stage), expected);
-    assert.deepEqual(differences.filter((one) => change.except?.test(one.path) !== true), []);
+    assert.deepEqual(
+      differences.filter((one) => change.except?.test(one.path) !== true),
+      [],
+    );
   };
   const current = keys.reduce<unknown>((parent, key) => (parent as Fields | undefined)?.[key], original);
   let isVisible = false;
   for (const value of change.to === undefined ? otherValues(schema, current) : [change.to]) {
-    const edited = raftClusterSpec.parse(merge(original, keys.reduceRight((child, key) => ({ [key]: child }), value)));
+    const edited = raftClusterSpec.parse(
+      merge(
+        original,
+        keys.reduceRight((child, key) => ({ [key]: child }), value),
+      ),
+    );
     assert.notDeepEqual(edited, original);
     await applySpec(stage, edited);
     // A cluster that is paused from its creation has no objects.
@@ -61,9 +70,16 @@ async function checkField(path: string, schema: Schema, change: FieldChange): Pr
 async function startCluster(spec: Fields, hasMonitoring: boolean): Promise<AdminStage> {
   const stage = createStage();
   provideCertificates(stage.store);
+  if (spec['bootstrap'] !== undefined) stage.members.sourceClusterId = 'ff';
   for (const { kind: name } of hasMonitoring ? monitoringKinds : [])
     stage.store.create({ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: { name } });
   await applySpec(stage, spec);
+  if (spec['backup'] !== undefined) {
+    // The log archiver starts after the backup controller has verified a backup.
+    const backup = { lastProved: { name: 'first', revision: 1, takenAt: '2030-01-01T00:00:00Z' } };
+    stage.store.patch('RaftCluster', NAMESPACE, NAME, { status: { backup } });
+    await stage.settle();
+  }
   return stage;
 }
 

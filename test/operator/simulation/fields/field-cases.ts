@@ -28,7 +28,9 @@ const userTls = {
   },
 };
 const rootPassword = { users: { rootPasswordSecretRef: { name: 'root' } } };
-const standby = { bootstrap: { follow: { endpoints: ['https://source.example:2379'], rootPasswordSecretRef: { name: 'root' } } } };
+const standby = {
+  bootstrap: { follow: { endpoints: ['https://source.example:2379'], rootPasswordSecretRef: { name: 'root' } } },
+};
 const archiveTo = (destination: Fields) => ({ backup: { destination, schedule: '0 3 * * *', continuous: true } });
 const s3 = archiveTo({ s3: { bucket: 'first' } });
 const azure = archiveTo({ azure: { account: 'first', container: 'first' } });
@@ -49,7 +51,7 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   'storage.storageClassName': 'Immutable',
   // Only a new StatefulSet gets these labels.
   'storage.claimLabels': { to: team, except: /labels\.example\.com\/team$/, ...invisible },
-  'storage.reclaimPolicy': {},
+  'storage.reclaimPolicy': invisible,
   'storage.scaleDownPolicy': invisible,
   'config.heartbeatIntervalMilliseconds': {},
   'config.electionTimeoutMilliseconds': {},
@@ -76,7 +78,9 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   'auxiliaryResources.drill.limits': { to: { memory: '2Gi' }, ...invisible },
   'scheduling.defaults': {},
   'scheduling.nodeSelector': { to: { 'kubernetes.io/os': 'linux' } },
-  'scheduling.affinity.nodeAffinity': { to: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference }] } },
+  'scheduling.affinity.nodeAffinity': {
+    to: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference }] },
+  },
   'scheduling.affinity.podAffinity': { to: podAffinity },
   'scheduling.affinity.podAntiAffinity': { to: podAffinity },
   'scheduling.tolerations': { to: [{ key: 'dedicated', operator: 'Exists' }] },
@@ -127,7 +131,9 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   'tls.client.mode': 'Immutable',
   'tls.client.secretName': { to: `${USER_SECRET}peer`, given: userTls },
   'tls.client.clientCertificates': { given: userTls },
-  'tls.client.adminCertificates': { given: { tls: { client: { ...userTls.tls.client, clientCertificates: 'Optional' } } } },
+  'tls.client.adminCertificates': {
+    given: { tls: { client: { ...userTls.tls.client, clientCertificates: 'Optional' } } },
+  },
   // Enabling authentication restarts no member.
   authentication: { except: /^Pod\/.*(QUORATE_REQUIRE_AUTH|requires-auth)$/ },
   'users.allowedNamespaces': { to: [{ name: 'team', prefixes: ['/team/'] }], ...invisible },
