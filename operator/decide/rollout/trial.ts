@@ -31,9 +31,13 @@ export const judgeTrial: Rule = (view) => {
   const step = view.status.quorumRecovery?.step ?? 'Done';
   const isStopping = view.spec.replicas === 0 || (step !== 'Offered' && step !== 'Done');
   if (trial?.member !== undefined) return judgeMember(view, rollout, trial.member, isStopping);
-  if (isStopping) return trial === undefined ? skip : interrupt(view, rollout, 'the members are stopping');
-  if (trial === undefined) return firstOf([restoreMembers(view, rollout), beginRepair(view, rollout)]);
-  return judgeRepair(view, rollout, Date.parse(trial.since));
+  if (trial !== undefined)
+    return isStopping
+      ? interrupt(view, rollout, 'the members are stopping')
+      : judgeRepair(view, rollout, Date.parse(trial.since));
+  const witness = view.instances.find((one) => showsTemplateFailure(view, rollout, one));
+  if (witness !== undefined && rollout.retryAt === undefined) return fail(view, rollout, witness);
+  return isStopping ? skip : firstOf([restoreMembers(view), beginRepair(view, rollout)]);
 };
 
 function judgeMember(view: ClusterView, rollout: Rollout, name: string, isStopping: boolean): Outcome {
@@ -88,10 +92,7 @@ function retryDelayMs(earlierFailures: number): number {
 }
 
 /** Also covers members that fail after their trial, and pods that Kubernetes created during the trial of another. */
-function restoreMembers(view: ClusterView, rollout: Rollout): Outcome {
-  const witness =
-    rollout.retryAt === undefined ? view.instances.find((one) => showsTemplateFailure(view, rollout, one)) : undefined;
-  if (witness !== undefined) return fail(view, rollout, witness);
+function restoreMembers(view: ClusterView): Outcome {
   return firstOf(
     view.instances.map((instance) => {
       const delay = runsCandidate(view, instance) ? diagnoseStart(view, instance) : null;
