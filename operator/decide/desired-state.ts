@@ -6,7 +6,7 @@ import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import type { DesiredState } from './types.ts';
 import { type ClusterView, endOfData, endOfMembers, pendingVoters, quorumOf, setNames } from './view/cluster-view.ts';
-import { presumeVoters } from './view/connectivity.ts';
+import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
 import { chooseTemplate } from './view/held-template.ts';
 import { endangeredData } from './view/last-copy.ts';
 import { currentRollout, findProvenTemplate } from './view/proven-template.ts';
@@ -51,8 +51,13 @@ function chooseTemplates(view: ClusterView): NonNullable<DesiredState['templates
  * The pods' role labels. The disruption budget selects pods by these labels, so a non-member pod must not keep one.
  * Labels stay unchanged if the configuration or the pod's data is unknown.
  */
-function roleLabels({ instances, configuration }: ClusterView): DesiredState['roleLabels'] {
-  if (configuration === null) return {};
+function roleLabels(view: ClusterView): DesiredState['roleLabels'] {
+  const { instances, configuration } = view;
+  if (configuration === null) {
+    // The budget must count a new pod that serves, or it would block the evictions that replace a bad certificate.
+    const serving = presumeVoters(view).filter((voter) => voter.pod?.isReady === true && hasCertificateError(voter));
+    return Object.fromEntries(serving.map(({ name }) => [name, 'voter'] as const));
+  }
   const labelled = instances.flatMap(({ name, pod, member, isMember, incarnation }) => {
     if (pod === null || (member !== null && incarnation === null)) return [];
     const role = member === null || !isMember ? null : member.role;

@@ -6,8 +6,14 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { labels } from '../../api/names.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
-import { bootstrapRecordOf, type ClusterView, type Instance, reportOfLeader } from '../view/cluster-view.ts';
-import { certificateAdvice, hasCertificateError } from '../view/connectivity.ts';
+import { bootstrapRecordOf, type ClusterView, type Instance } from '../view/cluster-view.ts';
+import {
+  certificateAdvice,
+  hasCertificateError,
+  isHeardByLeader,
+  isIsolated,
+  isolationAdvice,
+} from '../view/connectivity.ts';
 import { failedTemplateAdvice, findHeldFailure } from '../view/failed-template.ts';
 import { isKeptFromRunning, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { findDiskFailure, isDiskAtFault } from '../view/mount-failure.ts';
@@ -56,7 +62,9 @@ export function assess(view: ClusterView, instance: Instance, member: ApiMember)
         : { kind: 'Leave', why: null };
     default:
       // The member reports that it has its data, so a new volume would not help.
-      return { kind: 'Leave', why: null };
+      return isIsolated(view, instance)
+        ? { kind: 'Await', why: isolationAdvice(instance) }
+        : { kind: 'Leave', why: null };
   }
 }
 
@@ -161,12 +169,4 @@ function assessUnscheduled(view: ClusterView, instance: Instance, unavailable: s
     return { kind: 'Leave', why: `${unavailable}, but node ${disk.node}, which has its disk, may still return` };
   }
   return { kind: 'Replace', why: `${unavailable}, and its disk was local to node ${disk.node}, which is gone` };
-}
-
-/**
- * Whether the leader is in contact with a member that the operator cannot reach. If so, the member is participating.
- */
-function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boolean {
-  const contactMs = reportOfLeader(leader)?.peers?.find((peer) => peer.id === id)?.last_contact_ms ?? null;
-  return contactMs !== null && contactMs < 10_000;
 }

@@ -83,7 +83,7 @@ function scaleToTarget(view: ClusterView): Outcome | null {
   const reason = 'the size changed before bootstrap';
   return (
     scaleSet(view, 'Voters', { replicas: target.Voters }, reason) ??
-    scaleSet(view, 'Readers', { replicas: target.Readers }, reason)
+    scaleSet(view, 'Readers', { replicas: target.Voters === 0 ? 0 : target.Readers }, reason)
   );
 }
 

@@ -7,6 +7,7 @@
 import type { PodView, VolumeView } from '../../observe/types.ts';
 import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type ConfiguredView, endOfMembers, type Instance } from '../view/cluster-view.ts';
+import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { canBeUpdated, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
@@ -88,6 +89,9 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   // An additional pod that cannot start says nothing about replacing an existing one, which may even make room for it.
   const isUnrelated = pod === null || instance.isOutdated || lacksCapacity(pod);
   if (member === null && isUnrelated && currentRollout(view) !== null && isOverdue(view, instance)) return skip;
+  if (member === null && pod === null && followsRefusedPod(view, instance)) return skip;
+  // A learner has no vote, and may be waiting for the voters to get a valid peer certificate.
+  if (member?.role === 'Learner' && currentRollout(view) !== null && isIsolated(view, instance)) return skip;
   if (pod === null && instance.warning !== null)
     return isRefusedNewVolume(view, instance) ? skip : note(whyUnresponsive(instance));
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
@@ -115,6 +119,11 @@ function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instanc
   return volume === null && ordinal >= endOfMembers(view, set);
 }
 
+/** After a rejection, the StatefulSet controller may not try the higher ordinals, so they get no warning of their own. */
+function followsRefusedPod({ instances }: ClusterView, { set, ordinal }: Instance): boolean {
+  return instances.some((one) => one.set === set && one.ordinal < ordinal && one.pod === null && one.warning !== null);
+}
+
 /**
  * Whether an outdated pod stays unready although its member runs: a sidecar fails, or the member cannot keep up with
  * the leader. `replaceBrokenPods` handles members that do not run.
@@ -122,7 +131,7 @@ function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instanc
 function isStuck(view: ClusterView, instance: Instance): boolean {
   const { pod, status, isHealthy, differs } = instance;
   if (pod === null || pod.isReady || !instance.isOutdated) return false;
-  if (status?.state !== 'Member' || differs) return false;
+  if ((status?.state !== 'Member' && !isIsolated(view, instance)) || differs) return false;
   const unreadyMs = view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
   return pod.containerProblem !== undefined || (!isHealthy && unreadyMs >= RECOVERY_TIMEOUT_MS);
 }

@@ -1,5 +1,7 @@
 /** Recognizes members that run, but cannot reach each other or be reached by the operator. Needs no quorum. */
-import { type ClusterView, type Instance, instancesOf, quorumOf } from './cluster-view.ts';
+
+import type { ApiMember } from '../../../client/types.ts';
+import { type ClusterView, type Instance, instancesOf, quorumOf, reportOfLeader } from './cluster-view.ts';
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
 
 /** How long running voters may need to find each other and elect a leader. */
@@ -46,4 +48,20 @@ export function hasCertificateError({ error, pod }: Instance): boolean {
 
 export function certificateAdvice({ name, error }: Instance): string {
   return `the TLS handshake with ${name} fails (${error}): renew the certificate in its Secret, or correct spec.tls.client`;
+}
+
+export function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boolean {
+  const contactMs = reportOfLeader(leader)?.peers?.find((peer) => peer.id === id)?.last_contact_ms ?? null;
+  return contactMs !== null && contactMs < 10_000;
+}
+
+/** Whether a running or joining member has no contact with the leader that the others have elected. */
+export function isIsolated(view: ClusterView, { pod, status, member }: Instance): boolean {
+  if (member === null || pod === null || pod.isReady || status === null || status.state === 'Parked') return false;
+  const unreadyMs = view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
+  return (status.leader ?? 0) === 0 && !isHeardByLeader(view, member) && unreadyMs >= LEADERLESS_MS;
+}
+
+export function isolationAdvice({ name }: Instance): string {
+  return `${name} finds no leader; check its log for peer certificate and network errors`;
 }

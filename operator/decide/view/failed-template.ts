@@ -1,7 +1,7 @@
 /** Computes `status.failedTemplate`, which outlasts the pod that showed the failure. */
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
-import { hasCertificateError, toleratesRestart } from './connectivity.ts';
+import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
 import { whyUnresponsive } from './pod-diagnosis.ts';
 import { currentRollout, findProvenTemplate } from './proven-template.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
@@ -58,9 +58,7 @@ function explainFailure(instance: Instance): string {
   if (status === null || pod?.containerProblem !== undefined)
     return whyUnresponsive({ ...instance, error: hasCertificateError(instance) ? instance.error : null });
   if (status.reason === 'NewerFormat') return `the image of ${name} is too old for its data`;
-  return (status.leader ?? 0) === 0
-    ? `${name} finds no leader; check its log for peer certificate and network errors`
-    : `${name} does not become ready`;
+  return (status.leader ?? 0) === 0 ? isolationAdvice(instance) : `${name} does not become ready`;
 }
 
 function reasonOf({ pod, status }: Instance): string {

@@ -1,6 +1,6 @@
 /** Classifies why a member does not serve yet, as far as its pod template may be the cause, and how long that may take. */
 import type { ClusterView, Instance } from './cluster-view.ts';
-import { isCutOff, toleratesRestart } from './connectivity.ts';
+import { isCutOff, isIsolated, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
 import { lacksObject, problemOf } from './pod-diagnosis.ts';
 
@@ -35,6 +35,8 @@ export function diagnoseStart(view: ClusterView, instance: Instance): StartDelay
     return since('Error', volume.clusterId === null ? 0 : lostMs, trialMs);
   }
   if (pod.deletionDueMs !== null || isOnLostNode(instance) || instance.differs) return null;
+  if (status?.state === 'Joining' && instance.isOutdated && isIsolated(view, instance))
+    return since('Silent', runnableSinceMs(pod));
   if (status !== null && status.state !== 'Member')
     return status.reason === 'NewerFormat' ? since('Error', pod.createdMs) : null;
   if (pod.isReady) return status === null ? since('Silent', lostMs, runnableSinceMs(pod)) : null;

@@ -22,9 +22,14 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   const going = volumesWhere(({ isTerminating }) => isTerminating);
   if (going.length > 0) {
+    const holder = slots.find(({ volume, pod }) => volume?.isTerminating && pod?.isReady)?.name;
+    const advice =
+      holder === undefined
+        ? ''
+        : ` Once at least three voters exist and all are healthy, delete pod ${holder} to move its member to a new volume.`;
     return no(
       'VolumeTerminating',
-      `${listed(going)} ${verb(going, 'is', 'are')} being deleted and will be removed when the pod stops.`,
+      `${listed(going)} ${verb(going, 'is', 'are')} being deleted and will be removed when the pod stops.${advice}`,
     );
   }
   const pending = volumesWhere(({ phase }) => phase === 'Pending');
