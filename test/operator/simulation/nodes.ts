@@ -61,11 +61,19 @@ export class Nodes {
   restoreCapacity(): boolean {
     const isAnyFull = this.#names.some((node) => this.faultOf(node) === 'Full');
     this.repairAll('Full');
-    const emptyZones = [...Map.groupBy(this.#names, zoneName).values()].filter(
-      (all) => !all.some((node) => this.isUp(node)),
-    );
-    for (const lost of emptyZones) this.#names.push(`node-${nodeIndex(lost.at(-1)!) + ZONES}`);
-    return isAnyFull || emptyZones.length > 0;
+    return this.#growZones(1) || isAnyFull;
+  }
+
+  /** Gives each zone a second running node. @returns whether any zone lacked one */
+  addSpareNodes(): boolean {
+    return this.#growZones(2);
+  }
+
+  #growZones(runningNodes: number): boolean {
+    const zones = [...Map.groupBy(this.#names, zoneName).values()];
+    const small = zones.filter((all) => all.filter((node) => this.isUp(node)).length < runningNodes);
+    for (const all of small) this.#names.push(`node-${nodeIndex(all.at(-1)!) + ZONES}`);
+    return small.length > 0;
   }
 
   /** Whether the nodes have room for new pods with these names and this template, given the places of their disks. */

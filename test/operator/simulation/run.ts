@@ -76,6 +76,8 @@ const DISRUPTED_EVERY = 2;
 /** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
 const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
 const hasMirror = (seed: number): boolean => seed % 10 === 4;
+/** The runs that continue with a new cluster, whose faults never end on their own. */
+const hasLastingFaults = (seed: number): boolean => seed % DISRUPTED_EVERY !== 0;
 const [FIRST, SECOND] = ['quorate-system/quorate-operator', 'elsewhere/quorate-operator'];
 /** Kinds that an admission webhook may temporarily reject. */
 const refusable = ['Service', 'EndpointSlice', 'PodDisruptionBudget', 'StatefulSet', 'Secret', 'Pod'] as const;
@@ -139,7 +141,7 @@ export async function simulate(
       await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
     else if (end === 'converged' && decide === realDecide)
       await run.administer(seed % DISRUPTED_EVERY === 0 ? 'combineDisruptions' : undefined);
-    if (decide === realDecide) {
+    if (decide === realDecide && hasLastingFaults(seed)) {
       trace.push('a new cluster starts');
       const next = new Run(seeded(seed), { decide, statusOf, mutated, trace });
       prepareForLastingFaults(next.stage());

@@ -9,7 +9,8 @@ import {
   USER_SECRET,
   writeCertificate,
 } from '../certificates.ts';
-import { memberPods } from '../pods.ts';
+import { nodeOf } from '../nodes.ts';
+import { findClaim, memberPods } from '../pods.ts';
 import { NAMESPACE } from '../stored-cluster.ts';
 import type { Obstacle } from './obstacles.ts';
 
@@ -38,7 +39,7 @@ const advice: Readonly<Record<Obstacle, Advice>> = {
   'Insufficient capacity': { pattern: /(exceeded quota|cannot be scheduled)/, follow: makeRoom },
   'Spec that cannot run': {
     pattern:
-      /cannot pull|exec format error|Insufficient cpu|exceeded quota|no PriorityClass|secret "\S+" not found|certificate/,
+      /ImagePullBackOff|exec format error|Insufficient cpu|exceeded quota|no PriorityClass|secret "\S+" not found|certificate/,
     follow: revertTemplate,
   },
   'Deleted claim': {
@@ -50,7 +51,7 @@ const advice: Readonly<Record<Obstacle, Advice>> = {
     },
   },
   'Conflicting volumes': {
-    pattern: /to keep the data in (.+?), or delete/,
+    pattern: /(?:to keep the data in|for you to delete volume) (.+?), (?:or delete|left by)/,
     follow: ({ store }, claims) => {
       for (const name of claims.split(/, | and /)) store.delete('PersistentVolumeClaim', NAMESPACE, name);
     },
@@ -109,10 +110,19 @@ function revertTemplate(stage: AdminStage): void {
     switchSecret(stage, 'peer', working);
 }
 
-function makeRoom({ spec, nodes, policies, pick, editSpec }: AdminStage, cause: string): void {
-  if (spec().replicas > 3 && pick([true, false])) editSpec({ replicas: 3 });
-  else if (cause === 'exceeded quota') policies.lift();
-  else if (!nodes.restoreCapacity()) editSpec({ scheduling: { defaults: 'Preferred' } });
+function makeRoom({ store, checker, spec, nodes, policies, pick, editSpec }: AdminStage, cause: string): void {
+  if (spec().replicas > 3 && pick([true, false])) return editSpec({ replicas: 3 });
+  if (cause === 'exceeded quota') return policies.lift();
+  if (nodes.restoreCapacity()) return;
+  if (spec().scheduling.defaults === 'Required') return editSpec({ scheduling: { defaults: 'Preferred' } });
+  if (nodes.addSpareNodes()) return;
+  // No other node helps if another member has taken the node with the pod's local disk.
+  const name = memberPods(store).find((pod) => nodeOf(pod) === '')?.metadata.name ?? '';
+  const claim = findClaim(store, name);
+  if (claim === null) return;
+  checker.allowDeletion(claim);
+  store.delete(claim.kind, NAMESPACE, claim.metadata.name);
+  store.delete('Pod', NAMESPACE, name, {}, true);
 }
 
 async function restoreBackup(stage: AdminStage): Promise<void> {

@@ -2,7 +2,7 @@
  * The states that need a person. docs/kubernetes/manual-intervention.md lists the same ones. Each is recognized from the
  * simulated world and the spec, never from the operator's status. In any other state, the operator must finish alone.
  */
-import { type SetName, setName } from '../../../../operator/api/names.ts';
+import { annotations, type SetName, setName } from '../../../../operator/api/names.ts';
 import type { RaftClusterSpec } from '../../../../operator/api/types.ts';
 import { canPeer, missingSecretWarning, mountedCertificate } from '../certificates.ts';
 import { BROKEN, CRASHING } from '../images.ts';
@@ -28,7 +28,7 @@ export const obstacles = {
   'Insufficient capacity': lacksCapacity,
   'Spec that cannot run': hasUnusableTemplate,
   'Deleted claim': ({ store }) => claimHolders(store).length > 0,
-  'Conflicting volumes': ({ spec, members }) => spec().bootstrap !== undefined && members.clusterId() === FORMER,
+  'Conflicting volumes': hasConflictingVolumes,
   'Lost quorum': (world) => countCopies(world) > 0 && !hasQuorumOfData(world),
   'Lost data': (world) =>
     countCopies(world) === 0 && (world.members.hasLostDirectory || world.members.clusterId() !== ''),
@@ -54,7 +54,20 @@ function countCopies({ store, members, nodes }: Omit<World, 'policies'>): number
   }).length;
 }
 
-function lacksCapacity({ spec, wantedTemplate, nodes, policies }: Situation): boolean {
+/** Whether the data of a deleted RaftCluster is in the way of a restore, or on a claim that no member uses. */
+function hasConflictingVolumes({ store, members, spec }: Situation): boolean {
+  const id = members.clusterId();
+  if (spec().bootstrap !== undefined && id === FORMER) return true;
+  const owner = store.list('RaftCluster')[0]?.metadata.uid;
+  const used = members.rafts.get(id)?.members.map(({ incarnation }) => incarnation) ?? [];
+  return store.list('PersistentVolumeClaim').some(({ metadata }) => {
+    const directory = members.directories.get(metadata.uid);
+    const isLeftOver = directory !== undefined && !used.includes(directory.incarnation);
+    return isLeftOver && metadata.annotations?.[annotations.ownerUid] !== owner;
+  });
+}
+
+function lacksCapacity({ store, members, spec, wantedTemplate, nodes, policies }: Situation): boolean {
   const { replicas, readReplicas } = spec();
   const template = wantedTemplate('Voters');
   if (!isTooLarge(template) && (replicas + readReplicas) * requestedMillicores(template) > policies.quotaMillicores)
@@ -64,7 +77,10 @@ function lacksCapacity({ spec, wantedTemplate, nodes, policies }: Situation): bo
       Array.from({ length }, (_, ordinal) => `${setName(NAME, set)}-${ordinal}`),
       template,
     );
-  return !fits('Voters', replicas) || !fits('Readers', readReplicas);
+  // The anti-affinity of running pods applies until they restart, which requires room for the current voters.
+  const voters = members.votersOf(members.clusterId()).map(({ name }) => name);
+  const isCrowded = memberPods(store).some((pod) => nodeOf(pod) !== '' && !nodes.canPlace(voters, pod));
+  return isCrowded || !fits('Voters', replicas) || !fits('Readers', readReplicas);
 }
 
 function hasUnusableTemplate({ store, members, wantedTemplate }: Situation): boolean {
