@@ -17,7 +17,9 @@ export function restart(
 ): Outcome {
   const { name, pod, status } = instance;
   const { pdb } = view.observed;
-  const isEvicted = presumeVoters(view).includes(instance) && pdb !== null && pod!.isReady;
+  const voters = presumeVoters(view);
+  // The budget of a scale-out would never let the only voter go.
+  const isEvicted = voters.length > 1 && voters.includes(instance) && pdb !== null && pod!.isReady;
   let first = preparation;
   if (view.leader?.name === name && status !== null && view.voters.length > 1)
     first = transferLeadership(view, instance, reason);
