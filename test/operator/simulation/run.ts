@@ -594,7 +594,7 @@ class Run {
     const stopped = await this.#untilDoneOrPaused(passing, process.injector);
     const { plan } = this.#cluster.status();
     this.#trace.push(
-      `reconciliation at ${Math.round(this.#nowMs / 1000)} s: ${process.injector.writes - before} writes; ${plan?.action} ${plan?.subject}: ${plan?.reason}`,
+      `reconciliation at ${Math.round(this.#nowMs / 1000)} s: ${process.injector.writes - before} writes; ${plan?.action} ${plan?.subject}: ${[...new Set([plan?.reason, ...(plan?.blockers ?? [])])].join(' | ')}`,
     );
     this.#members.problems.push(...harmDone());
     if (stopped) this.#suspended.push(passing);

@@ -142,8 +142,9 @@ export class SimApi implements KubeApi {
       }
       const change = withRemovals(this.#applied.get(live.metadata.uid) ?? {}, given);
       const patch = this.#admission.mutated(kind.kind, change);
+      const patched = this.#store.patch(kind.kind, namespace, name, patch, options);
       this.#applied.set(live.metadata.uid, given);
-      return handedOut<T>(this.#store.patch(kind.kind, namespace, name, patch, options))!;
+      return handedOut<T>(patched)!;
     }, options.notAfterMs);
   }
 

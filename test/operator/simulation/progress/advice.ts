@@ -86,13 +86,14 @@ export function switchSecret({ store, editSpec, trace }: AdminStage, use: TlsUse
 }
 
 function renewCertificates(stage: AdminStage): void {
-  for (const use of ['peer', 'client'] as const) {
-    const { secretName = '' } = stage.spec().tls[use];
-    const certificate = readCertificate(stage.store, secretName);
+  const { store, spec, pick } = stage;
+  for (const { metadata } of store.list('Secret')) {
+    const certificate = readCertificate(store, metadata.name);
     if (certificate?.isExpired !== true) continue;
     const renewed = { ...certificate, isExpired: false };
-    if (stage.pick([true, true, false])) switchSecret(stage, use, renewed);
-    else writeCertificate(stage.store, secretName, renewed);
+    const use = (['peer', 'client'] as const).find((one) => spec().tls[one].secretName === metadata.name);
+    if (use !== undefined && pick([true, true, false])) switchSecret(stage, use, renewed);
+    else writeCertificate(store, metadata.name, renewed);
   }
 }
 

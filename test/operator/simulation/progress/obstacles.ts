@@ -23,8 +23,7 @@ export const obstacles = {
   'Unresponsive node': ({ store, nodes }) => memberPods(store).some((pod) => nodes.faultOf(nodeOf(pod)) === 'Silent'),
   'Missing storage driver': ({ store, nodes }) =>
     memberPods(store).some((pod) => podStatus(pod).phase === 'Pending' && nodes.faultOf(nodeOf(pod)) === 'NoDriver'),
-  'Expired certificate': ({ store, wantedTemplate }) =>
-    (['peer', 'client'] as const).some((use) => mountedCertificate(store, wantedTemplate('Voters'), use)?.isExpired),
+  'Expired certificate': dependsOnExpiredCertificate,
   'Insufficient capacity': lacksCapacity,
   'Spec that cannot run': hasUnusableTemplate,
   'Deleted claim': ({ store }) => claimHolders(store).length > 0,
@@ -52,6 +51,16 @@ function countCopies({ store, members, nodes }: Omit<World, 'policies'>): number
     const directory = members.directories.get(claim.metadata.uid);
     return directory?.incarnation === incarnation && !directory.isDamaged;
   }).length;
+}
+
+/** Another Secret reaches a pod only with a restart, so it cannot help a voter that a degraded quorum needs. */
+function dependsOnExpiredCertificate({ store, members, spec, wantedTemplate }: Situation): boolean {
+  const voters = members.votersOf(members.clusterId()).map(({ name }) => name);
+  const serving = memberPods(store).filter(({ metadata: { name } }) => voters.includes(name) && members.isServing(name));
+  const isEachNeeded = serving.length < Math.max(voters.length, spec().replicas) && 2 * (serving.length - 1) <= voters.length;
+  return [wantedTemplate('Voters'), ...(isEachNeeded ? serving : [])].some((pod) =>
+    (['peer', 'client'] as const).some((use) => mountedCertificate(store, pod, use)?.isExpired),
+  );
 }
 
 /** Whether the data of a deleted RaftCluster is in the way of a restore, or on a claim that no member uses. */
