@@ -48,13 +48,14 @@ test("role labels stay unchanged if the configuration or the pod's data is unkno
 });
 
 test('the budget is a quorum of the voters and the learners that await promotion, and absent below three', () => {
-  const budgetOf = (live: number, wanted: number, learners = 0): number | null => {
+  const budgetOf = (live: number, wanted: number, learners = 0, hasBudget = true): number | null => {
     const target = { replicas: wanted, readReplicas: 0, generation: 1 };
     const { metadata, status } = clusterOf({ replicas: wanted }, { image, target, hasFormed: true });
     const growing = { ...clusterOf({ replicas: wanted }), metadata, status };
     const configuration = configurationOf(live + learners);
     for (const member of configuration.members.slice(live)) member.role = 'Learner';
-    return decide(viewOf(observedOf({ cluster: growing, configuration }))).desired.minAvailable;
+    const pdb = hasBudget ? { minAvailable: 2, disruptionsAllowed: 0 } : null;
+    return decide(viewOf(observedOf({ cluster: growing, configuration, pdb }))).desired.minAvailable;
   };
   assert.deepEqual(
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map((voters) => budgetOf(voters, voters)),
@@ -63,5 +64,6 @@ test('the budget is a quorum of the voters and the learners that await promotion
   assert.deepEqual([budgetOf(3, 5, 1), budgetOf(5, 3), budgetOf(1, 3, 2), budgetOf(3, 1)], [3, 3, 2, 2]);
   assert.deepEqual([budgetOf(3, 5), budgetOf(1, 3)], [2, null], 'pods that have not joined block no drain');
   assert.equal(budgetOf(2, 3), 2, 'during a replacement');
+  assert.equal(budgetOf(2, 3, 0, false), null, 'a scale-out may need a rollout to make room');
   assert.equal(budgetOf(3, 0), null, 'while the pods are stopped');
 });

@@ -94,7 +94,8 @@ function minAvailable(view: ClusterView): number | null {
   // While the gate refuses a hibernation, the pods keep running, and a drain must not stop them either.
   if (spec.replicas === 0 || status.hibernation !== undefined) return forLastCopy;
   if (status.hasFormed !== true) return budget(Math.max(voters.length, target.Voters));
-  if (configuration === null) return observed.pdb?.minAvailable ?? budget(presumeVoters(view).length || target.Voters) ?? forLastCopy;
+  if (configuration === null)
+    return observed.pdb?.minAvailable ?? budget(presumeVoters(view).length || target.Voters) ?? forLastCopy;
   const size = voters.length + pendingVoters(view).filter(({ isWanted }) => isWanted).length;
   // Two voters keep their budget while the third is being replaced.
   return budget(size === 2 && target.Voters > 2 && observed.pdb !== null ? 3 : size) ?? forLastCopy;

@@ -162,7 +162,12 @@ function assessUnscheduled(view: ClusterView, instance: Instance, unavailable: s
       why: `${why}; if its disk is lost, delete its PersistentVolumeClaim ${volume.name} and its pod`,
     };
   }
-  if (!disk.isNodeGone) return { kind: 'Await', why: `${why}; its disk is local to node ${disk.node}` };
+  if (!disk.isNodeGone) {
+    const advice = /anti-affinity/.test(why)
+      ? `; if another member has taken that node, delete PersistentVolumeClaim ${volume.name} and pod ${name}`
+      : '';
+    return { kind: 'Await', why: `${why}; its disk is local to node ${disk.node}${advice}` };
+  }
   const { notReadyAfterSeconds } = view.spec.healing;
   const goneSince = view.status.members?.find((member) => member.name === name)?.diskLostSince;
   if (goneSince === undefined || view.nowMs - Date.parse(goneSince) < notReadyAfterSeconds * 1000) {
