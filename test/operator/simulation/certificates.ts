@@ -35,6 +35,10 @@ export function mountedCertificate(store: ObjectStore, pod: Fields, use: TlsUse)
   return readCertificate(store, volume?.secret?.secretName ?? '');
 }
 
+export function hasExpiredCertificate(store: ObjectStore, pod: Fields): boolean {
+  return (['peer', 'client'] as const).some((use) => mountedCertificate(store, pod, use)?.isExpired);
+}
+
 /** The kubelet's warning about a user-provided Secret that does not exist; null if all exist. */
 export function missingSecretWarning(store: ObjectStore, pod: Fields): string | null {
   for (const { name, secret: { secretName = '' } = {} } of podSpec(pod).volumes ?? []) {

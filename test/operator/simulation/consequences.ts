@@ -2,6 +2,8 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { annotations, volumeName } from '../../../operator/api/names.ts';
 import { harmDone, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
+import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-kind.ts';
+import { templateHash } from '../../../operator/resources/pod-template.ts';
 import { BROKEN } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import { isTooLarge, type Nodes } from './nodes.ts';
@@ -18,6 +20,10 @@ export class Consequences {
   readonly #nodes: Nodes;
   /** The hash of the voters' template, if it never starts and the operator has reported one of its pods. */
   #failedTemplate: string | null = null;
+  /** The hash of a template that failed after the operator restarted a member with it, and that the spec still has. */
+  #failedTrial: string | null = null;
+  /** The members that the operator has stopped, and that have not served since. */
+  readonly #restarting = new Set<string>();
 
   constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes) {
     this.#cluster = cluster;
@@ -60,8 +66,21 @@ export class Consequences {
       if (this.#cluster.isDiscarded() || this.#cluster.status().clusterID !== clusterID) return [];
       this.#watchTemplate();
       const isHibernating = this.#cluster.spec()['replicas'] === 0;
-      return harmDone(before, this.outlook(), { isHibernating, isTemplateFailed: this.#failedTemplate !== null });
+      const after = this.outlook();
+      for (const name of before.serving) {
+        if (after.serving.includes(name) || isHibernating) this.#restarting.delete(name);
+        else this.#restarting.add(name);
+      }
+      const isTemplateFailed = this.#failedTemplate !== null || this.#isRetryUnsafe(before);
+      return harmDone(before, after, { isHibernating, isTemplateFailed });
     };
+  }
+
+  /** A failed template may be tried again only if the quorum can spare a voter, and the member can be restored. */
+  #isRetryUnsafe({ voters }: Outlook): boolean {
+    if (this.#failedTrial === null || this.#failedTrial !== this.#templateHash(NAME)) return false;
+    const saved = this.#store.get('StatefulSet', NAMESPACE, NAME)?.metadata.annotations?.[annotations.provenTemplate];
+    return voters.length <= 2 || saved === undefined;
   }
 
   #watchTemplate(): void {
@@ -70,11 +89,20 @@ export class Consequences {
     if (members === undefined || hash !== this.#failedTemplate) this.#failedTemplate = null;
     for (const { name, reason } of members ?? []) {
       const pod = this.#store.get('Pod', NAMESPACE, name);
-      if (pod === null || pod.metadata.annotations?.[annotations.templateHash] !== hash) continue;
+      if (pod === null) continue;
       const isBroken = memberContainerOf(pod['spec'] as Fields).image.endsWith(BROKEN);
-      if ((isBroken && reason === 'ImagePullBackOff') || (isTooLarge(pod) && reason === 'Unschedulable'))
-        this.#failedTemplate = hash;
+      if (!(isBroken && reason === 'ImagePullBackOff') && !(isTooLarge(pod) && reason === 'Unschedulable')) continue;
+      const failing = pod.metadata.annotations?.[annotations.templateHash] ?? null;
+      if (failing === hash) this.#failedTemplate = hash;
+      if (this.#restarting.has(name)) this.#failedTrial = failing;
     }
+    if (this.#failedTrial !== null && (members === undefined || this.#failedTrial !== this.#wantedHash()))
+      this.#failedTrial = null;
+  }
+
+  #wantedHash(): string {
+    const cluster = readCluster(this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)!);
+    return templateHash(cluster, { image: cluster.spec.image ?? cluster.status.image ?? '' }, 'Voters');
   }
 
   #templateHash(set: string): string | null {

@@ -61,6 +61,18 @@ const gateBugs = modelBugs
 
 const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, problem: RegExp])[] = [
   ...gateBugs,
+  [
+    'never restores the proven template',
+    'endureLastingFaults',
+    seeing(({ sets }) => ({ sets: { ...sets, Voters: sets.Voters && { ...sets.Voters, proven: null } } })),
+    /an edit that cannot run/,
+  ],
+  [
+    'waits for a disk that cannot be mounted',
+    'endureLastingFaults',
+    seeingIn('volume', () => ({ diskName: undefined })),
+    /no progress.*MountVolume.SetUp/,
+  ],
   ['does not wait for restored objects', 'restoreNamespace', ignoresRestore, /displaces the original|just restored/],
   ['bootstraps a restored RaftCluster', 'restoreVolumesLate', ignoresRestore, /starts on empty volumes/],
   [

@@ -9,7 +9,6 @@ import {
   USER_SECRET,
   writeCertificate,
 } from '../certificates.ts';
-import { nodeOf } from '../nodes.ts';
 import { findClaim, memberPods } from '../pods.ts';
 import { NAMESPACE } from '../stored-cluster.ts';
 import type { Obstacle } from './obstacles.ts';
@@ -111,14 +110,15 @@ function revertTemplate(stage: AdminStage): void {
     switchSecret(stage, 'peer', working);
 }
 
-function makeRoom({ store, checker, spec, nodes, policies, pick, editSpec }: AdminStage, cause: string): void {
+function makeRoom({ store, cluster, checker, spec, nodes, policies, pick, editSpec }: AdminStage, cause: string): void {
   if (spec().replicas > 3 && pick([true, false])) return editSpec({ replicas: 3 });
   if (cause === 'exceeded quota') return policies.lift();
   if (nodes.restoreCapacity()) return;
   if (spec().scheduling.defaults === 'Required') return editSpec({ scheduling: { defaults: 'Preferred' } });
   if (nodes.addSpareNodes()) return;
   // No other node helps if another member has taken the node with the pod's local disk.
-  const name = memberPods(store).find((pod) => nodeOf(pod) === '')?.metadata.name ?? '';
+  const [, name = ''] =
+    /delete PersistentVolumeClaim \S+ and pod ([\w-]+)/.exec(String(cluster.status().plan?.blockers)) ?? [];
   const claim = findClaim(store, name);
   if (claim === null) return;
   checker.allowDeletion(claim);

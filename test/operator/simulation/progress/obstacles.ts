@@ -4,7 +4,7 @@
  */
 import { annotations, type SetName, setName } from '../../../../operator/api/names.ts';
 import type { RaftClusterSpec } from '../../../../operator/api/types.ts';
-import { canPeer, missingSecretWarning, mountedCertificate } from '../certificates.ts';
+import { canPeer, hasExpiredCertificate, missingSecretWarning, mountedCertificate } from '../certificates.ts';
 import { BROKEN, CRASHING } from '../images.ts';
 import { isTooLarge, nodeOf } from '../nodes.ts';
 import type { Fields } from '../object-store.ts';
@@ -56,11 +56,12 @@ function countCopies({ store, members, nodes }: Omit<World, 'policies'>): number
 /** Another Secret reaches a pod only with a restart, so it cannot help a voter that a degraded quorum needs. */
 function dependsOnExpiredCertificate({ store, members, spec, wantedTemplate }: Situation): boolean {
   const voters = members.votersOf(members.clusterId()).map(({ name }) => name);
-  const serving = memberPods(store).filter(({ metadata: { name } }) => voters.includes(name) && members.isServing(name));
-  const isEachNeeded = serving.length < Math.max(voters.length, spec().replicas) && 2 * (serving.length - 1) <= voters.length;
-  return [wantedTemplate('Voters'), ...(isEachNeeded ? serving : [])].some((pod) =>
-    (['peer', 'client'] as const).some((use) => mountedCertificate(store, pod, use)?.isExpired),
+  const serving = memberPods(store).filter(
+    ({ metadata: { name } }) => voters.includes(name) && members.isServing(name),
   );
+  const isEachNeeded =
+    serving.length < Math.max(voters.length, spec().replicas) && 2 * (serving.length - 1) <= voters.length;
+  return [wantedTemplate('Voters'), ...(isEachNeeded ? serving : [])].some((pod) => hasExpiredCertificate(store, pod));
 }
 
 /** Whether the data of a deleted RaftCluster is in the way of a restore, or on a claim that no member uses. */

@@ -6,9 +6,10 @@
  */
 import { annotations, parsePodName } from '../../../../operator/api/names.ts';
 import type { AdminStage } from '../administrator/stage.ts';
-import { readCertificate } from '../certificates.ts';
+import { hasExpiredCertificate } from '../certificates.ts';
+import { isTooLarge, nodeOf } from '../nodes.ts';
 import type { Live } from '../object-store.ts';
-import { findClaim, memberPods, podImage } from '../pods.ts';
+import { findClaim, memberPods, podImage, requestedMillicores } from '../pods.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
 import { followAdvice } from './advice.ts';
 import { findObstacles, type Obstacle } from './obstacles.ts';
@@ -21,6 +22,7 @@ const HOUR_MS = 60 * MINUTE_MS;
  */
 const PAUSES_MS = [0, 0, 0, 0, 0, 4, 4, 4, 4, 4, 15, 15, 15, 15, 60, 60, 60, 60, 60, 60].map((n) => n * MINUTE_MS);
 const MAX_INTERVENTIONS = 12;
+const DEFAULT_MILLICORES = 100;
 
 export async function mustReachSpec(stage: AdminStage): Promise<void> {
   for (let count = 0; count < MAX_INTERVENTIONS; count++) if ((await awaitOperator(stage)) === 'Done') return;
@@ -65,23 +67,40 @@ async function laterChange({ store, settleUnattended }: AdminStage): Promise<str
 }
 
 /** Describes the work that the obstacles do not excuse; null if it is done. */
-function neglectedDuty({ store, members, spec }: AdminStage, found: readonly Obstacle[]): string | null {
+function neglectedDuty(stage: AdminStage, found: readonly Obstacle[]): string | null {
+  const { store, members, spec } = stage;
   const id = members.clusterId();
   const voters = members.votersOf(id);
-  if (voters.length === 0 || spec().replicas === 0 || found.length > 1) return null;
-  if (found[0] === 'Insufficient capacity') {
+  const areEdits = found.every((one) => one === 'Insufficient capacity' || one === 'Spec that cannot run');
+  if (voters.length === 0 || spec().replicas === 0 || !areEdits || mountsExpiredCertificate(stage)) return null;
+  if (!members.hasQuorum(id) && hasRoomForMembers(stage)) return 'an edit that cannot run costs the quorum';
+  if (found.includes('Insufficient capacity')) {
     const budget = store.get('PodDisruptionBudget', NAMESPACE, NAME)?.['status'] as { disruptionsAllowed?: number };
     const canSpareOne = voters.length >= 3 && voters.every((voter) => members.isAlive(id, voter));
     return canSpareOne && budget?.disruptionsAllowed === 0 ? 'all voters are healthy, but no drain can proceed' : null;
   }
-  // After a certificate has expired, the previous template may be unusable too.
-  const hasExpired = store.list('Secret').some(({ metadata }) => readCertificate(store, metadata.name)?.isExpired);
-  if (found[0] !== 'Spec that cannot run' || hasExpired) return null;
-  if (!members.hasQuorum(id)) return 'an edit that cannot run costs the quorum';
   const dead = voters.find(
     ({ name }) => members.directories.get(findClaim(store, name)?.metadata.uid ?? '')?.isDamaged,
   );
   return dead === undefined ? null : `an edit that cannot run keeps ${dead.name} from being replaced`;
+}
+
+/** If so, the previous template cannot run either. */
+function mountsExpiredCertificate({ store }: AdminStage): boolean {
+  return memberPods(store).some((pod) => hasExpiredCertificate(store, pod));
+}
+
+/** Whether the current members fit with the CPU request that they had before any edit, which a webhook may have set. */
+function hasRoomForMembers({ store, members, nodes, policies, wantedTemplate }: AdminStage): boolean {
+  const template = wantedTemplate('Voters');
+  const millicores = Math.max(DEFAULT_MILLICORES, isTooLarge(template) ? 0 : requestedMillicores(template));
+  const pods = memberPods(store).filter((pod) => nodeOf(pod) !== '');
+  const voters = members.votersOf(members.clusterId()).map(({ name }) => name);
+  const names = [...new Set([...voters, ...pods.map(({ metadata }) => metadata.name)])];
+  return (
+    names.length * millicores <= policies.quotaMillicores &&
+    [template, ...pods].every((one) => nodes.canPlace(names, one))
+  );
 }
 
 function failure({ cluster }: AdminStage, problem: string): Error {
