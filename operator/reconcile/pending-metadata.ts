@@ -5,7 +5,7 @@ import type { OperatorCaches } from '../cache/caches.ts';
 import { persistentVolumeClaimKind, podKind, serviceKind } from '../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
-import { inheritMetadata, type Metadata, metadataPatch } from '../resources/user-metadata.ts';
+import { findClaimLabels, inheritMetadata, type Metadata, metadataPatch } from '../resources/user-metadata.ts';
 
 export function pendingMetadata(
   { cluster, slots }: Pick<Observed, 'cluster' | 'slots'>,
@@ -17,11 +17,13 @@ export function pendingMetadata(
     const patch = metadataPatch(object.metadata, inheritMetadata(cluster, own));
     return patch === null ? [] : [{ verb: 'Annotate', kind, object, patch }];
   };
+  const updateClaim = (claim: Stored<KubeObject> | null): MetadataUpdate[] =>
+    update(persistentVolumeClaimKind, claim, findClaimLabels(cluster, claim?.metadata ?? {}));
   return [
     ...update(serviceKind, caches.services.get(namespace, deletionMarker(name))),
     ...slots.flatMap(({ pod, volume }) => [
       ...(pod === null ? [] : update(podKind, caches.pods.get(namespace, pod.name), cluster.spec.podTemplate)),
-      ...(volume?.ownerUid === uid ? update(persistentVolumeClaimKind, caches.claims.get(namespace, volume.name)) : []),
+      ...(volume?.ownerUid === uid ? updateClaim(caches.claims.get(namespace, volume.name)) : []),
     ]),
   ];
 }

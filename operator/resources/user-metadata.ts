@@ -31,6 +31,12 @@ export function inheritMetadata({ spec }: RaftCluster, own: Metadata): Metadata 
   return templateMetadata(filterKeys(spec.commonMetadata ?? {}, (field, key) => !Object.hasOwn(own[field] ?? {}, key)));
 }
 
+/** The keys of `spec.storage.claimLabels` that a claim was created with. An older claim lacks them. */
+export function findClaimLabels({ spec }: RaftCluster, claim: Metadata): Metadata {
+  const { claimLabels = {} } = spec.storage;
+  return filterKeys(withoutRecordedKeys(claim), (field, key) => field === 'labels' && Object.hasOwn(claimLabels, key));
+}
+
 /** The metadata of a generated Secret, in which its template overrides `spec.commonMetadata`. */
 export function secretMetadata(common: SecretTemplate = {}, template: SecretTemplate = {}): Required<Metadata> {
   return templateMetadata({
