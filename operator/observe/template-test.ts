@@ -46,11 +46,13 @@ function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly
   if (container?.state?.terminated?.exitCode === 0) return { kind: 'Passed' };
   const { unschedulable, waitingReason, exitMessage, image } = podView(pod, 'NotKnown');
   if (unschedulable !== null)
-    return /Insufficient|Too many pods|were unschedulable/.test(unschedulable)
+    return /Insufficient|Too many pods|anti-affinity|were unschedulable/.test(unschedulable)
       ? { kind: 'NoCapacity' }
       : fail('Unschedulable', `cannot be scheduled: ${unschedulable}`);
   const detail = waitingReason?.startsWith('Create') ? container?.state?.waiting?.message : exitMessage;
   if (waitingReason !== null) return fail(waitingReason, `cannot run image ${image}: ${detail ?? waitingReason}`);
-  const mountFailure = warnings.find((warning) => /MountVolume.*(?:not found|non-existent)/.test(warning));
-  return mountFailure === undefined ? { kind: 'Running' } : fail('PodPending', `cannot start: ${mountFailure}`);
+  const failure = warnings.find((warning) =>
+    /MountVolume.*(?:not found|non-existent)|no runtime for|runtime handler/.test(warning),
+  );
+  return failure === undefined ? { kind: 'Running' } : fail('PodPending', `cannot start: ${failure}`);
 }

@@ -41,5 +41,8 @@ function awaitTest({ observed, nowMs, cluster }: ClusterView, rollout: Rollout):
   if (test.kind === 'Failing')
     return note(`the pod template has failed its test (${test.message}): fix the cause, or revert the spec`);
   const isSkipped = test.kind !== 'Running' && nowMs - Date.parse(rollout.testingSince) >= skipTestAfterMs[test.kind];
-  return isSkipped ? null : note('the rollout is waiting for the Job that tests the new pod template', SOON_MS);
+  const advice = 'if this persists, check its pod and spec.scheduling.schedulerName';
+  return isSkipped
+    ? null
+    : note(`the rollout is waiting for the Job that tests the new pod template (${advice})`, SOON_MS);
 }

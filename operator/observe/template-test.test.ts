@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Job, Pod } from '../kube/kinds.ts';
+import type { KubeApi, Stored } from '../kube/types.ts';
+import { clusterOf } from '../status/testing/healthy.ts';
+import { readTemplateTest } from './template-test.ts';
+
+async function judge(status: Pod['status'], warnings: readonly string[] = []): Promise<string> {
+  const cluster = clusterOf({}, { rollout: { revision: 'r', testingSince: '2030-01-01T00:00:00Z' } });
+  const job = { metadata: { name: 'db-test-r', uid: 'job' } } as Stored<Job>;
+  const pod = { metadata: { ownerReferences: [{ uid: 'job', controller: true }] }, status };
+  const api = { list: async () => ({ items: [pod] }) } as unknown as KubeApi;
+  return (await readTemplateTest(cluster, api, { get: () => job }, async () => warnings)).kind;
+}
+
+test("the members' anti-affinity is a lack of capacity, but a wrong node selector is a failure", async () => {
+  const reject = (message: string) => judge({ conditions: [{ type: 'PodScheduled', status: 'False', message }] });
+  assert.equal(await reject("2 node(s) didn't satisfy existing pods anti-affinity rules"), 'NoCapacity');
+  assert.equal(await reject("2 node(s) didn't match Pod's node affinity/selector"), 'Failing');
+});
+
+test('a runtime class that the node lacks fails the test', async () => {
+  assert.equal(await judge({}, ['Failed to create pod sandbox: no runtime for "kata" is configured']), 'Failing');
+});
