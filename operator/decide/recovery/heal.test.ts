@@ -209,3 +209,22 @@ test('a member that is parked as ForeignCluster keeps its volume, even if the cl
   const members = configuration.members.filter(({ name }) => name !== 'db-2');
   assert.match(whyNot({ ...listed, configuration: { ...configuration, members } }), /is retained: delete it/);
 });
+
+test('a host name that contains "certificate" is no certificate error', () => {
+  for (const host of ['db-2.db-peers.certificates.svc', 'certificate-2.certificate-peers.certificate.svc']) {
+    const report = { kind: 'Unreachable', error: `cannot reach http://${host}:2379: connection refused` } as const;
+    assert.equal(replaced(losing({ ...crashing, report }, 60)), 'db-2');
+  }
+});
+
+test('a member keeps its volume while the storage driver is down or lacks its Secret', () => {
+  const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
+  for (const cause of [
+    'rpc error: code = Unavailable desc = error reading from server: EOF',
+    'fetching NodePublishSecretRef storage/key failed: secrets "key" not found',
+  ])
+    assert.equal(
+      replaced(losing({ pod, warning: `MountVolume.SetUp failed for volume "pvc-1" : ${cause}` }, 60)),
+      null,
+    );
+});

@@ -42,8 +42,10 @@ export function isCutOff(view: ClusterView, { pod, status }: Instance): boolean 
 /** Whether the member's client port accepts connections, but the TLS handshake with the operator fails. */
 export function hasCertificateError({ error, pod }: Instance): boolean {
   if (error === null || pod?.deletionDueMs !== null) return false;
+  // The error may contain the member's host name, in which the word means nothing.
+  if (!/(?:^| )certificate(?![\w.-])/i.test(error)) return false;
   // A member that rejects the operator's certificate closes the connection, but so does one that crashes.
-  return /certificate/i.test(error) && (pod.isReady || !error.includes('closed the connection'));
+  return pod.isReady || !error.includes('closed the connection');
 }
 
 export function certificateAdvice({ name, error }: Instance): string {
