@@ -2049,6 +2049,11 @@ spec:
                         member:
                           description: The healthy member that restarts. Absent in a repair, which restarts the members that are down.
                           type: string
+                        repairing:
+                          description: In a repair, the members that get the new pod template.
+                          type: array
+                          items:
+                            type: string
                         since:
                           description: Time when the trial started (RFC 3339).
                           type: string

@@ -24,14 +24,14 @@ function memberBlocker(view: ClusterView, instance: Instance): string | null {
   const { pod, status, member } = instance;
   const isListed = view.configuration === null ? view.status.hasFormed === true : member !== null;
   if (!isListed || pod?.node?.isOutOfService === true || status?.state === 'Parked') return null;
-  if (isCutOff(view, instance)) return null;
+  if (isCutOff(view, instance)) return crashBlocker(view);
   if (status !== null || pod?.isReady === true) return serviceBlocker(view, instance);
   return pod?.phase === 'Running' ? crashBlocker(view) : null;
 }
 
 /**
- * A member that has crashed may return in its pod, but would not with a failed template. A template whose member
- * responds is exempt, because its pod may only lack the quorum that this restart restores.
+ * A member that has crashed or is cut off may return in its pod, but would not with a failed template. A template whose
+ * member responds is exempt, because its pod may only lack the quorum that this restart restores.
  */
 function crashBlocker(view: ClusterView): string | null {
   const failed = findHeldFailure(view);

@@ -11,7 +11,7 @@ import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { canBeUpdated, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
-import { currentRollout, findFallback, remainingReadyMs } from '../view/proven-template.ts';
+import { currentRollout, findFallback, findProvenTemplate, remainingReadyMs } from '../view/proven-template.ts';
 import { isOverdue } from '../view/start-delay.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
@@ -33,7 +33,12 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   const failed = rollout === null || isTrialDue(view, rollout) ? undefined : failedTemplateOf(view);
   const needsTrial = (one: Instance): boolean =>
     failed === undefined && one.isOutdated && one.isHealthy && findFallback(view, one.set) !== null;
-  const outdated = view.instances.filter((one) => one.isWanted && (needsTrial(one) || needsRestart(view, one)));
+  // One StatefulSet may lack a fallback, and then holds the template that has failed in the other.
+  const getsFailedTemplate = ({ set }: Instance): boolean =>
+    failed !== undefined && findProvenTemplate(view, set) === null;
+  const outdated = view.instances.filter(
+    (one) => one.isWanted && !getsFailedTemplate(one) && (needsTrial(one) || needsRestart(view, one)),
+  );
   if (outdated.length === 0 && failed !== undefined) return note(failedTemplateAdvice(view, failed));
   if (outdated.length === 0) {
     const mismatches = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);

@@ -165,7 +165,7 @@ test('a single voter restarts only after the test Job, unless that lacks capacit
 
 test('a dead member is replaced after both templates, and condemns neither', () => {
   const [withOld, withNew] = [{ 2: down(2, 'old', 400, crashing) }, { 2: down(2, 'now', 400, crashing) }];
-  const repair = { trial: { since: ago(0) } };
+  const repair = { trial: { repairing: ['db-2'], since: ago(0) } };
   assert.equal(reconcile({ slots: withOld }).step, 'RepairStarted db-2');
   assert.equal(reconcile({ slots: withOld, rollout: repair, set: candidateHeld }).step, 'DeletePod db-2');
   const { status } = reconcile({ slots: withNew, rollout: repair });
@@ -218,7 +218,7 @@ test('a corrected Secret reaches one pod at a time, although no quorum responds'
     [clients, 'EvictPod db-0'],
   ] as const) {
     assert.equal(reconcile(expired).step, 'RepairStarted db-0, db-1, db-2');
-    const repairing = { ...expired, rollout: { trial: { since: ago(0) } }, set: candidateHeld };
+    const repairing = { ...expired, rollout: reconcile(expired).status.rollout!, set: candidateHeld };
     assert.equal(reconcile(repairing).step, step);
     assert.equal(reconcile({ ...repairing, slots: { ...expired.slots, 0: down(0, 'now', 1) } }).step, 'Wait');
   }
@@ -236,4 +236,71 @@ test('a hibernated cluster resumes with an edit, unless that is known to fail', 
     step: 'ScaleSet db',
     held: 'old',
   });
+});
+
+test('a healthy member that loses its pod during a repair returns with the proven template', () => {
+  const rollout = reconcile({ slots: { 2: down(2, 'old', 400, crashing) } }).status.rollout!;
+  const [gone, starting] = [{ pod: null, report: null }, down(2, 'now', 5)];
+  assert.equal(reconcile({ rollout, slots: { 2: gone } }).held, 'now');
+  assert.equal(reconcile({ rollout, slots: { 2: starting, 1: gone }, observed: { configuration: null } }).held, 'old');
+  const extended = reconcile({ rollout, slots: { 2: starting, 1: down(1, 'old', 400, crashing) } }).status.rollout!;
+  assert.equal(reconcile({ rollout: extended, slots: { 2: starting, 1: gone } }).held, 'now');
+});
+
+test('a template that has failed does not interrupt a member that is pulling its image', () => {
+  const pulling = { voters: 1, slots: [down(0, 'old', 90, { phase: 'Pending' })], observed: { configuration: null } };
+  assert.equal(reconcile({ ...pulling, ...failed(-9000) }).step, 'Wait');
+  assert.equal(reconcile({ ...failed(-9000), slots: { 2: down(2, 'old', 90, crashing) } }).step, 'RepairStarted db-2');
+});
+
+test('a trial fails if no scheduler handles its pod', () => {
+  const { step, status } = reconcile({
+    rollout: { trial },
+    slots: { 2: down(2, 'now', 60, { phase: 'Pending', node: null }) },
+  });
+  assert.equal(step, 'TrialFailed db-2');
+  assert.match(status.failedTemplate!.message, /schedulerName/);
+});
+
+test('a volume that fails in two trials counts against the template', () => {
+  const warning = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
+  const slots = { 2: { ...down(2, 'now', 20, { phase: 'Pending' }), warning } };
+  const first = reconcile({ rollout: { trial }, slots });
+  assert.equal(first.step, 'TrialInterrupted db');
+  assert.equal(reconcile({ rollout: { ...first.status.rollout, trial }, slots }).step, 'TrialFailed db-2');
+});
+
+test("an earlier member's failed repair does not cost another member its volume", () => {
+  const failedRepair = { failures: 1, retryAt: ago(-600), message: 'EIO' };
+  const updated = { pod: pod(2, 'now', 60) };
+  const rollout = reconcile({ rollout: { trial, failedRepair }, slots: { 2: updated } }).status.rollout!;
+  const slots = { 2: updated, 1: down(1, 'old', 400, crashing) };
+  assert.equal(reconcile({ rollout, slots }).step, 'RepairStarted db-1');
+});
+
+test('without a fallback, members that find no leader are not restarted with a failed template', () => {
+  const { slots } = withoutQuorum((ordinal) => ({
+    ...down(ordinal, 'old', 60),
+    report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) },
+  }));
+  const observed = { configuration: null, sets: { Voters: { ...votersSet, ...candidateHeld }, Readers: null } };
+  assert.equal(reconcile({ slots: slots!, observed }).step, 'DeletePod db-0');
+  assert.equal(reconcile({ slots: { ...slots, 2: down(2, 'now', 900, unschedulable) }, observed }).step, 'Wait');
+});
+
+test('voters without a fallback keep running after the template has failed on a read replica', () => {
+  const Readers = { ...votersSet, replicas: 1, templateHash: 'old', proven: { hash: 'old', format: 1 } };
+  const { action } = reconcile({
+    ...failed(60),
+    voters: 1,
+    spec: { readReplicas: 1 },
+    status: { failedTemplate, target: { replicas: 1, readReplicas: 1, generation: 1 } },
+    observed: { sets: { Voters: { ...votersSet, ...candidateHeld, replicas: 1 }, Readers } },
+  });
+  assert.equal(action, null);
+});
+
+test('a container that has exited is an error before the kubelet reports a crash loop', () => {
+  const slots = { 2: down(2, 'now', 30, { exitMessage: 'EIO' }) };
+  assert.equal(reconcile({ rollout: { trial }, slots }).step, 'TrialFailed db-2');
 });

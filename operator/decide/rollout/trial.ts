@@ -34,7 +34,7 @@ export const judgeTrial: Rule = (view) => {
   if (trial !== undefined)
     return isStopping
       ? interrupt(view, rollout, 'the members are stopping')
-      : judgeRepair(view, rollout, Date.parse(trial.since));
+      : (extendRepair(view, rollout, trial.repairing ?? []) ?? judgeRepair(view, rollout, Date.parse(trial.since)));
   const witness = view.instances.find((one) => showsTemplateFailure(view, rollout, one));
   if (witness !== undefined && rollout.retryAt === undefined) return fail(view, rollout, witness);
   return isStopping ? skip : firstOf([restoreMembers(view), beginRepair(view, rollout)]);
@@ -48,10 +48,15 @@ function judgeMember(view: ClusterView, rollout: Rollout, name: string, isStoppi
     findFallback(view, subject.set) === null ||
     (hasPod && isServing(subject) && remainingReadyMs(view, subject) === 0)
   ) {
-    const { trial: _, retryAt: __, ...passed } = rollout;
+    const { trial: _, retryAt: __, failedRepair: ___, ...passed } = rollout;
     return record({ rollout: passed }, 'Normal', 'TrialPassed', `${name} is healthy with the new pod template`, name);
   }
-  if (hasOwnFault(view, subject)) return interrupt(view, rollout, `the node or the volume of ${name} has failed`);
+  if (hasOwnFault(view, subject)) {
+    // A template can break a mount or damage data too, so only the first such fault passes as a coincidence.
+    if (hasPod && rollout.failures !== undefined) return fail(view, rollout, subject);
+    const counted = hasPod ? { ...rollout, failures: 1 } : rollout;
+    return interrupt(view, counted, `the node or the volume of ${name} has failed`);
+  }
   const isTried = hasPod || subject.pod === null;
   const delay = isTried ? diagnoseStart(view, subject) : null;
   const down = findOtherVoterDown(view, subject);
@@ -127,16 +132,27 @@ function beginRepair(view: ClusterView, rollout: Rollout): Outcome {
     view.status.hibernation !== undefined &&
     (failedRepair ?? retryAt ?? testingSince) === undefined &&
     view.sets.Voters?.replicas === 0;
-  const names = view.instances
-    .flatMap((one) => ((isResuming && one.isWanted) || needsRepair(view, one) ? [one.name] : []))
-    .join(', ');
-  if (names === '') return skip;
+  const names = view.instances.flatMap((one) =>
+    (isResuming && one.isWanted) || needsRepair(view, one) ? [one.name] : [],
+  );
+  if (names.length === 0) return skip;
   const isAhead = (time: string | undefined): boolean => time !== undefined && Date.parse(time) > view.nowMs;
   // Another attempt would withdraw an offered recovery while the user considers it.
   if (failedRepair !== undefined && (isAhead(failedRepair.retryAt) || view.status.quorumRecovery?.step === 'Offered'))
-    return consequence(`the new pod template did not repair ${names}: ${failedRepair.message}`);
-  if (isAhead(retryAt)) return skip;
-  const trial = { since: isoTime(view.nowMs) };
+    return consequence(`the new pod template did not repair ${names.join(', ')}: ${failedRepair.message}`);
+  return isAhead(retryAt) ? skip : recordRepair(view, rollout, names);
+}
+
+/** Null unless further members have come to need the repair. */
+function extendRepair(view: ClusterView, rollout: Rollout, repairing: readonly string[]): Outcome | null {
+  const added = view.instances.filter((one) => !repairing.includes(one.name) && needsRepair(view, one));
+  return added.length === 0 ? null : recordRepair(view, rollout, [...repairing, ...added.map(({ name }) => name)]);
+}
+
+/** The status lists the members, because a missing pod does not show whether its member was healthy. */
+function recordRepair(view: ClusterView, rollout: Rollout, repairing: string[]): Outcome {
+  const trial = { repairing, since: isoTime(view.nowMs) };
+  const names = repairing.join(', ');
   return record(
     { rollout: { ...rollout, trial } },
     'Normal',

@@ -2,7 +2,7 @@
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
 import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
-import { whyUnresponsive } from './pod-diagnosis.ts';
+import { awaitsScheduler, whyUnresponsive } from './pod-diagnosis.ts';
 import { currentRollout, findProvenTemplate } from './proven-template.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
 
@@ -55,9 +55,11 @@ function failsToStart(view: ClusterView, instance: Instance): boolean {
 
 function explainFailure(instance: Instance): string {
   const { name, pod, status } = instance;
+  if (awaitsScheduler(instance)) return `no scheduler handles pod ${name}; check spec.scheduling.schedulerName`;
   if (status === null || pod?.containerProblem !== undefined)
     return whyUnresponsive({ ...instance, error: hasCertificateError(instance) ? instance.error : null });
   if (status.reason === 'NewerFormat') return `the image of ${name} is too old for its data`;
+  if (status.state === 'Parked') return `${name} is parked as ${status.reason}`;
   return (status.leader ?? 0) === 0 ? isolationAdvice(instance) : `${name} does not become ready`;
 }
 

@@ -6,7 +6,7 @@ import { isOnLostNode } from './lost-members.ts';
 import { findDiskFailure } from './mount-failure.ts';
 import { fileRestoreBlocker, lacksCapacity } from './pod-diagnosis.ts';
 import { currentRollout, findFallback, runsCandidate } from './proven-template.ts';
-import { diagnoseStart } from './start-delay.ts';
+import { diagnoseStart, isOverdue } from './start-delay.ts';
 
 /** The shortest healing timeout, so that the spec's template is tried before a volume is given up. */
 const REPAIR_ERROR_AFTER_MS = 10_000;
@@ -24,6 +24,7 @@ export function awaitsTrialPod(view: ClusterView, instance: Instance): boolean {
   const trial = currentRollout(view)?.trial;
   if (trial === undefined || runsCandidate(view, instance)) return false;
   if (trial.member !== undefined) return trial.member === instance.name;
+  if (trial.repairing?.includes(instance.name) !== true) return false;
   const isBetweenPods = instance.pod?.deletionDueMs !== null && !isOnLostNode(instance);
   return isBetweenPods ? isNeeded(view, instance) : needsRepair(view, instance);
 }
@@ -36,6 +37,8 @@ export function needsRepair(view: ClusterView, instance: Instance): boolean {
   if (findDiskFailure(instance) !== null || fileRestoreBlocker(view, instance) !== null) return false;
   const delay = diagnoseStart(view, instance);
   if (delay === null || (pod?.isReady === true && !hasCertificateError(instance))) return false;
+  // A restart cancels an image pull, which a template that has already failed does not justify.
+  if (delay.kind === 'Loading' && currentRollout(view)?.retryAt !== undefined) return isOverdue(view, instance);
   const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
   return isCutOff(view, instance) || delay.elapsedMs >= timeoutMs;
 }

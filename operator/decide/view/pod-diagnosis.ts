@@ -24,6 +24,11 @@ export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volum
   return `${name} is not responding yet${error === null ? '' : `: ${error}`}`;
 }
 
+/** Whether no scheduler has placed or rejected the pod. Kubernetes reports nothing about an unknown scheduler. */
+export function awaitsScheduler({ pod, volume }: Instance): boolean {
+  return pod?.node === null && pod.unschedulable === null && volume?.phase === 'Bound';
+}
+
 /** Whether the pod is waiting for a missing Secret or ConfigMap. A new volume would not fix that. */
 export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
   return /\b(?:secret|configmap) "[^"]+" not found|non-existent config key/i.test(warning ?? '');

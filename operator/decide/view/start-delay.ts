@@ -2,12 +2,12 @@
 import type { ClusterView, Instance } from './cluster-view.ts';
 import { isCutOff, isIsolated, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
-import { lacksObject, problemOf } from './pod-diagnosis.ts';
+import { awaitsScheduler, lacksObject, problemOf } from './pod-diagnosis.ts';
 
 export type StartDelay = {
   /**
    * - `Error`: Kubernetes or the member reports one.
-   * - `Silent`: the member runs, but does not respond or finds no leader.
+   * - `Silent`: no scheduler handles the pod, or the member runs but does not respond or finds no leader.
    * - `Busy`: the pod waits for a mount or another container, or the member is catching up.
    * - `Loading`: the pod pulls its image, or the member opens its data.
    */
@@ -42,6 +42,8 @@ export function diagnoseStart(view: ClusterView, instance: Instance): StartDelay
   if (pod.isReady) return status === null ? since('Silent', lostMs, runnableSinceMs(pod)) : null;
   const unreadyMs = Math.max(pod.createdMs, pod.readyChangedMs ?? 0, pod.node?.readySinceMs ?? 0);
   const hasFailingContainer = pod.containerProblem !== undefined && !/not (finished|ready)$/.test(pod.containerProblem);
+  // The kubelet often shows a crash loop as a terminated container, without a waiting reason.
+  if (pod.exitMessage !== undefined && status === null && !instance.isOpening) return since('Error', unreadyMs);
   if (problemOf(pod) !== null || hasFailingContainer || lacksObject(instance)) return since('Error', unreadyMs);
   const kind = classifyWait(view, instance);
   return kind === null ? null : since(kind, unreadyMs, runnableSinceMs(pod));
@@ -50,6 +52,7 @@ export function diagnoseStart(view: ClusterView, instance: Instance): StartDelay
 function classifyWait(view: ClusterView, instance: Instance): StartDelay['kind'] | null {
   const { pod, status, warning, isOpening } = instance;
   if (isOpening) return 'Loading';
+  if (awaitsScheduler(instance)) return 'Silent';
   if (pod?.phase === 'Pending') return warning === null && pod.containerProblem === undefined ? 'Loading' : 'Busy';
   if (status === null) return 'Silent';
   if (view.configuration === null) return isCutOff(view, instance) ? 'Silent' : null;
