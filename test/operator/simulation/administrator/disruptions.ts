@@ -48,6 +48,14 @@ export async function combineDisruptions(stage: AdminStage): Promise<void> {
   editSpec({ replicas: 3 });
 }
 
+/** Leaves an edit that cannot run in place for long enough that the operator could try it again. */
+export async function abandonBadEdit(stage: AdminStage): Promise<void> {
+  breakTemplate(stage);
+  await stage.proceed(20);
+  await settleForLong(stage);
+  await settleForLong(stage);
+}
+
 async function settleForLong({ settleUnattended }: AdminStage): Promise<void> {
   await settleUnattended();
   await settleUnattended(LONG_MS);

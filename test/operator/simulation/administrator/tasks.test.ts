@@ -57,13 +57,21 @@ const ignoresRestore = seeing(() => ({ origin: { kind: 'Marked' } }));
 /** Bugs of the model checker that the simulation finds only by their consequences. */
 const gateBugs = modelBugs
   .filter(({ name }) => /failed template|timer|is terminating|injected container|broken pod/.test(name))
-  .map(({ name, make, caught }) => [name, 'combineDisruptions', { decide: make() }, caught] as const);
+  .map(
+    ({ name, make, caught }) =>
+      [
+        name,
+        /failed template/.test(name) ? 'abandonBadEdit' : 'combineDisruptions',
+        { decide: make() },
+        caught,
+      ] as const,
+  );
 
 const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, problem: RegExp])[] = [
   ...gateBugs,
   [
     'never restores the proven template',
-    'endureLastingFaults',
+    'abandonBadEdit',
     seeing(({ sets }) => ({ sets: { ...sets, Voters: sets.Voters && { ...sets.Voters, proven: null } } })),
     /an edit that cannot run/,
   ],

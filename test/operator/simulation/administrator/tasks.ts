@@ -3,7 +3,7 @@
 import { endureLastingFaults } from '../progress/lasting-faults.ts';
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
-import { combineDisruptions } from './disruptions.ts';
+import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
@@ -19,6 +19,7 @@ export const taskNames = [
   'rollOperatorBack',
   'requireAuthentication',
   'combineDisruptions',
+  'abandonBadEdit',
   'endureLastingFaults',
 ] as const;
 
@@ -35,5 +36,6 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   rollOperatorBack,
   requireAuthentication,
   combineDisruptions,
+  abandonBadEdit,
   endureLastingFaults,
 };
