@@ -13,6 +13,7 @@ export const FREE_SETTINGS: readonly string[] = [
   'max-writes-in-flight-size',
   'memory-limit',
   'scrub-interval',
+  'slow-leader-handover',
   'warning-apply-duration',
   'warning-unary-request-duration',
   'watch-progress-notify-interval',
