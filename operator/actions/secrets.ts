@@ -30,7 +30,7 @@ import type { KubeApi, Stored } from '../kube/types.ts';
 import { isDetachedFrom } from '../observe/ownership.ts';
 import { adminTokenSecretOf } from '../resources/admin-token-secret.ts';
 import { childMeta } from '../resources/child-meta.ts';
-import { detachedIfProtected } from '../resources/deletion-protection.ts';
+import { detachedAnnotations, detachedIfProtected } from '../resources/deletion-protection.ts';
 import { type MetadataPatch, metadataPatch, secretMetadata, withCommonMetadata } from '../resources/user-metadata.ts';
 import { detachChild } from './children.ts';
 import type { Fence } from './fence.ts';
@@ -145,7 +145,13 @@ function hasWrongOwner(cluster: RaftCluster, secret: Stored<Secret> | null): boo
 function setOwner(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fence: Fence): Promise<Stored<Secret>> {
   if (cluster.spec.deletionProtection) return detachChild(cluster, { kind: secretKind, object: secret }, api, fence);
   const { name, namespace = '', uid, resourceVersion } = secret.metadata;
-  const owner = { ownerReferences: childMeta(cluster, name).ownerReferences };
+  const removals = Object.entries(detachedAnnotations(cluster))
+    .filter(([key, value]) => secret.metadata.annotations?.[key] === value)
+    .map(([key]) => [key, null]);
+  const owner = {
+    ownerReferences: childMeta(cluster, name).ownerReferences,
+    ...(isDetachedFrom(cluster, secret.metadata) ? { annotations: Object.fromEntries(removals) } : {}),
+  };
   const version = { uid, resourceVersion, ...fence.options };
   return api.patch(secretKind, { namespace, name }, { metadata: owner }, version);
 }
