@@ -64,11 +64,11 @@ export class Nodes {
     return this.#growZones(1) || isAnyFull;
   }
 
-  /** Gives each zone a second running node. @returns whether any zone lacked one */
-  addSpareNodes(): boolean {
-    return this.#growZones(2);
+  addNodePerZone(): void {
+    this.#growZones(Number.POSITIVE_INFINITY);
   }
 
+  /** Adds a node to each zone that has fewer running ones. @returns whether there was such a zone */
   #growZones(runningNodes: number): boolean {
     const zones = [...Map.groupBy(this.#names, zoneName).values()];
     const small = zones.filter((all) => all.filter((node) => this.isUp(node)).length < runningNodes);

@@ -21,6 +21,10 @@ for (const task of taskNames) {
   });
 }
 
+test('a scale-out blocks no repair under a quota or behind an expired certificate', async () => {
+  for (const seed of [6, 26, 56, 70]) await simulate(seed, { task: 'endureLastingFaults' });
+});
+
 /** An operator that decides on a distorted observation. */
 function seeing(distort: (observed: Observed) => Partial<Observed>): Options {
   return { decide: ({ observed }) => decide(viewOf({ ...observed, ...distort(observed) })) };
@@ -72,7 +76,11 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
   [
     'never restores the proven template',
     'abandonBadEdit',
-    seeing(({ sets }) => ({ sets: { ...sets, Voters: sets.Voters && { ...sets.Voters, proven: null } } })),
+    seeing(({ sets }) => {
+      if (sets.Voters === null) return {};
+      const { proven: _, ...Voters } = sets.Voters;
+      return { sets: { ...sets, Voters } };
+    }),
     /an edit that cannot run/,
   ],
   [

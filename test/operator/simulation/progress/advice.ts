@@ -115,12 +115,11 @@ function makeRoom({ store, cluster, checker, spec, nodes, policies, pick, editSp
   if (cause === 'exceeded quota') return policies.lift();
   if (nodes.restoreCapacity()) return;
   if (spec().scheduling.defaults === 'Required') return editSpec({ scheduling: { defaults: 'Preferred' } });
-  if (nodes.addSpareNodes()) return;
   // No other node helps if another member has taken the node with the pod's local disk.
   const [, name = ''] =
     /delete PersistentVolumeClaim \S+ and pod ([\w-]+)/.exec(String(cluster.status().plan?.blockers)) ?? [];
   const claim = findClaim(store, name);
-  if (claim === null) return;
+  if (claim === null) return nodes.addNodePerZone();
   checker.allowDeletion(claim);
   store.delete(claim.kind, NAMESPACE, claim.metadata.name);
   store.delete('Pod', NAMESPACE, name, {}, true);
