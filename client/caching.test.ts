@@ -15,7 +15,7 @@ test('requests bypass caches, and responses forbid caching', async (t) => {
   await watch.close();
   assert.equal(fetch.mock.callCount(), 8);
   for (const { arguments: sent, result } of fetch.mock.calls) {
-    assert.equal(sent[1]?.cache, 'no-store', String(sent[0]));
+    assert.equal(sent[1]?.cache, 'no-store', sent[0] as string);
     assert.match((await result!).headers.get('cache-control') ?? '', /^no-store(?:, no-transform)?$/);
   }
 });

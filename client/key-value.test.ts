@@ -6,7 +6,7 @@ const at = { createRevision: 2, modRevision: 3, version: 2, lease: null };
 
 test('a copy of a pair keeps its key and value', () => {
   const pair = new KeyValue('color', new TextEncoder().encode('grün'), at);
-  for (const copy of [{ ...pair }, structuredClone(pair)])
+  for (const copy of [{ ...(pair as object) }, structuredClone(pair)])
     assert.deepEqual(copy, { key: 'color', value: 'grün', ...at });
 });
 

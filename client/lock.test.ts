@@ -207,7 +207,7 @@ test('a waiter queues again when its lease has ended', async (t) => {
 test('a poll that is refused affects only the lock that caused the refusal', async (t) => {
   const { url } = await startTestApi(t, { limits: { maxTxnOperations: 2 } });
   const fetch: typeof globalThis.fetch = async (address, init) =>
-    String(init?.body).includes('forbidden/')
+    typeof init?.body === 'string' && init.body.includes('forbidden/')
       ? Response.json({ error: { code: 'permission_denied', message: 'not allowed' } }, { status: 403 })
       : globalThis.fetch(address, init);
   const client = createClient({ endpoints: [url], fetch });

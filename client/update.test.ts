@@ -40,7 +40,7 @@ for (const [what, change] of Object.entries(changes)) {
     const put = () => Promise.reject(new QuorateError('precondition_failed', 'overtaken'));
     const outcome = update({ get, put }, 'n', change, { timeoutMs: 5_000 }).catch((error) => error.code);
     for (await setImmediate(); performance.now() < 5_000; await setImmediate()) time.advance(100);
-    assert.equal(await Promise.race([outcome, 'still running']), 'timeout');
+    assert.equal(await Promise.race([outcome, Promise.resolve('still running')]), 'timeout');
     assert.deepEqual([...deadlinesMs], [5_000]);
   });
 }

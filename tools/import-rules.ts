@@ -114,6 +114,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/runtime/',
       'node/admission/',
       'node/store/engine.ts',
+      'node/store/replication/state.ts',
       'node/store/etcd-ids.ts',
       'node/store/types.ts',
       'node/server/',
@@ -147,7 +148,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
     packages: pureNode,
   },
-  'operator/members/': { allowed: ['operator/api/', 'client/'] },
+  'operator/members/': { allowed: ['operator/api/', 'operator/kube/kinds.ts', 'client/'] },
   'operator/observe/': { allowed: ['operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'] },
   'operator/decide/': {
     allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/types.ts'],

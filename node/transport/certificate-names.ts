@@ -61,7 +61,7 @@ async function matchesByDns(dnsNames: readonly string[], address: string): Promi
     if (dnsNames.some((name) => (name.startsWith('*.') ? hostname.endsWith(name.slice(1)) : name === hostname)))
       return true;
   }
-  if (failures.length > 0) throw failures[0];
+  if (failures[0] !== undefined) throw failures[0];
   return false;
 }
 

@@ -47,7 +47,7 @@ export class MemberAccess {
       token: adminTokenIn(this.#caches.secrets.get(namespace, adminTokenSecret(name))),
       prestopKey: prestopKey(cluster),
       fetch: async (url, init) => {
-        const [pod = ''] = new URL(String(url)).hostname.split('.');
+        const [pod = ''] = new URL(url instanceof Request ? url.url : url).hostname.split('.');
         return this.#connections.fetchFor(`${namespace}/${name}`, pod, await this.tlsFor(cluster, pod))(url, init);
       },
     });

@@ -60,7 +60,7 @@ test('a successor needs sustained, recent and current evidence', () => {
   /** Each character is one round's candidate. */
   const choose = (rounds: string, spacing = 1): number | undefined => {
     let history: readonly Evidence[] = [];
-    for (const [at, id] of [...rounds].entries()) {
+    for (const [at, id] of rounds.split('').entries()) {
       const candidates = id === '-' ? [] : [{ id: Number(id), delayMs: 1 }];
       history = addEvidence(history, { round: at * spacing, candidates });
     }

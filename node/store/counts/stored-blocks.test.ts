@@ -9,7 +9,7 @@ const OPTIONS = { ...STORE_OPTIONS, blockSizes: { split: 2, full: 3, max: 4 } };
 test('counts that an older release did not update are discarded, even if their total is still right', async () => {
   const subject = await StoreUnderTest.create(OPTIONS);
   const { engine, store } = subject;
-  await subject.applyAll([...'abcdefghijklmnopqrst'].map((key) => put(key, 'v')));
+  await subject.applyAll('abcdefghijklmnopqrst'.split('').map((key) => put(key, 'v')));
   await store.writeBack();
   while (await store.indexKeysStep(100));
   const stale = await engine.scan(blocksTable(), { limit: 1000 });
