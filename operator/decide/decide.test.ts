@@ -102,7 +102,10 @@ function mustHaveConverged(world: World): void {
       assert.ok(world.pods[name.replace(/^data-/, '')] !== undefined, `${name} has data and no pod`);
 }
 
-for (let seed = 1; seed <= 40; seed++) {
+/** These walks lose more volumes than the operator may replace in an hour. */
+const rateLimitedSeeds = [101, 296];
+
+for (const seed of [...Array.from({ length: 40 }, (_, index) => index + 1), ...rateLimitedSeeds]) {
   test(`the cluster converges after random faults and spec changes: seed ${seed}`, () => {
     const random = seeded(seed);
     const trace: string[] = [];

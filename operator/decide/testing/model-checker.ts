@@ -8,7 +8,15 @@ import { currentRollout } from '../view/proven-template.ts';
 import { applyDecision } from './apply-decision.ts';
 import { failedRevert, needlessRecovery, watchTemplate } from './consequences.ts';
 import { observeWorld } from './observe-world.ts';
-import { disarmAlarms, faultMoves, loseStatus, type Move, progressMoves, repairMoves } from './transitions.ts';
+import {
+  disarmAlarms,
+  faultMoves,
+  loseStatus,
+  type Move,
+  progressMoves,
+  repairMoves,
+  replacementExpiryMoves,
+} from './transitions.ts';
 import { BROKEN, newWorld, TOO_MANY_CPUS, type World } from './world.ts';
 
 export type Decide = (view: ClusterView) => Decision;
@@ -140,7 +148,7 @@ export function walk(spec: RaftClusterSpec, random: () => number, decide: Decide
   for (const move of repairMoves(world)) make(world, move, trace);
   settleAndCheck(failedRevert);
   for (let again = 0; again < 8; again++) {
-    const advised = advisedMoves(world);
+    const advised = [...advisedMoves(world), ...replacementExpiryMoves(world)];
     if (advised.length === 0) break;
     for (const move of advised) make(world, move, trace);
     untilQuiet(world, decide, trace);

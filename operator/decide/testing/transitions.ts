@@ -106,6 +106,14 @@ function letTimeoutExpire(name: string): (world: World) => void {
   };
 }
 
+/** The model's clock is frozen, so the hourly replacement limit expires only through this move. */
+export function replacementExpiryMoves({ status: { replacements = [] } }: World): Move[] {
+  const expire = (w: World): void => {
+    w.status.replacements = replacements.map(({ name }) => ({ name, at: LONG_AGO }));
+  };
+  return replacements.some(({ at }) => at !== LONG_AGO) ? [{ name: 'wait for an hour', apply: expire }] : [];
+}
+
 /** The ends of faults: a node returns, or the webhook is fixed, and its containers finish. */
 export function repairMoves(world: World): Move[] {
   const returns = Object.keys(world.deadNodes)
