@@ -7,7 +7,7 @@ import { parsePodName } from '../../api/names.ts';
 import type { Action } from '../types.ts';
 import { isRecovering, isServing } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
-import { BROKEN, hasQuorum, neverStarts, templateOf, votersOf, type World } from './world.ts';
+import { BROKEN, hasQuorum, neverStarts, TOO_MANY_CPUS, templateOf, votersOf, type World } from './world.ts';
 
 /** The cluster's members, by name, once Kubernetes has finished every deletion that has begun. */
 export type Outlook = {
@@ -55,26 +55,34 @@ export function isQuorum(names: readonly string[], { voters }: Outlook): boolean
 /** Notes whether the reconciliation that is about to run can see the current template fail. */
 export function watchTemplate(world: World): void {
   const template = templateOf(world);
-  const isFailing = Object.entries(world.pods).some(
-    ([name, pod]) =>
-      pod.template === template &&
-      pod.isRepair !== true &&
-      // An additional pod's lack of capacity says nothing about replacing an existing pod.
-      (template.includes(BROKEN) || outlookOf(world).members.includes(name)) &&
-      pod.phase === 'Starting' &&
-      pod.injected === undefined &&
-      !(name in world.deadNodes),
-  );
-  if (neverStarts(template) && isFailing) world.seenFailing = template;
-  else if (world.seenFailing !== template) delete world.seenFailing;
+  if (world.seenFailing?.template !== template) delete world.seenFailing;
+  if (!neverStarts(template)) return;
+  for (const [name, pod] of Object.entries(world.pods)) {
+    if (pod.template !== template || pod.phase !== 'Starting' || pod.injected !== undefined || name in world.deadNodes)
+      continue;
+    // A pod that replaces a serving member may fit where an additional pod, or that of a member that was down, does not.
+    const mayFitElsewhere =
+      template.includes(TOO_MANY_CPUS) &&
+      (pod.isRepair === true || !(template.includes(BROKEN) || outlookOf(world).members.includes(name)));
+    world.seenFailing = { template, allowsTrial: mayFitElsewhere && world.seenFailing?.allowsTrial !== false };
+  }
+}
+
+/** While the spec's template is known to fail, a member may restart only with the proven one, or for a first trial. */
+function mayRestart({ seenFailing, sets, status }: World, name: string): boolean {
+  if (seenFailing === undefined) return true;
+  const { template, proven } = sets[parsePodName(CLUSTER, name)!.set]!;
+  if (proven === undefined || neverStarts(proven)) return false;
+  return template === proven || (seenFailing.allowsTrial && status.rollout?.trial?.member === name);
 }
 
 /** The invariants that an action has violated, given the world after it. */
 export function consequencesOf({ kind }: Action, before: Outlook, world: World): string[] {
   // The user has agreed to lose data, or the action only selects the cluster.
   if (world.isDeleting || isRecovering(world) || kind === 'Record') return [];
-  const isTemplateFailed = world.seenFailing !== undefined && world.seenFailing === world.sets.Voters?.template;
-  return harmDone(before, outlookOf(world), { isHibernating: world.spec.replicas === 0, isTemplateFailed });
+  const after = outlookOf(world);
+  const isTemplateFailed = before.serving.some((name) => !after.serving.includes(name) && !mayRestart(world, name));
+  return harmDone(before, after, { isHibernating: world.spec.replicas === 0, isTemplateFailed });
 }
 
 /** The invariants that the operator has violated by changing the outlook. The operator simulation uses them too. */

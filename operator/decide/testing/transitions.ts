@@ -167,7 +167,6 @@ function createPod(name: string): (world: World) => void {
       directory: null,
     };
     const volume = world.volumes[`data-${name}`]!.id;
-    const { trial, failedRepair } = world.status.rollout ?? {};
     world.pods[name] = {
       id: `p${world.counter++}`,
       volume,
@@ -175,7 +174,7 @@ function createPod(name: string): (world: World) => void {
       phase: 'Starting',
       isRecent: 'Created',
       ...(world.injection === undefined ? {} : { injected: world.injection }),
-      ...((trial ?? failedRepair) !== undefined && trial?.member === undefined ? { isRepair: true } : {}),
+      ...(world.status.rollout?.trial?.repairing?.includes(name) ? { isRepair: true } : {}),
       role: null,
     };
     delete world.deadNodes[name];

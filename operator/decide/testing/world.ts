@@ -48,7 +48,7 @@ export type PodModel = {
   isRestarting?: true;
   /** What an injected init container does until the webhook is fixed. */
   injected?: Injection;
-  /** Set if the pod was created to repair a member that was already down, so that its failure proves nothing. */
+  /** Set if the pod was created to repair a member that was already down. */
   isRepair?: true;
   /** Whether the pod's member was told to leave the Services. */
   hasLeft?: true;
@@ -94,7 +94,7 @@ export type World = {
   /** The init container that a webhook adds to new pods. */
   injection?: Injection;
   /** The current template, if the operator has had the chance to see it fail. Only the invariants read this. */
-  seenFailing?: string;
+  seenFailing?: { template: string; allowsTrial: boolean };
   /** Generates IDs for pods, volumes and incarnations. */
   counter: number;
   faultsLeft: number;
