@@ -33,7 +33,7 @@ test('the oldest current warning comes first, which keeps the status stable', as
     { ...event('pod has unbound immediate PersistentVolumeClaims', 7, 7), reason: 'FailedScheduling' },
   ]);
   assert.deepEqual(await warnings.of(pod), ['secret "a" not found', 'secret "b" not found']);
-  assert.deepEqual(asked, [{ namespace: 'apps', fieldSelector: 'type=Warning,regarding.uid=u' }]);
+  assert.deepEqual(asked, [{ namespace: 'apps', fieldSelector: 'regarding.uid=u' }]);
   await warnings.of(pod);
   assert.equal(asked.length, 1, 'passes come faster than Kubernetes warns');
   clock.ms += 10_000;
@@ -51,4 +51,18 @@ test('an operator that may not read events continues without warnings', async ()
 test('a warning keeps the name of its volume, although that contains a UID', async () => {
   const note = 'MountVolume.SetUp failed for volume "pvc-0b0e7a52-1234-4c6e-9d1f-5a7c3e2b8f10"';
   assert.deepEqual(await reading(() => [event(note, 1, 0)]).warnings.of(pod), [note]);
+});
+
+test('a volume warning ends once the kubelet has reached a later step, unless it recurs', async () => {
+  const pulling = { ...event('Pulling image', 6, 6), type: 'Normal', reason: 'Pulling' };
+  const sandbox = { ...event('no IP addresses', 6, 0), reason: 'FailedCreatePodSandBox' };
+  const scheduled = { ...event('Assigned', 6, 6), type: 'Normal', reason: 'Scheduled' };
+  for (const reason of ['FailedMount', 'FailedAttachVolume']) {
+    const current = (lastMinutesAgo: number, other: object) =>
+      reading(() => [{ ...event('disk', 8, lastMinutesAgo), reason }, other]).warnings.of(pod);
+    assert.deepEqual(await current(7, pulling), []);
+    assert.deepEqual(await current(7, sandbox), ['no IP addresses']);
+    assert.deepEqual(await current(7, scheduled), ['disk']);
+    assert.deepEqual(await current(1, pulling), ['disk']);
+  }
 });

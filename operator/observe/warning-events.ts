@@ -41,7 +41,7 @@ export class Warnings {
   readonly of: WarningsOf = ({ namespace, by }) => {
     const nowMs = this.#clock.wallMs();
     for (const [key, { atMs }] of this.#responses) if (nowMs - atMs >= GOOD_FOR_MS) this.#responses.delete(key);
-    const fieldSelector = `type=Warning,${by === 'ReplicaSets' ? 'regarding.kind=ReplicaSet' : `regarding.uid=${by.uid}`}`;
+    const fieldSelector = by === 'ReplicaSets' ? 'type=Warning,regarding.kind=ReplicaSet' : `regarding.uid=${by.uid}`;
     const key = `${namespace} ${fieldSelector}`;
     const known = this.#responses.get(key);
     if (known !== undefined) return known.notes;
@@ -55,7 +55,8 @@ export class Warnings {
     try {
       const { items } = await this.#api.list(eventKind, { namespace, fieldSelector });
       return (
-        items
+        dropResolvedVolumeWarnings(items)
+          .filter(({ type }) => type !== 'Normal')
           // A pod's status reports scheduling problems. The event would outlive them, and hide the current problem.
           .filter(({ reason }) => reason !== 'FailedScheduling')
           .filter((event) => nowMs - lastMs(event) < GIVEN_WITHIN_MS)
@@ -67,6 +68,18 @@ export class Warnings {
       throw error;
     }
   }
+}
+
+/**
+ * The kubelet creates the sandbox and pulls images only after it has mounted all volumes. The pod's status does not show
+ * that progress, so an earlier warning would blame the disk for a slow pull.
+ */
+function dropResolvedVolumeWarnings(events: readonly Stored<Event>[]): Stored<Event>[] {
+  const laterSteps = events.filter(({ reason }) => /^(FailedCreatePodSandBox|Pulling|Pulled)$/.test(reason ?? ''));
+  const mountedMs = Math.max(0, ...laterSteps.map(lastMs));
+  return events.filter(
+    (event) => !/^Failed(Mount|AttachVolume)$/.test(event.reason ?? '') || lastMs(event) > mountedMs,
+  );
 }
 
 /** Keeps the name of the volume, which often contains a UID, because it tells the member's disk from other volumes. */
