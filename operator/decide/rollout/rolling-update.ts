@@ -65,7 +65,7 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   return restart(
     view,
     next,
-    next.isOutdated ? OUTDATED : 'the volume was expanded, and resizing its file system requires a restart',
+    canBeUpdated(view, next) ? OUTDATED : 'the volume was expanded, and resizing its file system requires a restart',
   );
 };
 

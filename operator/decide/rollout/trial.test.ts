@@ -304,3 +304,25 @@ test('a container that has exited is an error before the kubelet reports a crash
   const slots = { 2: down(2, 'now', 30, { exitMessage: 'EIO' }) };
   assert.equal(reconcile({ rollout: { trial }, slots }).step, 'TrialFailed db-2');
 });
+
+test('with one or two voters, a mount failure that lasts 30 s fails the first trial', () => {
+  const warning = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
+  for (const voters of [1, 2]) {
+    const after = (seconds: number) =>
+      reconcile({
+        voters,
+        rollout: { trial: { ...trial, member: 'db-0' } },
+        slots: [{ ...down(0, 'now', seconds, { phase: 'Pending' }), warning }],
+        observed: { configuration: null },
+      });
+    assert.deepEqual([after(29).step, after(30).step], ['Wait', 'TrialFailed db-0']);
+    assert.match(after(30).status.failedTemplate!.message, /applyFSGroup/);
+  }
+});
+
+test('a resize during a halted rollout restarts the member with the proven template, and says why', () => {
+  const volume = volumeOf(2, { resizePendingSinceMs: startMs - 600_000 });
+  const { step, held, plan } = reconcile({ ...failed(60), slots: { 2: { volume } } });
+  assert.deepEqual([step, held], ['EvictPod db-2', 'old']);
+  assert.match(plan.reason, /the volume was expanded/);
+});

@@ -9,10 +9,10 @@ import { isImagePullFailure } from '../../api/image-pull.ts';
 import type { Rollout } from '../../api/status.ts';
 import { consequence, firstOf, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
-import { presumeVoters } from '../view/connectivity.ts';
+import { presumeVoters, toleratesRestart } from '../view/connectivity.ts';
 import { describeFailure } from '../view/failed-template.ts';
 import { awaitsTrialPod, holdsChosenTemplate, isNeeded, needsRepair } from '../view/held-template.ts';
-import { isOnLostNode } from '../view/lost-members.ts';
+import { isOnLostNode, runnableSinceMs } from '../view/lost-members.ts';
 import { findDiskFailure } from '../view/mount-failure.ts';
 import { currentRollout, findFallback, isServing, remainingReadyMs, runsCandidate } from '../view/proven-template.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
@@ -21,6 +21,8 @@ import { restart } from './restart.ts';
 const FIRST_RETRY_MS = 60_000;
 /** How long a pod without an error may take to start while another voter is down. */
 const URGENT_START_MS = 30_000;
+/** A cluster that does not retry gives the kubelet this long to overcome a mount failure. */
+const ONLY_MOUNT_ATTEMPT_MS = 30_000;
 /** A repair is given up if it has created no pod for this long, and none is starting. */
 const IDLE_REPAIR_MS = 180_000;
 
@@ -51,7 +53,11 @@ function judgeMember(view: ClusterView, rollout: Rollout, name: string, isStoppi
     const { trial: _, retryAt: __, failedRepair: ___, ...passed } = rollout;
     return record({ rollout: passed }, 'Normal', 'TrialPassed', `${name} is healthy with the new pod template`, name);
   }
-  if (hasOwnFault(view, subject)) {
+  const isOutage = hasPod && subject.set === 'Voters' && !toleratesRestart(view);
+  if (isOutage && findDiskFailure(subject) === 'Mount' && !isOnLostNode(subject)) {
+    // Telling a bad disk from a bad template would require a second outage.
+    if (view.nowMs - runnableSinceMs(subject.pod!) >= ONLY_MOUNT_ATTEMPT_MS) return fail(view, rollout, subject);
+  } else if (hasOwnFault(view, subject)) {
     // A template can break a mount or damage data too, so only the first such fault passes as a coincidence.
     if (hasPod && rollout.failures !== undefined) return fail(view, rollout, subject);
     const counted = hasPod ? { ...rollout, failures: 1 } : rollout;
