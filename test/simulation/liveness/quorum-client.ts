@@ -72,19 +72,23 @@ export class QuorumClient {
     }
   }
 
-  /** Renews through all members at once, because one that cannot reach the leader does not fail within the TTL. */
+  /** Like the real client, renews after a third of the TTL, and divides the rest among the members. */
   async #keepAlive(): Promise<void> {
-    const { world, observers } = this.#cluster;
-    const renew = async (machine: Machine): Promise<void> => {
+    const { world, observers, plan } = this.#cluster;
+    const intervalMs = (1000 * this.ttlSeconds) / 3;
+    const timeoutMs = (2 * intervalMs) / this.#quorum.length;
+    for (let failures = 0; !this.#cluster.isOver; ) {
       const askedMs = world.nowMs;
-      const result = await this.#send(machine, ({ member }) => member.keepAlive(LEASE, { timeoutMs: this.#timeoutMs }));
-      if (result === null) return;
+      const machine = this.#quorum[failures % this.#quorum.length]!;
+      const result = await this.#send(machine, ({ member }) => member.keepAlive(LEASE, { timeoutMs }), timeoutMs);
+      if (result === null) {
+        failures += 1;
+        await sleep(world, plan.heartbeatIntervalMs);
+        continue;
+      }
       observers.oracle.leaseHeld(LEASE, askedMs, result.ttlSeconds);
-      this.renewedMs = Math.max(this.renewedMs, askedMs);
-    };
-    while (!this.#cluster.isOver) {
-      for (const machine of this.#quorum) void renew(machine);
-      await sleep(world, (1000 * this.ttlSeconds) / 3);
+      this.renewedMs = askedMs;
+      await sleep(world, Math.max(0, askedMs + intervalMs - world.nowMs));
     }
   }
 
@@ -103,9 +107,13 @@ export class QuorumClient {
     return null;
   }
 
-  async #send<T>(machine: Machine, request: (connection: Connection) => Promise<T>): Promise<T | null> {
+  async #send<T>(
+    machine: Machine,
+    request: (connection: Connection) => Promise<T>,
+    timeoutMs = this.#timeoutMs,
+  ): Promise<T | null> {
     const { world } = this.#cluster;
-    const reply = await call(world, machine, this.#timeoutMs, (member) => serve(member, ROOT, request));
+    const reply = await call(world, machine, timeoutMs, (member) => serve(member, ROOT, request));
     if (reply.kind === 'Answered') return reply.value;
     world.trace.add(`client quorum ${machine.name} ${reply.code}`);
     return null;
