@@ -14,6 +14,7 @@ import { UNKNOWN_MEMBER_ID } from '../leader/diverged-members.ts';
 import type { Observer } from '../observer.ts';
 import type { AppliedState, StagedSnapshot } from '../state/applied-state.ts';
 import { IncomingSnapshots } from './incoming-snapshots.ts';
+import { LatestAlarm } from './latest-alarm.ts';
 import { OutgoingSnapshots } from './outgoing-snapshots.ts';
 
 export type SnapshotExchangeDependencies = {
@@ -51,11 +52,12 @@ export class SnapshotExchange {
         return this.#isAccepted;
       },
     });
+    const alarm = new LatestAlarm(raft, state);
     this.#outgoing = new OutgoingSnapshots(network, clock, observer, {
       openFiles: () => state.openSnapshotOfFiles(),
       openRows: () => state.openSnapshot(NEWEST_FORMAT),
       leadingTerm: () => (raft.leader === self ? raft.term : null),
-      isSuspect: () => state.store?.corrupt.some((id) => id === self || id === UNKNOWN_MEMBER_ID) ?? false,
+      isSuspect: () => alarm.names(self) || alarm.names(UNKNOWN_MEMBER_ID),
       finished: (to, outcome) => {
         if (outcome === 'Failed') this.#catchingUp.delete(to);
         raft.reportSnapshot(to, outcome);

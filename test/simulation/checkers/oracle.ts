@@ -81,11 +81,9 @@ export class Oracle {
     const index = entries.at(-1)?.index ?? baseIndex;
     // A request may have failed because of an entry that is now lost.
     this.#failed = new Set();
-    this.#begin(new History(clusterId, this.#maxResultBytes, before.revisionSharedWith(baseIndex, entries)), [
-      ...before.through(baseIndex),
-      ...kept,
-      { kind: 'TakenOver', index },
-    ]);
+    const history = new History(clusterId, this.#maxResultBytes, before.revisionSharedWith(baseIndex, entries));
+    history.model.expectsCorruptAlarm = before.model.expectsCorruptAlarm;
+    this.#begin(history, [...before.through(baseIndex), ...kept, { kind: 'TakenOver', index }]);
     this.#world.check(
       this.history.firstRevision > this.#knownRevision,
       () => `a recovered cluster begins with revision ${this.history.firstRevision}, ${this.#knownRevision} was seen`,

@@ -1,0 +1,48 @@
+/**
+ * The CORRUPT alarm as of the end of the leader's log. After a crash, the applied state may lack an alarm or its disarm.
+ * A snapshot cannot wait for them to be reapplied, because the leader may need its receiver to commit anything.
+ */
+import type { MemberId, RaftCore } from '../../raft/types.ts';
+import { decodeUnlessKeyOperation } from '../../store/codec/codec.ts';
+import type { AppliedState } from '../state/applied-state.ts';
+
+const PAGE_BYTES = 1 << 20;
+
+export class LatestAlarm {
+  readonly #raft: RaftCore;
+  readonly #state: AppliedState;
+  #scannedTerm = 0;
+  #scannedIndex = 0;
+  readonly #lastMarks = new Map<MemberId, { readonly index: number; readonly isCorrupt: boolean }>();
+
+  constructor(raft: RaftCore, state: AppliedState) {
+    this.#raft = raft;
+    this.#state = state;
+  }
+
+  names(id: MemberId): boolean {
+    this.#scan();
+    const mark = this.#lastMarks.get(id);
+    if (mark !== undefined && mark.index > this.#state.appliedIndex) return mark.isCorrupt;
+    return this.#state.store?.corrupt.includes(id) ?? false;
+  }
+
+  #scan(): void {
+    // Another leader may have replaced the scanned entries.
+    if (this.#scannedTerm !== this.#raft.term) {
+      this.#scannedTerm = this.#raft.term;
+      this.#scannedIndex = 0;
+      this.#lastMarks.clear();
+    }
+    for (;;) {
+      const entries = this.#raft.entriesFrom(Math.max(this.#scannedIndex, this.#state.appliedIndex) + 1, PAGE_BYTES);
+      if (entries.length === 0) return;
+      for (const { index, data } of entries) {
+        const command = data.length === 0 ? null : decodeUnlessKeyOperation(data);
+        if (command?.kind === 'MarkCorrupt')
+          for (const id of command.members) this.#lastMarks.set(id, { index, isCorrupt: command.isCorrupt });
+        this.#scannedIndex = index;
+      }
+    }
+  }
+}
