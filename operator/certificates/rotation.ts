@@ -226,8 +226,8 @@ function isCurrent(
   const remainingMs = certificate.validToDate.getTime() - nowMs;
   if (remainingMs <= CERTIFICATE_RENEW_BEFORE_MS) return false;
   const names = (certificate.subjectAltName ?? '').split(', ');
-  // A host name that was removed from the spec must also leave the certificate.
-  if (names.length > hosts.length) return false;
+  // A host name that was removed from the spec must also leave the certificate. A user's certificate has no hosts.
+  if (hosts.length > 0 && names.length > hosts.length) return false;
   return hosts.every((host) =>
     isIP(host) === 0 ? names.includes(`DNS:${host}`) : certificate.checkIP(host) !== undefined,
   );
