@@ -1,6 +1,8 @@
 /**
  * Models the Kubernetes controllers: StatefulSets, Jobs, disruption budgets, PVC protection and garbage collection.
  */
+
+import { annotations } from '../../../operator/api/names.ts';
 import { restoreDirectory } from '../../../operator/api/restore.ts';
 import { foregroundFinalizer, orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
@@ -135,7 +137,11 @@ export class Controllers {
         spec: { ...copy(template.spec), storageClassName: storageClass.metadata.name },
         status: { phase: 'Bound' },
       });
-      if (this.#warn(set, podName, this.#policies.refusalOfPod(podName, spec.template.spec))) break;
+      if (this.#warn(set, podName, this.#policies.refusalOfPod(podName, spec.template.spec))) {
+        if (this.#members.directories.has(claim.metadata.uid))
+          this.#policies.rejectedTemplates.add(spec.template.metadata.annotations[annotations.templateHash]);
+        break;
+      }
       this.#store.create({
         apiVersion: 'v1',
         kind: 'Pod',

@@ -33,7 +33,7 @@ test('detects an injected bug: treats every unschedulable disk as lost with its 
         ...observed,
         cluster: { ...cluster, status: { ...cluster.status, ...(members === undefined ? {} : { members }) } },
         slots: observed.slots.map((slot) =>
-          slot.volume === null ? slot : { ...slot, volume: { ...slot.volume, disk } },
+          slot.volume === null || slot.pod?.node !== null ? slot : { ...slot, volume: { ...slot.volume, disk } },
         ),
       }),
     );

@@ -87,9 +87,8 @@ export class InvariantChecker {
     // An initial member that never accepted the bootstrap record holds no data.
     if (claim === null || directory === undefined || directory.grant === null) return;
     if (directory.isDamaged || directory.incarnation !== replacing.incarnation) return;
-    const isMember = [...this.#members.rafts.values()].some(({ members }) =>
-      members.some(({ incarnation }) => incarnation === directory.incarnation),
-    );
+    const { members = [] } = this.#members.rafts.get(directory.grant.clusterId) ?? {};
+    const isMember = members.some(({ incarnation }) => incarnation === directory.incarnation);
     if (isMember && (this.#nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
       throw new Error(`${replacing.name} is replaced although its disk is intact, and a new volume cannot help`);
     }

@@ -34,6 +34,8 @@ export class Policies {
   memoryNeed: { readonly pod: string; readonly bytes: number } | null = null;
   /** The rejection messages since this set was last cleared. */
   readonly refusals = new Set<string>();
+  /** The hashes of the pod templates with which the pod of a current member was rejected. */
+  readonly rejectedTemplates = new Set<unknown>();
 
   constructor(store: ObjectStore) {
     this.#store = store;

@@ -9,16 +9,14 @@ import { bytesText } from '../../../operator/api/quantity.ts';
 import type { ConditionType } from '../../../operator/api/types.ts';
 import { bytesOf, capacityOf, LARGEST, largestOf, requestedSize } from './disk-growth.ts';
 import { BROKEN } from './images.ts';
-import type { ModelMembers } from './model-members.ts';
-import type { Fields, ObjectStore } from './object-store.ts';
-import { MIRROR, memberContainerOf, memoryLimitOf, type Policies } from './policies.ts';
+import type { Fields } from './object-store.ts';
+import { memberPods } from './pods.ts';
+import { MIRROR, memberContainerOf, memoryLimitOf } from './policies.ts';
+import { type Situation, wasTemplateRejected } from './progress/obstacles.ts';
 import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
-export type Stage = {
-  readonly store: ObjectStore;
+export type Stage = Situation & {
   readonly cluster: StoredCluster;
-  readonly members: ModelMembers;
-  readonly policies: Policies;
   readonly trace: string[];
   readonly pick: <T>(items: readonly T[]) => T;
   readonly editSpec: (change: Fields) => void;
@@ -38,7 +36,7 @@ export async function changeUnderPolicies(stage: Stage): Promise<void> {
   const { store, cluster, policies, trace, pick, editSpec, settle } = stage;
   const maybe = (): boolean => pick([true, false]);
   for (let count = pick([1, 2]); count > 0; count--) trace.push(`policy: ${policies.impose(pick)}`);
-  const pod = pick(store.list('Pod')).metadata.name;
+  const pod = pick(memberPods(store)).metadata.name;
   const accident = pick(['none', 'pod is deleted', 'is out of memory']);
   trace.push(`accident of ${pod}: ${accident}`);
   if (accident === 'pod is deleted') store.delete('Pod', NAMESPACE, pod, {}, true);
@@ -68,7 +66,7 @@ export async function upgradeBehindMirror(stage: Stage): Promise<void> {
   await stage.upgradeOperator(BROKEN);
   mustBeNamed(stage, 'Ready', `${MIRROR}${BROKEN}`);
   await stage.upgradeOperator('operator:2');
-  const stale = stage.store.list('Pod').find((pod) => !memberContainerOf(pod['spec'] as Fields).image.endsWith(':2'));
+  const stale = memberPods(stage.store).find((pod) => !memberContainerOf(pod['spec'] as Fields).image.endsWith(':2'));
   if (stale !== undefined) starved(stage, `the upgrade of ${stale.metadata.name}`);
   await mustHaveRecovered(stage);
 }
@@ -80,7 +78,7 @@ async function checkInvariants(stage: Stage, afterMs: number): Promise<void> {
   policies.refusals.clear();
   await settle();
   for (const refusal of policies.refusals) mustBeNamed(stage, 'Degraded', refusal);
-  const killed = store.list('Pod').find((pod) => policies.isOutOfMemory(pod));
+  const killed = memberPods(store).find((pod) => policies.isOutOfMemory(pod));
   if (killed !== undefined) mustBeNamed(stage, 'MemorySufficient', `${killed.metadata.name} ran out of memory`);
   checkProgress(stage, killed !== undefined);
 }
@@ -100,11 +98,13 @@ function checkProgress(stage: Stage, isMemberKilled: boolean): void {
   // With a member down, a restart or a change of voters may be unsafe.
   if (isMemberKilled || isRefused('pods "')) return;
   const limit = bytesOf(spec.resources.limits.memory);
-  const outdated = store.list('Pod').find((pod) => memoryLimitOf(pod['spec'] as Fields) !== limit);
+  const outdated = memberPods(store).find((pod) => memoryLimitOf(pod['spec'] as Fields) !== limit);
   // The PodDisruptionBudget already counts the voters of a scale-up, so an unfinished scale-up may block all evictions.
   const voters = members.votersOf(id).length;
   const mayEvict = !policies.denies('evictions') && (voters === spec.replicas || voters - 1 > spec.replicas / 2);
-  if (outdated !== undefined && mayEvict) starved(stage, `the restart of ${outdated.metadata.name}`);
+  // A rejected template waits for its next trial, which `mustHaveRecovered` awaits.
+  if (outdated !== undefined && mayEvict && !wasTemplateRejected(stage))
+    starved(stage, `the restart of ${outdated.metadata.name}`);
   if (voters !== spec.replicas && canJoin(stage, `${NAME}-${spec.replicas - 1}`)) starved(stage, 'scaling');
 }
 

@@ -5,20 +5,18 @@ import type { Consequences } from '../consequences.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import { type Fields, keyOf, type Live } from '../object-store.ts';
 import type { Stage } from '../policy-scenario.ts';
-import type { Situation } from '../progress/obstacles.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
 
-export type AdminStage = Stage &
-  Situation & {
-    readonly checker: InvariantChecker;
-    readonly consequences: Consequences;
-    /** Like `settle`, but the user does not acknowledge a quorum recovery. */
-    readonly settleUnattended: Stage['settle'];
-    /** Reconciles with current caches, before any controller or member has moved. */
-    readonly reconcileAtOnce: () => Promise<void>;
-    /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */
-    readonly proceed: (steps: number) => Promise<void>;
-  };
+export type AdminStage = Stage & {
+  readonly checker: InvariantChecker;
+  readonly consequences: Consequences;
+  /** Like `settle`, but the user does not acknowledge a quorum recovery. */
+  readonly settleUnattended: Stage['settle'];
+  /** Reconciles with current caches, before any controller or member has moved. */
+  readonly reconcileAtOnce: () => Promise<void>;
+  /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */
+  readonly proceed: (steps: number) => Promise<void>;
+};
 
 /** Longer than every timeout after which the operator gives up on a member. */
 export const LONG_MS = 900_000;

@@ -41,6 +41,11 @@ const advice: Readonly<Record<Obstacle, Advice>> = {
       /ImagePullBackOff|exec format error|Insufficient cpu|exceeded quota|no PriorityClass|secret "\S+" not found|certificate/,
     follow: revertTemplate,
   },
+  'Failed trial with one or two voters': {
+    pattern: /change spec.restartedAt to try it again/,
+    follow: ({ spec, editSpec }) =>
+      editSpec({ restartedAt: new Date(Date.parse(spec().restartedAt ?? '2030-01-01') + 1000).toISOString() }),
+  },
   'Deleted claim': {
     pattern: /delete pod (\S+) to move/,
     follow: async ({ store, spec, editSpec, settleUnattended }, pod) => {

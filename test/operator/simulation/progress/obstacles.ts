@@ -7,7 +7,7 @@ import type { RaftClusterSpec } from '../../../../operator/api/types.ts';
 import { canPeer, hasExpiredCertificate, missingSecretWarning, mountedCertificate } from '../certificates.ts';
 import { BROKEN, CRASHING } from '../images.ts';
 import { isTooLarge, nodeOf } from '../nodes.ts';
-import type { Fields } from '../object-store.ts';
+import type { Fields, Live } from '../object-store.ts';
 import { claimHolders, findClaim, memberPods, podImage, podSpec, podStatus, requestedMillicores } from '../pods.ts';
 import { MISSING_PRIORITY_CLASS } from '../policies.ts';
 import { FORMER, NAME } from '../stored-cluster.ts';
@@ -26,6 +26,11 @@ export const obstacles = {
   'Expired certificate': dependsOnExpiredCertificate,
   'Insufficient capacity': lacksCapacity,
   'Spec that cannot run': hasUnusableTemplate,
+  'Failed trial with one or two voters': (situation) =>
+    situation.members.votersOf(situation.members.clusterId()).length <= 2 &&
+    wasTemplateRejected(situation) &&
+    !hasUnusableTemplate(situation) &&
+    !lacksCapacity(situation),
   'Deleted claim': ({ store }) => claimHolders(store).length > 0,
   'Conflicting volumes': hasConflictingVolumes,
   'Lost quorum': (world) => countCopies(world) > 0 && !hasQuorumOfData(world),
@@ -37,6 +42,12 @@ export type Obstacle = keyof typeof obstacles;
 
 export function findObstacles(situation: Situation): Obstacle[] {
   return (Object.keys(obstacles) as Obstacle[]).filter((name) => obstacles[name](situation));
+}
+
+export function wasTemplateRejected({ policies, wantedTemplate }: Situation): boolean {
+  return (['Voters', 'Readers'] as const).some((set) =>
+    policies.rejectedTemplates.has((wantedTemplate(set) as Live).metadata.annotations?.[annotations.templateHash]),
+  );
 }
 
 export function hasQuorumOfData(world: Omit<World, 'policies'>): boolean {
@@ -82,6 +93,8 @@ function lacksCapacity({ store, members, spec, wantedTemplate, nodes, policies }
   const template = wantedTemplate('Voters');
   if (!isTooLarge(template) && (replicas + readReplicas) * requestedMillicores(template) > policies.quotaMillicores)
     return true;
+  // Above the quota, not even a smaller pod is accepted.
+  if (memberPods(store).reduce((sum, pod) => sum + requestedMillicores(pod), 0) > policies.quotaMillicores) return true;
   const fits = (set: SetName, length: number): boolean =>
     nodes.canPlace(
       Array.from({ length }, (_, ordinal) => `${setName(NAME, set)}-${ordinal}`),

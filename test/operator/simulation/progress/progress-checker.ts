@@ -21,7 +21,7 @@ const HOUR_MS = 60 * MINUTE_MS;
  * the timeouts of the operator and of Kubernetes, so that these expire in their real order.
  */
 const PAUSES_MS = [0, 0, 0, 0, 0, 4, 4, 4, 4, 4, 15, 15, 15, 15, 60, 60, 60, 60, 60, 60].map((n) => n * MINUTE_MS);
-const MAX_INTERVENTIONS = 12;
+const MAX_INTERVENTIONS = 20;
 const DEFAULT_MILLICORES = 100;
 
 export async function mustReachSpec(stage: AdminStage): Promise<void> {
@@ -39,7 +39,8 @@ async function awaitOperator(stage: AdminStage): Promise<'Done' | 'Helped'> {
     if (found.length === 0) continue;
     problem = neglectedDuty(stage, found);
     if (problem !== null) continue;
-    for (const obstacle of found) if (await followAdvice(stage, obstacle)) return 'Helped';
+    // One obstacle may hide the remedy for another, so the order varies.
+    for (const obstacle of [stage.pick(found), ...found]) if (await followAdvice(stage, obstacle)) return 'Helped';
     problem = `the status has no advice for: ${found.join(', ')}`;
   }
   throw failure(stage, problem!);
