@@ -185,9 +185,9 @@ export class InvariantChecker {
       return null;
     const pods = this.#store.list('Pod').filter(({ metadata }) => voters.includes(metadata.name));
     const byNode = Map.groupBy(pods, nodeOf);
-    // Of four voters on three nodes, two must share one.
-    if (byNode.size === this.#store.list('Node').filter(({ metadata }) => this.#nodes.isUp(metadata.name)).length)
-      return null;
+    const running = this.#store.list('Node').filter(({ metadata }) => this.#nodes.isUp(metadata.name)).length;
+    // Of four voters on three nodes, two must share one. Of two nodes, one is always critical.
+    if (byNode.size === running || running <= 2) return null;
     for (const [node, there] of byNode) {
       if (voters.length - there.length <= voters.length / 2)
         return `in the steady state, quorum depends on node ${node}`;
