@@ -14,8 +14,18 @@ import { restart } from './restart.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual' || currentRollout(view)?.trial?.member !== undefined) return skip;
-  return firstOf(view.instances.map((instance) => replaceIfBroken(view, instance)));
+  return firstOf(orderRestarts(view).map((instance) => replaceIfBroken(view, instance)));
 };
+
+/**
+ * A failing pod keeps a repair from the members that serve. A retry therefore begins with one of those, or a member
+ * that fails with every template would end each repair.
+ */
+function orderRestarts(view: ClusterView): readonly Instance[] {
+  if (currentRollout(view)?.failedRepair === undefined) return view.instances;
+  const rank = ({ pod }: Instance): number => (pod?.isReady === true ? 0 : 1);
+  return view.instances.toSorted((a, b) => rank(a) - rank(b));
+}
 
 function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
   const { pod } = instance;

@@ -326,3 +326,48 @@ test('a resize during a halted rollout restarts the member with the proven templ
   assert.deepEqual([step, held], ['EvictPod db-2', 'old']);
   assert.match(plan.reason, /the volume was expanded/);
 });
+
+const expired = { report: { kind: 'Unreachable', error: 'certificate has expired' } } as const;
+
+/** Reconciles during a repair of five voters that serve with an expired client certificate, except for `slots`. */
+function repairFive(slots: Situation['slots'], { rollout, observed }: Situation = {}) {
+  const repairing = [0, 1, 2, 3, 4].map((ordinal) => `db-${ordinal}`);
+  return reconcile({
+    voters: 5,
+    slots: { ...repairing.map(() => expired), ...slots },
+    rollout: { ...rollout, trial: { repairing, since: ago(60) } },
+    set: candidateHeld,
+    observed: { configuration: null, ...observed },
+  });
+}
+
+test('a repair stops no serving member while its first pod is starting or failing', () => {
+  for (const first of [
+    down(0, 'now', 20, { phase: 'Pending', waitingReason: 'ImagePullBackOff' }),
+    down(0, 'now', 20, { phase: 'Pending' }),
+    down(0, 'now', 20, unschedulable),
+    down(0, 'now', 20, crashing),
+    { ...expired, pod: pod(0, 'now', 20) },
+  ])
+    assert.partialDeepStrictEqual(repairFive({ 0: first }), { step: 'Wait', held: 'old' });
+  assert.equal(repairFive({ 0: down(0, 'now', 30, crashing) }).step, 'RepairFailed db');
+});
+
+test('a member that fails with every template does not keep a repair from the others', () => {
+  const failedRepair = { failures: 1, retryAt: ago(0), message: 'EIO' };
+  const dead = { 0: down(0, 'old', 400, crashing) };
+  assert.equal(repairFive(dead).step, 'DeletePod db-0');
+  assert.equal(repairFive(dead, { rollout: { failedRepair } }).step, 'EvictPod db-1');
+  const pdb = { minAvailable: 4, disruptionsAllowed: 0 };
+  assert.equal(repairFive(dead, { rollout: { failedRepair }, observed: { pdb } }).step, 'DeletePod db-0');
+  const oneRepaired = { 0: down(0, 'now', 40, crashing), 1: { pod: pod(1, 'now', 40) } };
+  assert.equal(repairFive(oneRepaired, { observed: { configuration: configurationOf(5) } }).step, 'EvictPod db-2');
+});
+
+test('a repair does not retry a failed template on the only voter while it serves', () => {
+  const single = { voters: 1, slots: [expired], observed: { configuration: null } };
+  assert.equal(reconcile(single).step, 'RepairStarted db-0');
+  const { step, status } = reconcile({ ...single, ...failed(-9000) });
+  assert.equal(step, 'Wait');
+  assert.match(status.conditions!.find(({ type }) => type === 'Stalled')!.message, /change spec\.restartedAt/);
+});

@@ -26,7 +26,16 @@ export function awaitsTrialPod(view: ClusterView, instance: Instance): boolean {
   if (trial.member !== undefined) return trial.member === instance.name;
   if (trial.repairing?.includes(instance.name) !== true) return false;
   const isBetweenPods = instance.pod?.deletionDueMs !== null && !isOnLostNode(instance);
-  return isBetweenPods ? isNeeded(view, instance) : needsRepair(view, instance);
+  if (isBetweenPods) return isNeeded(view, instance);
+  const mayServe = instance.pod?.isReady === true || (instance.status?.leader ?? 0) !== 0;
+  return needsRepair(view, instance) && !(mayServe && isCandidateInDoubt(view));
+}
+
+/** Whether a pod is starting or failing with the unproven template, and no other shows that the template works. */
+function isCandidateInDoubt(view: ClusterView): boolean {
+  const tried = view.instances.filter((one) => runsCandidate(view, one) && isNeeded(view, one));
+  const works = tried.some(({ pod, status }) => pod!.isReady && status !== null);
+  return !works && tried.some((one) => diagnoseStart(view, one) !== null);
 }
 
 /** Whether a member is down for a reason that the spec's template may remove. */
@@ -37,8 +46,11 @@ export function needsRepair(view: ClusterView, instance: Instance): boolean {
   if (findDiskFailure(instance) !== null || fileRestoreBlocker(view, instance) !== null) return false;
   const delay = diagnoseStart(view, instance);
   if (delay === null || (pod?.isReady === true && !hasCertificateError(instance))) return false;
+  const hasTemplateFailed = currentRollout(view)?.retryAt !== undefined;
+  // With one or two voters, every retry on a serving voter would be an outage.
+  if (hasTemplateFailed && pod?.isReady === true && set === 'Voters' && !toleratesRestart(view)) return false;
   // A restart cancels an image pull, which a template that has already failed does not justify.
-  if (delay.kind === 'Loading' && currentRollout(view)?.retryAt !== undefined) return isOverdue(view, instance);
+  if (delay.kind === 'Loading' && hasTemplateFailed) return isOverdue(view, instance);
   const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
   return isCutOff(view, instance) || delay.elapsedMs >= timeoutMs;
 }
