@@ -22,3 +22,19 @@ test("the members' anti-affinity is a lack of capacity, but a wrong node selecto
 test('a runtime class that the node lacks fails the test', async () => {
   assert.equal(await judge({}, ['Failed to create pod sandbox: no runtime for "kata" is configured']), 'Failing');
 });
+
+test("a rejection is quoted, and the next attempt's pod name does not change the status", async () => {
+  const job = { metadata: { name: 'db-test-r', uid: 'job' } } as Stored<Job>;
+  const api = { list: async () => ({ items: [] }) } as unknown as KubeApi;
+  const report = async (warning: string, message: string): Promise<string> => {
+    const rollout = { revision: 'r', testingSince: '2030-01-01T00:00:00Z' };
+    const cluster = clusterOf({}, { rollout, failedTemplate: { hash: 'h', reason: 'PodRefused', message } });
+    const result = await readTemplateTest(cluster, api, { get: () => job }, async () => [warning]);
+    assert.equal(result.kind, 'Failing');
+    return result.message;
+  };
+  const first = await report('pods "db-test-r-a" is forbidden: too large', '');
+  assert.match(first, /pods "db-test-r-a" is forbidden: too large/);
+  assert.equal(await report('pods "db-test-r-b" is forbidden: too large', first), first);
+  assert.match(await report('pods "db-test-r-c" is forbidden: privileged', first), /privileged/);
+});

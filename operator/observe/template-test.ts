@@ -10,7 +10,7 @@ import type { WarningsOf } from './warning-events.ts';
 
 /** @throws KubeError */
 export async function readTemplateTest(
-  { metadata: { namespace, name }, status: { rollout } }: RaftCluster,
+  { metadata: { namespace, name }, status: { rollout, failedTemplate } }: RaftCluster,
   api: Pick<KubeApi, 'list'>,
   jobs: Pick<Cache<Job>, 'get'>,
   warningsOf: WarningsOf,
@@ -26,7 +26,15 @@ export async function readTemplateTest(
     ({ metadata, status }) => controllerOf(metadata)?.uid === job.metadata.uid && status?.phase !== 'Failed',
   );
   const warnings = await warningsOf({ namespace, by: { uid: (pod ?? job).metadata.uid } });
-  return judgeTest(job.metadata.name, pod, warnings);
+  return keepWording(judgeTest(job.metadata.name, pod, warnings), failedTemplate?.message ?? '');
+}
+
+/** Each attempt to create the pod uses another name, which must not change the status. */
+function keepWording(test: TemplateTest, reported: string): TemplateTest {
+  const omitName = (message: string): string => message.replace(/pods "[^"]*"/, '');
+  return test.kind === 'Failing' && omitName(test.message) === omitName(reported)
+    ? { ...test, message: reported }
+    : test;
 }
 
 function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly string[]): TemplateTest {
@@ -36,8 +44,7 @@ function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly
     message: `the pod of Job ${job} ${cause}`,
   });
   if (pod === undefined) {
-    // Each attempt has another pod name, which would change the status.
-    const refusal = warnings.at(-1)?.replace(/pods "[^"]*"/, 'the pod');
+    const refusal = warnings.at(-1);
     if (refusal === undefined) return { kind: 'NoPod' };
     return refusal.includes('exceeded quota') ? { kind: 'NoCapacity' } : fail('PodRefused', `is refused: ${refusal}`);
   }

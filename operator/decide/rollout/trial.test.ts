@@ -371,3 +371,23 @@ test('a repair does not retry a failed template on the only voter while it serve
   assert.equal(step, 'Wait');
   assert.match(status.conditions!.find(({ type }) => type === 'Stalled')!.message, /change spec\.restartedAt/);
 });
+
+test('Degraded names the rejected pod of a test, a trial or a repair', () => {
+  const warning = 'pods "db-2" is forbidden: maximum memory usage per Container is 1Gi';
+  const refused = { 2: { pod: null, report: null, warning } };
+  const afterTrial = reconcile({ slots: refused, rollout: { trial }, set: candidateHeld }).status;
+  const afterRepair = reconcile({
+    slots: refused,
+    rollout: { trial: { repairing: ['db-2'], since: ago(900) } },
+  }).status;
+  const templateTest = { kind: 'Failing', reason: 'PodRefused', message: warning } as const;
+  for (const { conditions } of [
+    afterTrial,
+    reconcile({ rollout: afterTrial.rollout!, status: { failedTemplate: afterTrial.failedTemplate } }).status,
+    reconcile({ rollout: afterRepair.rollout!, slots: { 2: down(2, 'old', 20, crashing) } }).status,
+    reconcile({ voters: 1, rollout: { testingSince: ago(60) }, observed: { templateTest } }).status,
+  ]) {
+    const { message } = conditions!.find(({ type }) => type === 'Degraded')!;
+    assert.equal(message.split(warning).length - 1, 1, message);
+  }
+});

@@ -10,6 +10,11 @@ import { listed } from '../../api/sentence.ts';
 import type { NodeView, PodView, VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
+/** Whether a message of `whyUnresponsive` reports that Kubernetes rejected the pod. */
+export function reportsRefusedPod(message: string): boolean {
+  return /^pod \S+ does not exist yet: /.test(message);
+}
+
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
   const { name, pod, volume, error, warning } = instance;
   if (pod === null)

@@ -3,6 +3,7 @@ import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { authenticationDelay } from '../../decide/lifecycle/authentication.ts';
+import { reportsRefusedPod } from '../../decide/view/pod-diagnosis.ts';
 import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, yes } from './finding.ts';
@@ -13,6 +14,8 @@ import { type Finding, yes } from './finding.ts';
  */
 const PERSISTENT_ATTEMPTS = 3;
 
+const REFUSED_POD_ADVICE = 'Change the quota, LimitRange or admission policy that refuses it, or adapt the spec.';
+
 /** Returns the reasons for the Degraded condition, the most important one first. */
 export function blockedWork(facts: Facts): readonly Finding[] {
   const { refused, blocked } = facts.observed;
@@ -22,6 +25,7 @@ export function blockedWork(facts: Facts): readonly Finding[] {
     ...refused.map((write) => yes('WriteRefused', refusalWithAdvice(write))),
     ...refusedActions.map((action) => yes('WriteRefused', withAdvice(action))),
     ...refusedPods(facts),
+    ...refusedTemplate(facts),
     ...failing.map((action) => yes('ActionFailed', withAdvice(action))),
     ...pendingAuthentication(facts),
   ];
@@ -37,9 +41,26 @@ function refusedPods({ view }: Facts): readonly Finding[] {
     const claimAdvice = /PVC|persistentvolumeclaim/i.test(warning)
       ? ' If claims need a label, set spec.storage.claimLabels, and delete the StatefulSet with --cascade=orphan.'
       : '';
-    const advice = `Change the quota, LimitRange or admission policy that refuses it, or adapt the spec.${claimAdvice}`;
+    const advice = `${REFUSED_POD_ADVICE}${claimAdvice}`;
     return [yes('PodRefused', `${sentence(`Kubernetes cannot create pod ${name}: ${warning}`)} ${advice}`)];
   });
+}
+
+/** Rejections that no missing member pod shows: that of the test Job's pod, and those that ended a trial or a repair. */
+function refusedTemplate({ view, rollout, failedTemplate }: Facts): readonly Finding[] {
+  if (rollout === null) return [];
+  const repairFailure = rollout.failedRepair?.message ?? '';
+  const refusals = [
+    ...(failedTemplate?.reason === 'PodRefused' ? [failedTemplate.message] : []),
+    ...(reportsRefusedPod(repairFailure) ? [repairFailure] : []),
+  ];
+  const isShown = (refusal: string): boolean =>
+    view.instances.some(({ pod, warning }) => pod === null && warning !== null && refusal.includes(warning));
+  return refusals
+    .filter((refusal) => !isShown(refusal))
+    .map((refusal) =>
+      yes('PodRefused', `The last attempt with the new pod template failed (${refusal}). ${REFUSED_POD_ADVICE}`),
+    );
 }
 
 function pendingAuthentication({ view }: Facts): readonly Finding[] {
