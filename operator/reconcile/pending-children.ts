@@ -2,13 +2,13 @@
 
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
-import { annotations, deletionMarker, type SetName, setName } from '../api/names.ts';
+import { annotations, deletionMarker, type SetName, setName, templateTestLabels } from '../api/names.ts';
 import { readSavedTemplate } from '../api/saved-template.ts';
 import { finalizer, orphanFinalizer, type RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { DesiredState } from '../decide/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import { jobKind, type StatefulSet, secretKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
+import { type Job, jobKind, type StatefulSet, secretKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Cache, KubeObject, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
@@ -53,7 +53,7 @@ export function pendingChildren(
 /** A Job's template is immutable, so an outdated Job is deleted, and a later reconciliation creates it again. */
 function pendingTestJobs(cluster: RaftCluster, desired: DesiredState, caches: OperatorCaches): readonly ChildWrite[] {
   const { revisionToTest } = desired;
-  const jobs = caches.backups?.jobs.ownedBy(cluster.metadata.uid) ?? [];
+  const jobs = caches.backups?.jobs.list(cluster.metadata.namespace).filter((job) => isTestJob(cluster, job)) ?? [];
   return childWrites(
     revisionToTest === undefined
       ? []
@@ -63,6 +63,14 @@ function pendingTestJobs(cluster: RaftCluster, desired: DesiredState, caches: Op
   )
     .filter(({ verb }) => verb !== 'PutBack')
     .map((write) => (write.verb === 'Change' ? { ...write, verb: 'Delete' } : write));
+}
+
+/** Includes a Job that an earlier RaftCluster of the same name has orphaned, because it would retry forever. */
+function isTestJob({ metadata: { name, uid } }: RaftCluster, job: Stored<Job>): boolean {
+  const owner = controllerOf(job.metadata);
+  if (owner !== undefined) return owner.uid === uid;
+  const podLabels = job.spec?.template.metadata?.labels;
+  return Object.entries(templateTestLabels(name)).every(([label, value]) => podLabels?.[label] === value);
 }
 
 /** The only writes during a pause. Without them, a foreground deletion would remove a protected cluster's objects. */

@@ -57,6 +57,8 @@ function differenceFromSpec({ store, cluster, checker, spec, wantedTemplate }: A
     if (templateHash(pod) !== templateHash(wanted) || !podImage(pod).endsWith(podImage(wanted)))
       return `${pod.metadata.name} does not get the template of the spec`;
   }
+  const [job] = store.list('Job');
+  if (job !== undefined) return `Job ${job.metadata.name} is left behind`;
   const ready = cluster.status().conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'True' ? null : `the cluster matches its spec, but is not Ready: ${ready?.message}`;
 }
