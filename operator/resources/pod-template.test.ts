@@ -114,9 +114,9 @@ test("the CLI in a member's container connects to that member with the required 
   });
 });
 
-test("without authentication, the CLI in a member's container uses the admin token", () => {
+test("the CLI in a member's container gets no admin token, which would act as root once authentication is enabled", () => {
   const variable = memberOf(podOf({})).env?.find(({ name }) => name === 'QUORATE_TOKEN_FILE');
-  assert.equal(variable?.value, '/etc/quorate/admin/token');
+  assert.equal(variable, undefined);
 });
 
 test("the operator's own settings override user additions", () => {

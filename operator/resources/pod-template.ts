@@ -4,7 +4,7 @@ import { fetchContainer as fetchContainerName } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
-import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
+import { adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { clusterLabels } from './child-meta.ts';
 import { hashOf } from './hash.ts';
 import {
@@ -189,10 +189,8 @@ function execVariables(cluster: RaftCluster): Variables {
   // A user-provided certificate has the host name that the operator uses, but may lack `localhost`.
   const ownHost = names.podHost(names.peerService(cluster), '$(POD_NAMESPACE)', '$(POD_NAME)');
   const host = cluster.spec.tls.client.mode === 'Secret' ? ownHost : 'localhost';
-  // With authentication, the token would silently turn every command into one of root.
-  const token =
-    cluster.spec.authentication === 'Enabled' ? [] : [{ name: 'QUORATE_TOKEN_FILE', value: adminTokenFile }];
-  return [endpointsVariable(cluster, host), ...token, ...clientTlsVariables(cluster)];
+  // No admin token: enabling authentication restarts no pod, so anonymous commands would then run as root.
+  return [endpointsVariable(cluster, host), ...clientTlsVariables(cluster)];
 }
 
 /**

@@ -13,7 +13,7 @@ import type { LiveSet } from './types.ts';
 /** Kubernetes allows 256 KiB for all annotations of an object. A larger template is rolled out without a fallback. */
 const MAX_SAVED_BYTES = 200 * 1024;
 
-const unhashedVariable = /^QUORATE_(?:ENDPOINTS|TOKEN_FILE|CA|CERT|KEY|REQUIRE_AUTH|IMPORT_ETCD|IMPORT_ETCD_PEERS)$/;
+const unhashedVariable = /^QUORATE_(?:ENDPOINTS|CA|CERT|KEY|REQUIRE_AUTH|IMPORT_ETCD|IMPORT_ETCD_PEERS)$/;
 
 /** @param current the spec's template */
 export function renderTemplates(

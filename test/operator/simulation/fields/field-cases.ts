@@ -135,7 +135,7 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
     given: { tls: { client: { ...userTls.tls.client, clientCertificates: 'Optional' } } },
   },
   // Enabling authentication restarts no member.
-  authentication: { except: /^Pod\/.*(QUORATE_REQUIRE_AUTH|QUORATE_TOKEN_FILE|requires-auth)$/ },
+  authentication: { except: /^Pod\/.*(QUORATE_REQUIRE_AUTH|requires-auth)$/ },
   'users.allowedNamespaces': { to: [{ name: 'team', prefixes: ['/team/'] }], ...invisible },
   'users.rootPasswordSecretRef.name': { to: 'root', ...invisible },
   'users.rootPasswordSecretRef.key': { to: 'other', given: rootPassword, ...invisible },
