@@ -3,7 +3,6 @@
  */
 
 import { annotations } from '../../../operator/api/names.ts';
-import { restoreDirectory } from '../../../operator/api/restore.ts';
 import { foregroundFinalizer, orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
@@ -14,7 +13,7 @@ import { Kubelet } from './kubelet.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
-import { memberPods, podImage, podStatus } from './pods.ts';
+import { hasSnapshot, memberPods, podImage, podStatus } from './pods.ts';
 import type { Policies } from './policies.ts';
 import { recordWarning } from './warning-events.ts';
 import type { World } from './world.ts';
@@ -79,7 +78,7 @@ export class Controllers {
       if (status.phase !== 'Running' || claim === null || !this.nodes.isUp(nodeOf(pod))) continue;
       if (pod.metadata.annotations?.['volume-uid'] === claim.metadata.uid)
         running.set(pod.metadata.name, claim.metadata.uid);
-      if (JSON.stringify(pod['spec']).includes(`"${restoreDirectory}"`)) withSnapshot.add(pod.metadata.name);
+      if (hasSnapshot(pod)) withSnapshot.add(pod.metadata.name);
     }
     const pods = memberPods(this.#store);
     const voters = this.#members.votersOf(this.#members.clusterId()).map(({ name }) => name);

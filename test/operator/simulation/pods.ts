@@ -1,6 +1,7 @@
 /** Reads the stored pods of a simulation. */
 import { labels, volumeName } from '../../../operator/api/names.ts';
 import { quantityValue } from '../../../operator/api/quantity.ts';
+import { restoreDirectory } from '../../../operator/api/restore.ts';
 import type { Pod } from '../../../operator/kube/kinds.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 import { NAMESPACE } from './stored-cluster.ts';
@@ -29,6 +30,10 @@ export function isMemberPod({ metadata }: Live): boolean {
 
 export function memberPods(store: ObjectStore): Live[] {
   return store.list('Pod').filter(isMemberPod);
+}
+
+export function hasSnapshot(pod: Live): boolean {
+  return JSON.stringify(pod['spec']).includes(`"${restoreDirectory}"`);
 }
 
 export function hasFinished(pod: Live): boolean {

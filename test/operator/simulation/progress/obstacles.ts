@@ -6,11 +6,21 @@ import { annotations, type SetName, setName } from '../../../../operator/api/nam
 import type { RaftClusterSpec } from '../../../../operator/api/types.ts';
 import { canPeer, hasExpiredCertificate, missingSecretWarning, mountedCertificate } from '../certificates.ts';
 import { BROKEN, CRASHING } from '../images.ts';
+import type { Directory } from '../model-members.ts';
 import { isTooLarge, nodeOf } from '../nodes.ts';
 import type { Fields, Live } from '../object-store.ts';
-import { claimHolders, findClaim, memberPods, podImage, podSpec, podStatus, requestedMillicores } from '../pods.ts';
+import {
+  claimHolders,
+  findClaim,
+  hasSnapshot,
+  memberPods,
+  podImage,
+  podSpec,
+  podStatus,
+  requestedMillicores,
+} from '../pods.ts';
 import { MISSING_PRIORITY_CLASS } from '../policies.ts';
-import { FORMER, NAME } from '../stored-cluster.ts';
+import { FORMER, NAME, NAMESPACE } from '../stored-cluster.ts';
 import type { World } from '../world.ts';
 
 export type Situation = World & {
@@ -55,13 +65,24 @@ export function hasQuorumOfData(world: Omit<World, 'policies'>): boolean {
 }
 
 /** Counts the voters whose data directory is usable. */
-function countCopies({ store, members, nodes }: Omit<World, 'policies'>): number {
+function countCopies(world: Omit<World, 'policies'>): number {
+  const { store, members, nodes } = world;
   return members.votersOf(members.clusterId()).filter(({ name, incarnation }) => {
     const claim = findClaim(store, name);
     if (claim === null || nodes.missingForMs(claim) !== null) return false;
     const directory = members.directories.get(claim.metadata.uid);
-    return directory?.incarnation === incarnation && !directory.isDamaged;
+    return directory?.incarnation === incarnation && !directory.isDamaged && !hasMissedSnapshot(world, name, directory);
   }).length;
+}
+
+/** An initial member that was not bootstrapped has no data, and can get it only while its pod has the snapshot. */
+function hasMissedSnapshot({ store, members }: Omit<World, 'policies'>, name: string, { grant }: Directory): boolean {
+  if (grant !== null) return false;
+  const isRestored = [...members.directories.values()].some(
+    (other) => other.grant?.clusterId === members.clusterId() && other.grant.founding?.snapshot_path !== undefined,
+  );
+  const pod = store.get('Pod', NAMESPACE, name);
+  return isRestored && pod !== null && !hasSnapshot(pod);
 }
 
 /** Another Secret reaches a pod only with a restart, so it cannot help a voter that a degraded quorum needs. */
