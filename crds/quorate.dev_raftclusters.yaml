@@ -2050,7 +2050,7 @@ spec:
                           description: The healthy member that restarts. Absent in a repair, which restarts the members that are down.
                           type: string
                         repairing:
-                          description: In a repair, the members that get the new pod template.
+                          description: The members that get the new pod template in a repair.
                           type: array
                           items:
                             type: string

@@ -128,7 +128,7 @@ const rollout = z.object({
         .string()
         .optional()
         .describe('The healthy member that restarts. Absent in a repair, which restarts the members that are down.'),
-      repairing: z.array(z.string()).optional().describe('In a repair, the members that get the new pod template.'),
+      repairing: z.array(z.string()).optional().describe('The members that get the new pod template in a repair.'),
       since: time.describe('Time when the trial started (RFC 3339).'),
     })
     .optional()
