@@ -54,6 +54,8 @@ export class ArchiveSessions {
   readonly #options: SessionOptions;
   /** The entry that the next base backup must contain; null if none is needed. */
   #wanted: Wanted | null = null;
+  /** The base backups that have completed since the session read the catalog. */
+  #newBackups: BackupRecord[] = [];
   /** Whether the current session must end, because the cluster may belong to another timeline. */
   #isOutdated = false;
   /** The directory of a timeline to which a clone of the cluster has written. */
@@ -72,7 +74,9 @@ export class ArchiveSessions {
     while (next !== null) next = await this.#runOn(cluster, next, rejected);
   }
 
-  noteBackup({ timeline, index, taken_at }: BackupRecord): void {
+  noteBackup(backup: BackupRecord): void {
+    const { timeline, index, taken_at } = backup;
+    this.#newBackups.push(backup);
     if (this.#wanted === null) return;
     if (timeline !== this.#wanted.timeline) this.#isOutdated = true;
     else if (index >= this.#wanted.index) {
@@ -89,6 +93,7 @@ export class ArchiveSessions {
   async #runOn(cluster: Catalog, number: number | null, rejected: Set<number>): Promise<number | null> {
     const { client, signal, onMessage } = this.#options;
     this.#isOutdated = false;
+    this.#newBackups = [];
     const timelines = await readTimelines(cluster);
     const timeline = timelines.find(({ catalog }) => catalog.timeline === number) ?? timelines.at(-1)!;
     const { catalog, records } = timeline;
@@ -158,7 +163,10 @@ export class ArchiveSessions {
     // each reconnect during the backup would raise the target and trigger another backup.
     const wanted = { timeline: catalog.timeline, index: firstBefore(spans, log.after) - 1 };
     const isLive = timeline === timelines.at(-1);
-    const base = isLive ? records.find(({ index }) => index >= wanted.index) : undefined;
+    const added = this.#newBackups.filter(
+      (backup) => backup.cluster_id === catalog.clusterId && backup.timeline === catalog.timeline,
+    );
+    const base = isLive ? [...records, ...added].find(({ index }) => index >= wanted.index) : undefined;
     onTimeline?.({ number: catalog.timeline, every_revision_since: base?.taken_at ?? null });
     this.#wanted = base === undefined ? wanted : null;
     if (base !== undefined) return;

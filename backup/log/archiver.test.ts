@@ -39,6 +39,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   const asked: string[] = [];
   /** A hook that runs before each store call. */
   const store = { problem: async (_call: 'list' | 'create'): Promise<void> => {} };
+  const hooks = { beforeConnect: async (): Promise<void> => {} };
   const unhealthy: Destination = {
     list: async (name) => {
       await store.problem('list');
@@ -64,6 +65,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     at: (endpoint: string) => ({
       status: async () => ({ applied: members[endpoint]!.last }) as ApiStatus,
       log: async (from: number, { timeoutMs = Number.POSITIVE_INFINITY } = {}) => {
+        await hooks.beforeConnect();
         asked.push(`${endpoint} from ${from}`);
         const { first, last, isUnavailable } = members[endpoint]!;
         if (isUnavailable) {
@@ -114,6 +116,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     messages,
     problems,
     store,
+    hooks,
     takeBackup,
     followUntil,
     openStreams: () => openStreams,
@@ -245,4 +248,22 @@ test("a member's internal error only delays archiving", async (t) => {
   takeBackup.mock.mockImplementationOnce(() => Promise.reject(new QuorateError('internal', 'too many open files')));
   await followUntil(async () => messages.some((line) => line.endsWith('is complete')));
   assert.equal(takeBackup.mock.callCount(), 2);
+});
+
+test('a base backup that completes while the archiver reconnects is not taken again', async (t) => {
+  const { catalog, takeBackup, hooks, messages, followUntil } = await start(t, { a: { first: 1, last: 3 } });
+  const reconnecting = Promise.withResolvers<void>();
+  takeBackup.mock.mockImplementationOnce(async () => {
+    await reconnecting.promise;
+    const record = compared({ cluster_id: clusterId, revision: 3, index: 3 });
+    await catalog.add(record);
+    return record;
+  });
+  hooks.beforeConnect = async () => {
+    if (takeBackup.mock.callCount() === 0) return;
+    reconnecting.resolve();
+    while (!messages.some((line) => line.endsWith('is complete'))) await new Promise(setImmediate);
+  };
+  await followUntil(async () => messages.filter((line) => line.startsWith('archiving the log')).length > 1);
+  assert.equal(takeBackup.mock.callCount(), 1);
 });
