@@ -142,7 +142,8 @@ function launch(file, args) {
   } else if (canReplace) {
     process.execve(command[0], command.concat(file, args), process.env);
   } else {
-    runAsChild(node, [file].concat(args));
+    var child = runAsChild(node, [file].concat(args));
+    if (args[0] === 'up' && process.env.npm_lifecycle_event !== undefined) stopWithParent(child);
   }
 }
 
@@ -178,6 +179,18 @@ function runAsChild(node, args) {
     // This process is still running if the signal is ignored by default. Exit with the shell's code for that signal.
     process.exit(128 + (os.constants ? os.constants.signals[signal] : 0));
   });
+  return child;
+}
+
+/** `quorate up` stops when npm is killed (cli/up/up.ts), but cannot notice that while this process is its parent. */
+function stopWithParent(child) {
+  var parent = process.ppid;
+  var timer = setInterval(function () {
+    if (process.ppid === parent) return;
+    clearInterval(timer);
+    child.kill('SIGTERM');
+  }, 500);
+  timer.unref();
 }
 
 module.exports = { launch: launch, findProblem: findProblem, findPinnedNode: findPinnedNode, realHost: realHost };
