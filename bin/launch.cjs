@@ -143,7 +143,7 @@ function launch(file, args) {
     process.execve(command[0], command.concat(file, args), process.env);
   } else {
     var child = runAsChild(node, [file].concat(args));
-    if (args[0] === 'up' && process.env.npm_lifecycle_event !== undefined) stopWithParent(child);
+    if (args[0] === 'up' && /^(start|npx)$/.test(process.env.npm_lifecycle_event)) stopWithParent(child);
   }
 }
 
