@@ -109,6 +109,8 @@ const steps: Readonly<Record<string, Example | ((context: Context) => Promise<vo
   recover: async ({ kind, begin, expect, cluster, client }) => {
     await cluster.kill(cluster.members[1]!);
     await until('the loss of the leader', async () => !(await client.status()).leader);
+    // A member stays ready during a short election.
+    await until('an unready member', async () => !(await client.readiness()).ready);
     assert.match((await run(['status', `--endpoints=${cluster.urls[0]}`])).stdout, /\nm1 .* no: .*leader/);
     const args = `${cluster.urls[0]} --others-are-stopped`;
     // As in etcd, a recovery requires access to the member's command line.
