@@ -141,9 +141,10 @@ function launch(file, args) {
     void require('./enter.cjs')(file);
   } else if (canReplace) {
     process.execve(command[0], command.concat(file, args), process.env);
+  } else if (args[0] === 'up' && /^(start|npx)$/.test(process.env.npm_lifecycle_event)) {
+    stopWithParent(runAsChild(node, [file].concat(args)));
   } else {
-    var child = runAsChild(node, [file].concat(args));
-    if (args[0] === 'up' && /^(start|npx)$/.test(process.env.npm_lifecycle_event)) stopWithParent(child);
+    runAsChild(node, [file].concat(args));
   }
 }
 

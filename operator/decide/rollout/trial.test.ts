@@ -334,7 +334,7 @@ function repairFive(slots: Situation['slots'], { rollout, observed }: Situation 
   const repairing = [0, 1, 2, 3, 4].map((ordinal) => `db-${ordinal}`);
   return reconcile({
     voters: 5,
-    slots: { ...repairing.map(() => expired), ...slots },
+    slots: { ...Object.fromEntries(repairing.map((_, ordinal) => [ordinal, expired])), ...slots },
     rollout: { ...rollout, trial: { repairing, since: ago(60) } },
     set: candidateHeld,
     observed: { configuration: null, ...observed },
