@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests that waiting calls make progress after outages and with few connections. The clock is simulated. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

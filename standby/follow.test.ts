@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** One member follows another over the real HTTP and gRPC APIs. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** The short member simulation of `npm test`. simulation.test.ts runs more seeds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -12,9 +12,9 @@ export type TestFile = Duration & {
 };
 
 /** Keeps `npm test` within four minutes on two cores. */
-const MAX_CORE_CPU_SECONDS = 3;
-/** For the files outside the core suite. With the setup and `npm test`, `.ci/run` takes 20 minutes on two cores. */
-const CI_BUDGET_CORE_SECONDS = 1800;
+const MAX_CORE_CPU_SECONDS = 2;
+/** For the files outside the core suite. It is calibrated against the recorded durations, so review it after a full `--record`. */
+const CI_BUDGET_CORE_SECONDS = 3060;
 
 const UNRECORDED: Duration = { seconds: 1, cpuSeconds: 1 };
 const EXPENSIVE: Duration = { seconds: 600, cpuSeconds: 600 };

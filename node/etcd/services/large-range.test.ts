@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Results that exceed the memory budget, on every protocol. */
 import assert from 'node:assert/strict';
 import { constants } from 'node:http2';

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** The short operator simulation of `npm test`. simulation.test.ts runs more seeds. */
 import { test } from 'node:test';
 import { simulate } from './run.ts';

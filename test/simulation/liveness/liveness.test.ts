@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import { test } from 'node:test';
 import { assertFound } from '../bugs/assert-found.ts';
 import type { Bug } from '../bugs/table.ts';
