@@ -83,11 +83,12 @@ export class BareRoot {
 
   /** Runs a Bash script as the ordinary user. All its child processes end with it. */
   run(script: string, network: Network, timeoutMs: number): { status: number | null; output: string } {
+    // Without --norc, Bash may take the socket on its standard input for a remote login, and read bashrc.
     const enter = `
       mount --rbind /dev "$1/dev"
       mount -t proc proc "$1/proc"
       test "$2" = host || ip link set lo up
-      exec chroot --userspec=newcomer:newcomer "$1" /usr/bin/env -i "\${@:4}" bash -c "$3"`;
+      exec chroot --userspec=newcomer:newcomer "$1" /usr/bin/env -i "\${@:4}" bash --norc -c "$3"`;
     const result = spawnSync(
       'unshare',
       [
@@ -97,7 +98,7 @@ export class BareRoot {
         '--fork',
         '--kill-child',
         ...(network === 'host' ? [] : ['--net']),
-        ...['bash', '-euc', enter, 'bash', this.#directory, network, `exec 2>&1; ${script}`],
+        ...['bash', '--norc', '-euc', enter, 'bash', this.#directory, network, `exec 2>&1; ${script}`],
         ...environment(),
       ],
       { encoding: 'utf8', timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: 64 * 1024 * 1024 },
