@@ -86,7 +86,12 @@ async function startUnreadCall(t: TestContext, method: string, request: Message)
   stream.http2.pause();
   stream.send(request);
   stream.end();
-  await until('a part of the response has arrived', () => stream.http2.readableLength > 0);
+  // While the member reads a page, it buffers nothing that an eviction could abort.
+  const { bytesByUse } = etcd.member.admission.memory;
+  await until(
+    'flow control to hold back the response',
+    () => stream.http2.readableLength > 0 && stream.http2.state.localWindowSize === 0 && bytesByUse.response > 0,
+  );
   const outcome = async () => {
     stream.http2.resume();
     const { code } = await stream.ended;
