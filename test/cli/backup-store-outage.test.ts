@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** `quorate backup` with an unreliable object store. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

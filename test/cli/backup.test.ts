@@ -1,4 +1,4 @@
-// @test {"needs": ["python"], "alwaysRunsInCi": false}
+// @test {"needs": ["python"]}
 
 /** `quorate backup` with a real cluster and a directory. */
 import assert from 'node:assert/strict';

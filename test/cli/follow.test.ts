@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": false}
-
 /** Tests a standby cluster: replication, a planned switchover, and a failover after the source is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

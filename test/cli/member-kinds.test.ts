@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": false}
-
 /** Runs every command that calls a cluster against `quorate node` and against `quorate etcd`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
