@@ -110,8 +110,14 @@ for (const [name, method, request, expected] of [
 ] as const) {
   test(`a ${name} that is aborted midway is ${expected === 'Refused' ? '' : 'not '}reset for a retry`, async (t) => {
     const { admission, outcome } = await startUnreadCall(t, method, request);
+    const refusals = t.mock.method(admission.memory, 'refuse').mock;
+    const demand = admission.memory.reserve(testClient(admission), 'request');
     t.mock.getter(Transfer.prototype, 'hasStalled', () => true);
-    admission.memory.reserve(testClient(admission), 'request').tryAdd(10 * BUDGET_BYTES);
+    // The budget pauses after a fruitless search for evictions, so keep asking, as a waiting request does.
+    await until('the eviction of the response', () => {
+      demand.tryAdd(10 * BUDGET_BYTES);
+      return refusals.callCount() > 0;
+    });
     assert.equal(await outcome(), expected);
   });
 }
