@@ -5,7 +5,7 @@
  */
 
 import type { BlockedAction } from '../observe/types.ts';
-import { refusalOf } from './gate/gate.ts';
+import { checkSafety } from './gate/gate.ts';
 import { firstOf, note, type Outcome, wait } from './rule.ts';
 import type { Action } from './types.ts';
 import type { ClusterView } from './view/cluster-view.ts';
@@ -31,7 +31,7 @@ export function unlessBlocked(view: ClusterView, outcome: Outcome, isSkippable =
 
 function nextStep(view: ClusterView, proposal: Extract<Outcome, { kind: 'Action' }>, maySkip: boolean): Outcome {
   const { action, subject, reason, first } = proposal;
-  const refusal = refusalOf(view, action);
+  const refusal = checkSafety(view, action);
   if (refusal !== null) return maySkip ? note(refusal) : wait(refusal, []);
   if (first !== undefined) return unlessBlocked(view, first, maySkip);
   const known = maySkip ? view.observed.blocked.find(({ key }) => key === actionKey(action)) : undefined;

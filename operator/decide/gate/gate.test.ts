@@ -21,7 +21,7 @@ import { decide } from '../decide.ts';
 import { action } from '../rule.ts';
 import type { Action } from '../types.ts';
 import { viewOf } from '../view/cluster-view.ts';
-import { refusalOf } from './gate.ts';
+import { checkSafety } from './gate.ts';
 
 type Changes = Readonly<Record<number, Partial<Slot>>>;
 
@@ -69,7 +69,7 @@ function remove(ordinal: number): Action {
   return { kind: 'RemoveMember', memberId, name, incarnation, expectedConfigIndex: 9 };
 }
 
-const verdict = (observed: Observed, proposal: Action): string => refusalOf(viewOf(observed), proposal) ?? 'allowed';
+const verdict = (observed: Observed, proposal: Action): string => checkSafety(viewOf(observed), proposal) ?? 'allowed';
 
 function conditionOf(observed: Observed, type: string): string {
   const view = viewOf(observed);

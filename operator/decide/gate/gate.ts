@@ -1,5 +1,5 @@
 /**
- * The safety gate. Rules only propose actions, and `decide` passes each one through `refusalOf`. The gate assumes that a
+ * The safety gate. Rules only propose actions, and `decide` passes each one through `checkSafety`. The gate assumes that a
  * stopped pod may never return, and guarantees that the operator:
  * - keeps a healthy quorum, except to restart one of at most two voters;
  * - gives a serving member an unproven template only in a trial, and a failed one only if it can be undone;
@@ -13,7 +13,7 @@ import { removalRefusal } from './removal.ts';
 import { scalingRefusal, stopRefusal } from './stopping.ts';
 
 /** Why the action must not be taken now, with the way out if the user has to act; null if it is safe. */
-export function refusalOf(view: ClusterView, action: Action): string | null {
+export function checkSafety(view: ClusterView, action: Action): string | null {
   switch (action.kind) {
     case 'EvictPod':
     case 'DeletePod':
