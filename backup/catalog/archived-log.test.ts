@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
 import { ArchivedLog } from './archived-log.ts';
 import { Catalog } from './catalog.ts';
@@ -17,8 +15,7 @@ const entry = (index: number, data: Buffer | string = `${index}`): Entry => ({
 });
 
 async function openArchive(t: TestContext) {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-archive-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const destination = new DirectoryDestination(directory);
   const archive = new ArchivedLog(new Catalog(destination, 'c1'));
   const entriesAfter = async (index: number): Promise<Entry[]> => {

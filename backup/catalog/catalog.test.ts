@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
 import { pruneBackups } from '../snapshots/prune.ts';
 import { Catalog, clustersAt } from './catalog.ts';
 import { compared } from './testing/records.ts';
 
 async function emptyDestination(t: TestContext): Promise<DirectoryDestination> {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-catalog-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   return new DirectoryDestination(directory);
 }
 

@@ -1,14 +1,12 @@
 // @test {"alwaysRunsInCi": true}
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { QuorateError } from '../../client/errors.ts';
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { compared } from '../catalog/testing/records.ts';
@@ -27,8 +25,7 @@ const entry = (index: number): Entry => ({ index, term: 1, kind: EntryKind.Norma
 type Member = { first: number; last: number; isUnavailable?: true };
 
 async function start(t: TestContext, members: Readonly<Record<string, Member>>) {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const destination = new DirectoryDestination(directory);
   const keys = [Buffer.alloc(32, 7)];
   const catalog = new Catalog(destination, clusterId, keys);

@@ -1,9 +1,8 @@
 /** Reads the stored sample backups of every format from `testing/`. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { parseKeys } from '../archive/encryption.ts';
 import { Catalog, clustersAt } from '../catalog/catalog.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
@@ -11,8 +10,7 @@ import { readBack } from './read-back.ts';
 import { readBackup } from './read-snapshot.ts';
 
 test('reads plain and encrypted backups of format 1', async (t) => {
-  const scratch = await mkdtemp(join(tmpdir(), 'quorate-format-'));
-  t.after(() => rm(scratch, { recursive: true, force: true }));
+  const scratch = createTestDirectory(t);
   const destination = new DirectoryDestination(join(import.meta.dirname, 'testing/format-1'));
   const [clusterId] = await clustersAt(destination);
   const catalog = new Catalog(destination, clusterId!, parseKeys('keys', '1'.padStart(64, '0')));

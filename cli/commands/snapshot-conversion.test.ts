@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
-import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
 import { convertInPlace } from './snapshot-conversion.ts';
 
 const SNAPSHOT = new URL('../../node/migration/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url);

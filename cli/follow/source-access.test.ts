@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
 import { sourceAccessOf } from './source-access.ts';
 
 test('reads the files in the directory, and flags take precedence', async () => {

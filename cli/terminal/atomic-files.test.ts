@@ -1,22 +1,16 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import fs, { writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { createAtomically } from './atomic-files.ts';
 
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-whole-'));
-  t.after(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
-
 test('the result appears only when complete, and parent directories are created', async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = createTestDirectory(t);
   const path = join(directory, 'a', 'b');
   const result = await createAtomically(path, async (unfinished) => {
     await writeFile(unfinished, 'content');
@@ -28,7 +22,7 @@ test('the result appears only when complete, and parent directories are created'
 });
 
 test('a failure leaves nothing behind', async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = createTestDirectory(t);
   const making = createAtomically(join(directory, 'a'), async (unfinished) => {
     await writeFile(unfinished, 'half');
     throw new Error('the disk is full');
@@ -38,7 +32,7 @@ test('a failure leaves nothing behind', async (t) => {
 });
 
 test('an error names the unwritable directory instead of the temporary file', async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = createTestDirectory(t);
   const make = (path: string) => createAtomically(path, (unfinished) => writeFile(unfinished, ''));
   const file = join(directory, 'file');
   await writeFile(file, '');
@@ -58,7 +52,7 @@ test('an error names the unwritable directory instead of the temporary file', as
 });
 
 test('a signal leaves nothing behind', async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = createTestDirectory(t);
   const program = `
     const { mkdir, writeFile } = await import('node:fs/promises');
     const { createAtomically, withTemporary } = await import(${JSON.stringify(new URL('./atomic-files.ts', import.meta.url).href)});

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { endOfFile } from './end-of-file.ts';
 
 test('reads the end of a file of any size', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-end-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const file = join(directory, 'm1.log');
   writeFileSync(file, 'short');
   assert.equal(endOfFile(file, 100), 'short');

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import os from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { readManifest } from './changed-cluster.ts';
 
 const text =
   'apiVersion: quorate.dev/v1\r\nkind: RaftCluster\r\nmetadata:\r\n  name: db\r\nspec:\r\n  replicas: 3\r\n---\r\n';
 
 test('a manifest is read regardless of its encoding and of other objects in the file', async (t) => {
-  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-manifest-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const file = path.join(directory, 'db.yaml');
   const read = async (content: Buffer | string) => {
     await writeFile(file, content);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
 import { encodeHeaderChunk } from '../../node/data-directory/snapshot-format/chunks.ts';
 import type { SnapshotHeader } from '../../node/data-directory/types.ts';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { saveToFile, saveToOutput } from './save.ts';
 
 test('the download stops if the backup cannot be written', async () => {
@@ -27,8 +27,7 @@ test('the download stops if the backup cannot be written', async () => {
 });
 
 test('only the owner can read a backup, even while it is being written', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-save-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const received = async (): Promise<never> => {
     const [unfinished] = await readdir(directory);
     assert.equal((await stat(join(directory, unfinished!))).mode & 0o777, 0o600);

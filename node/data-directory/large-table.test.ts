@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
 import type { Engine } from '../store/engine.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 import { StateDirectories } from './state-directories.ts';

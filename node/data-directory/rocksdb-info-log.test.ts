@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { appendFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 import { MAX_INFO_LOG_BYTES } from './rocksdb-info-log.ts';
 
 test("RocksDB's logs grow neither with restarts nor with uptime", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-info-log-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   t.mock.timers.enable({ apis: ['setInterval'] });
   for (let run = 0; run < 3; run += 1) await (await openRocksDbEngine(directory)).close();
   const engine = await openRocksDbEngine(directory);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import type { Engine } from '../store/engine.ts';
 import { StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { systemDisk } from './system-disk.ts';
@@ -11,8 +11,7 @@ import { systemDisk } from './system-disk.ts';
  * State directories with fake engines that leave a file behind, and must be closed before their directory is removed.
  */
 async function start(t: TestContext, present: readonly string[]) {
-  const directory = await mkdtemp(join(tmpdir(), 'state-folders-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   for (const name of present) await mkdir(join(directory, name));
   const open = new Set<string>();
   const openEngine = async (path: string): Promise<Engine> => {

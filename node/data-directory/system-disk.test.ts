@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FaultyDisk } from '../../test/harness/faulty-disk.ts';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { systemDisk } from './system-disk.ts';
 import { diskConformance } from './testing/disk-conformance.ts';
 
@@ -18,8 +19,7 @@ diskConformance('The disk of the crash tests', async () => {
 });
 
 test('files are synced even if file handles lack sync, as under Yarn', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const handle = await open(directory, 'r');
   await handle.close();
   const notImplemented = (): never => assert.fail('Method not implemented.');
@@ -33,8 +33,7 @@ test('files are synced even if file handles lack sync, as under Yarn', async (t)
 });
 
 test('new files and directories are readable only by their owner', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const made = join(directory, 'data/log');
   await systemDisk.makeDirectory(made);
   await (await systemDisk.open(join(made, 'file'), 'create')).close();
@@ -43,8 +42,7 @@ test('new files and directories are readable only by their owner', async (t) => 
 });
 
 test('a large read returns every byte between runs of zeros', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const content = Buffer.alloc((9 << 20) + 5);
   for (const at of [1, 1 << 20, (3 << 20) + 1, content.length - 1]) content[at] = 7;
   await writeFile(join(directory, 'file'), content);

@@ -1,10 +1,10 @@
 /** The admin token protects the same operations over gRPC as on `/v1`. See methods.ts. */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
 import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
@@ -24,8 +24,7 @@ const calls: readonly (readonly [path: string, messages: readonly [string, strin
 ];
 
 test('only administrative methods require the admin token', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const { client, call } = await startTestEtcd(t, {}, { adminAuth: { tokenFile, certificateNames: null } });
@@ -46,8 +45,7 @@ test('only administrative methods require the admin token', async (t) => {
 });
 
 test('with authentication enabled, both root and the admin token can administer over HTTP and gRPC', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const etcd = await enableAuth(t, new SimpleTokens(), { adminAuth: { tokenFile, certificateNames: null } });
@@ -62,8 +60,7 @@ test('with authentication enabled, both root and the admin token can administer 
 });
 
 test('the admin token can manage users without the root password, but cannot access keys', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const etcd = await enableAuth(t, new SimpleTokens(), { adminAuth: { tokenFile, certificateNames: null } });

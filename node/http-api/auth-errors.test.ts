@@ -2,17 +2,16 @@
 
 /** Tests that the HTTP API says why it rejects a user or a token. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { bearer, enableAuth } from '../etcd/testing/enable-auth.ts';
 import { errorOf } from './testing/start-test-api.ts';
 
 /** Starts a member with the admin token `admin` and a user `app` who can only read the prefix `app/`. */
 async function start(t: TestContext) {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-auth-errors-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const tokenFile = join(directory, 'token');
   await writeFile(tokenFile, 'admin\n');
   const auth = await enableAuth(t, undefined, { adminAuth: { tokenFile, certificateNames: null } });

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, totalmem } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import test, { type TestContext } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { memoryLimit } from './memory-limit.ts';
 
 const MIB = 2 ** 20;
 const V1_UNLIMITED = '9223372036854771712';
 
 function rootWith(t: TestContext, cgroups: string, files: Record<string, string | number>): string {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-cgroup-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = createTestDirectory(t);
   for (const [name, text] of Object.entries({ '../../../proc/self/cgroup': cgroups, ...files })) {
     const path = join(root, 'sys/fs/cgroup', name);
     mkdirSync(dirname(path), { recursive: true });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { verifySnapshotFile } from '../data-directory/snapshot-file.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { zipOf } from '../migration/snapshot-file/testing/zip.ts';
@@ -25,8 +25,7 @@ type Place = {
 };
 
 async function place(t: TestContext): Promise<Place> {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   const downloadTo = join(directory, 'restore.snapshot');
   return {
     directory,

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
 import { followMemoryLimit } from './follow-memory-limit.ts';
 
 test('the budget follows a resized container, and each limit is logged once with its origin', (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-cgroup-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = createTestDirectory(t);
   const origin = join(root, 'sys/fs/cgroup/memory.max');
   mkdirSync(dirname(origin), { recursive: true });
   writeFileSync(origin, `${1 << 30}\n`);
@@ -31,8 +30,7 @@ test('the budget follows a resized container, and each limit is logged once with
 });
 
 test('a member without free file descriptors keeps running, and keeps its limit', (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-cgroup-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = createTestDirectory(t);
   mkdirSync(join(root, 'sys/fs/cgroup'), { recursive: true });
   writeFileSync(join(root, 'sys/fs/cgroup/memory.max'), `${512 << 20}\n`);
   const script = `

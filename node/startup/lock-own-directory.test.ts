@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import test, { type TestContext } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { parseConfig } from '../config/parse-config.ts';
 import { lockOwnDirectory } from './lock-own-directory.ts';
 
 async function setUp(t: TestContext) {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-lock-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const config = parseConfig({ 'data-dir': directory }, {}, () => '');
   return { directory, lock: () => lockOwnDirectory(directory, config) };
 }

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { clusterDomain } from './cluster-domain.ts';
 
 test('the cluster domain is read from the resolver search list', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-resolver-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const domainOf = (settings: string): Promise<string> => {
     const file = join(directory, 'resolv.conf');
     writeFileSync(file, settings);

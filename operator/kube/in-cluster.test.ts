@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { KubeConfig } from '@kubernetes/client-node';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { inClusterApiServer } from './in-cluster.ts';
 
 test('a pod finds its API server, and uses a rotated token and CA immediately', async (t) => {
-  const root = await mkdtemp(path.join(tmpdir(), 'quorate-in-cluster-'));
-  t.after(() => rm(root, { recursive: true }));
+  const root = createTestDirectory(t);
   t.mock.property(process, 'env', { KUBERNETES_SERVICE_HOST: 'fd00::1', KUBERNETES_SERVICE_PORT: '443' });
   assert.throws(() => inClusterApiServer(root), /no service account mounted/);
   const directory = path.join(root, 'var/run/secrets/kubernetes.io/serviceaccount');

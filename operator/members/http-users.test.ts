@@ -1,16 +1,15 @@
 /** The operator's user management calls against a real member. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { httpUsers } from './http-users.ts';
 import type { Permission, UserChange } from './users.ts';
 
 test('the admin token suffices to toggle authentication and to manage users, passwords and quotas', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-users-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret');
   const { url, request } = await startTestEtcd(t, {}, { adminAuth: { tokenFile, certificateNames: null } });

@@ -12,8 +12,8 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { AzureStore } from '../../backup/destination/testing/azure-store.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const TENANT = '11111111-2222-3333-4444-555555555555';
 

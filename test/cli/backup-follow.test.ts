@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('restores any revision that was written while the log was archived', async () => {
   await using cluster = await UpCluster.start();

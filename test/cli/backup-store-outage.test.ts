@@ -9,10 +9,10 @@ import { useS3Store } from '../../backup/destination/testing/credentials.ts';
 import { type Fault, startS3Store } from '../../backup/destination/testing/s3-store.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('archiving resumes after a store outage, and the probe reports the reason meanwhile', async () => {
   let fault: Fault = null;

@@ -13,9 +13,9 @@ import { startMoto } from '../../backup/destination/testing/moto.ts';
 import type { BackupReport } from '../../backup/snapshots/report.ts';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('quorate backup', () => {
   let cluster: UpCluster;

@@ -7,9 +7,9 @@ import { formCluster, foundingRecord } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import type { ApiStatus } from '../../client/types.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { type Program, run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 class Machine {
   readonly name: string;

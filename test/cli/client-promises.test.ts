@@ -6,10 +6,10 @@ import { type Client, campaign, createClient, type Lock, QuorateError, withLock 
 import { waitMs } from '../../client/wait.ts';
 import { pick, randomFrom } from '../../node/raft/testing/random.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { seed } from '../seed.ts';
 import { type Program, run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const NAMES = ['app/leader', 'app/lock'] as const;
 /** No lease expires or is renewed during the test, so only the monitoring of the key can end a holder. */

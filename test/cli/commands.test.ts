@@ -5,10 +5,10 @@ import { mkdir, open, readdir, readFile, stat, writeFile } from 'node:fs/promise
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('quorate with a cluster', () => {
   let cluster: UpCluster;

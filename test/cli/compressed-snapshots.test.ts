@@ -8,8 +8,8 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { zipOf } from '../../node/migration/snapshot-file/testing/zip.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const gzipped = await readFile(
   new URL('../../node/migration/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url),

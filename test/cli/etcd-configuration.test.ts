@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 async function addEtcdData(directory: string): Promise<void> {
   await mkdir(join(directory, 'member/snap'), { recursive: true });

@@ -9,9 +9,9 @@ import { createClient } from '../../client/client.ts';
 import { operation } from '../../client/transaction.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { assertPrints, linesOf, root } from '../docs/console-lines.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 let cluster: UpCluster;
 before(async () => {

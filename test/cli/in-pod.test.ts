@@ -11,8 +11,8 @@ import { paths } from '../../operator/resources/member-arguments.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
 

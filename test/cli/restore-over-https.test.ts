@@ -10,8 +10,8 @@ import { test } from 'node:test';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('fetches a snapshot from a server with a private CA once that CA is configured', async (t) => {
   const files = makeTlsPaths(t);

@@ -5,9 +5,9 @@ import { writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
 import { runStep } from '../../cli/rewind/run-step.ts';
 import { operation } from '../../client/transaction.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('quorate rewind', () => {
   let cluster: UpCluster;

@@ -8,9 +8,9 @@ import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('two members bootstrap over TLS, and serve clients with a certificate', async (t) => {
   const files = makeTlsPaths(t);

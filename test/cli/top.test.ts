@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { assertPrints, linesOf } from '../docs/console-lines.ts';
 import { shellIn } from '../docs/loopback.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 let cluster: UpCluster;
 before(async () => {

@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { decidePlan, recordOf } from '../../cli/up/plan.ts';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run, start } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

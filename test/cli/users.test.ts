@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run } from './testing/program.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('users, roles and permissions', () => {
   let cluster: UpCluster;

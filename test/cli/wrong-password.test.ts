@@ -4,8 +4,8 @@ import { rm, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { Command } from 'commander';
 import { quorateProgram } from '../../cli/program.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 /** What a command needs besides a value for each required argument. */
 const extraArguments: Readonly<Record<string, (directory: string) => string[]>> = {

@@ -1,7 +1,7 @@
 /** Runs the drill of docs/guides/failure-drills.md against a local cluster. */
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { type Program, run, start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
 import { start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { panelQueries } from '../monitoring/panel-queries.ts';
 import { Prometheus } from '../monitoring/prometheus.ts';

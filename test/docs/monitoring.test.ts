@@ -7,7 +7,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
 import { run, start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { Prometheus } from '../monitoring/prometheus.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';

@@ -2,7 +2,7 @@
 import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
 import { type Program, start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { gapLength } from '../../cli/drill/report/gaps.ts';
 import { Program } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { command, eventually } from './kubectl.ts';
 import { createCluster, isSettled, untilCluster, useNamespace, volumeClaim } from './raft-cluster.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the etcd-compatible image on demand, because it needs Go and few tests use it. */
 import path from 'node:path';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { e2eSetting } from './environment.ts';
 import { command } from './kubectl.ts';
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { loadEtcdImage } from './etcd-image.ts';
 import { Application } from './etcd-migration/application.ts';
 import { EtcdSet, type Layout } from './etcd-migration/etcd-set.ts';

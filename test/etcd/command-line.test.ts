@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { etcdFlags, spellings } from '../../node/config/etcd/flag-table.ts';
 import { run } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 function etcd(args: readonly string[], env: Record<string, string> = {}): { code: number | null; output: string } {
   const options = { encoding: 'utf8', env: { ...process.env, ...env }, timeout: 60_000 } as const;

@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
 import { type Program, run, start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 
 test('bootstrap, join, the CLI, HTTP and gRPC work over IPv6 only', async (t) => {

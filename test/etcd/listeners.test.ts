@@ -8,8 +8,8 @@ import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { type Program, start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { etcdctl } from './etcdctl.ts';
 

@@ -3,20 +3,18 @@
 /** Tests the Python package `aetcd` with three real members: its scenarios are in `python/scenarios.py`. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { LocalCluster } from '../harness/local-cluster.ts';
+import { createTestDirectory } from '../harness/temporary-directory.ts';
 
 const SOURCE = fileURLToPath(new URL('python', import.meta.url));
 
 test('keys, leases, locks, watches, members, a snapshot, and the loss of the leader', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-aetcd-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   const python = join(directory, 'bin/python');
   await promisify(execFile)('python3', ['-m', 'venv', directory]);
   const requirements = join(SOURCE, 'requirements.txt');

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { notifySystemd } from '../../node/process/systemd.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { listen } from './notify-socket.ts';
 
 const BIN = join(import.meta.dirname, '../../bin');

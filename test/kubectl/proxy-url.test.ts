@@ -16,7 +16,7 @@ import type { ApiServer } from '../../operator/kube/api-server.ts';
 import { systemClock } from '../../operator/kube/clock.ts';
 import { podKind } from '../../operator/kube/kinds.ts';
 import { kubeconfigApiServer } from '../../operator/kube/kubeconfig.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { FakeApiServer } from './fake-api-server.ts';
 
 const HOST = 'kubernetes.invalid';

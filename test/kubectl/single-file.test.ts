@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import os from 'node:os';
+import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -10,13 +9,13 @@ import { singleFile } from '../../tools/kubectl/build.ts';
 import { bundle } from '../../tools/kubectl/bundle.ts';
 import { krewManifest } from '../../tools/kubectl/krew-manifest.ts';
 import { packagesIn } from '../../tools/package/bundled-packages.ts';
+import { createTestDirectory } from '../harness/temporary-directory.ts';
 import { startTrustedServer } from './trusted-server.ts';
 
 const version = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version as string;
 
 test('the single-file binary builds reproducibly and runs with nothing on PATH, not even Node', async (t) => {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-single-file-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const made = await bundle();
   assert.equal((await bundle()).code, made.code);
   assert.ok(!made.code.includes(directory) && !made.code.includes(path.resolve('.')), 'it tells where it was built');

@@ -1,20 +1,19 @@
 /** Tests that a start after a crash is as fast as any other. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { memberNodeFlags } from '../../cli/memory-flags.ts';
 import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { createTestDirectory } from '../harness/temporary-directory.ts';
 
 const CLI = join(import.meta.dirname, '../../cli/main.ts');
 
 test('a killed member has already saved its compile cache for the next start', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const cache = join(directory, 'cache');
   const port = await freePorts(2);
   const settings = [`--listen-client=127.0.0.1:${port}`, `--listen-peer=127.0.0.1:${port + 1}`];

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run, start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const LOADED = 99;
 const hook = `process.getBuiltinModule('node:module').registerHooks({

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, type LookupFunction, Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -20,6 +19,7 @@ import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certif
 import { startMember } from '../../node/transport/testing/members.ts';
 import { ReloadingTls } from '../../node/transport/tls.ts';
 import { ManualClock } from '../harness/manual-clock.ts';
+import { createTestDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 
 const PHASES = ['slow', 'failing', 'healthy'] as const;
@@ -98,7 +98,7 @@ async function setUpDns(t: TestContext): Promise<Phases> {
 }
 
 async function setUpLogOutput(t: TestContext): Promise<Phases> {
-  const descriptor = fs.openSync(join(makeDirectory(t), 'log'), 'a');
+  const descriptor = fs.openSync(join(createTestDirectory(t), 'log'), 'a');
   t.after(() => fs.closeSync(descriptor));
   let [text, code, freeBytes, failures] = ['', 'EAGAIN', 0, 0];
   t.mock.method(fs, 'write', (_: number, bytes: Buffer, done: (error: Error | null, written: number) => void) => {
@@ -176,7 +176,7 @@ async function setUpDescriptors(t: TestContext): Promise<Phases> {
   const sizes = { maxSegmentBytes: 700, maxArchiveBytes: 0, beganAfter: 0 };
   const { log } = await openLog({
     disk: systemDisk,
-    directory: makeDirectory(t),
+    directory: createTestDirectory(t),
     incarnation: '1'.repeat(32),
     ...sizes,
   });
@@ -211,10 +211,4 @@ async function setUpDescriptors(t: TestContext): Promise<Phases> {
 
 function systemError(code: string): Error {
   return Object.assign(new Error(code), { code });
-}
-
-function makeDirectory(t: TestContext): string {
-  const directory = fs.mkdtempSync(join(tmpdir(), 'quorate-faults-'));
-  t.after(() => fs.rmSync(directory, { recursive: true }));
-  return directory;
 }

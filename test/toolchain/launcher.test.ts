@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../harness/temporary-directory.ts';
 
 type Host = {
   canRunPinnedNode: boolean;
@@ -121,8 +122,7 @@ test('a package installed from a git URL without scripts gets a one-line error w
 test('a pinned Node without execute permission gets a one-line error with the command that fixes it', {
   skip: process.platform !== 'linux' && 'platform: no Node is pinned here',
 }, async (t) => {
-  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   await cp(path.join(root, 'bin'), path.join(directory, 'bin'), { recursive: true });
   for (const file of ['dist/cli/main.js', `dist/node-linux-${process.arch}/bin/node`]) {
     await mkdir(path.join(directory, path.dirname(file)), { recursive: true });

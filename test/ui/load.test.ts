@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 test('an administrator sees a running request as text, and disconnects its client', inBrowser, async (t) => {

@@ -14,7 +14,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releaseName } from '../../tools/release/releases.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { programOf, releasedTree, releasesUnderTest } from './released-tree.ts';
 
 const PRESENT = programOf(fileURLToPath(new URL('../..', import.meta.url)));

@@ -12,8 +12,8 @@ import { parseAllDocuments } from 'yaml';
 import { clientService, leaderService, podHost } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { start } from '../cli/testing/program.ts';
-import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 
 const SOURCE = fileURLToPath(new URL('cert-manager', import.meta.url));

@@ -1,11 +1,11 @@
 // @test {"suite": "packaging", "needs": ["debian-12"]}
 
 import assert from 'node:assert/strict';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { runCommand } from '../run-command.ts';
 import { type ArchiveEntry, filesBelow } from './entries.ts';
 import { tarOf } from './tar.ts';
@@ -13,8 +13,7 @@ import { tarOf } from './tar.ts';
 const modifiedAt = new Date('2026-01-02T03:04:05Z');
 
 test('the same files produce the same archive, regardless of their order, times and owners', async (t) => {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-tar-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   mkdirSync(path.join(directory, 'deep/deeper'), { recursive: true });
   writeFileSync(path.join(directory, 'deep/deeper/program'), 'runs', { mode: 0o700 });
   writeFileSync(path.join(directory, 'text'), 'ümlaut', { mode: 0o600 });

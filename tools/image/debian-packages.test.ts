@@ -2,10 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { runCommand } from '../run-command.ts';
 import { defaultMirrors, unpackDebianPackages } from './debian-packages.ts';
 import { packagesOf, readPins } from './pinned-packages.ts';
@@ -18,8 +17,7 @@ test('the same packages are pinned for every platform', () => {
 
 /** An empty mirror and an empty snapshot archive, both local directories, and a package to publish in them. */
 function mockDebian(t: TestContext) {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-debian-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   mkdirSync(`${directory}/hello/DEBIAN`, { recursive: true });
   writeFileSync(`${directory}/hello/DEBIAN/control`, 'Package: hello\nVersion: 1\nArchitecture: all\n');
   writeFileSync(`${directory}/hello/greeting`, 'hello');

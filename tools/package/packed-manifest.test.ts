@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
 import { externalPackages } from './external-packages.ts';
 import { declareBundledIn } from './packed-manifest.ts';
 

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { createDirectoryAtomically } from './atomic-directory.ts';
 
 test('an interrupted release leaves no files, and a finished one is complete', async (t) => {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-whole-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const target = path.join(directory, 'deep/release');
   const interrupted = createDirectoryAtomically(target, async (unfinished) => {
     writeFileSync(path.join(unfinished, 'a'), '');

@@ -3,14 +3,13 @@
 /** Tests the errors that the command prints when a release cannot be built yet. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 
 test('all release blockers are reported at once as plain messages, and nothing is built', (t) => {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-out-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   writeFileSync(path.join(directory, 'photo'), '');
   const args = ['--out', directory, '--image', 'Quorate:latest', '--sign-with', path.join(directory, 'key')];
   const { status, stderr } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'main.ts'), ...args], {

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { haveOtherTemplates } from './restarts.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
 test('members restart only if the operator generates a different pod template', async (t) => {
-  const copy = mkdtempSync(path.join(os.tmpdir(), 'quorate-templates-'));
-  t.after(() => rmSync(copy, { recursive: true }));
+  const copy = createTestDirectory(t);
   const parts = ['operator', 'node/process', 'client', 'monitoring', 'charts', 'examples', 'package.json'];
   for (const part of parts) cpSync(path.join(root, part), path.join(copy, part), { recursive: true });
   symlinkSync(path.join(root, 'node_modules'), path.join(copy, 'node_modules'));

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ApiTop } from '../../../client/types.ts';
-import { temporaryDirectory } from '../../../test/cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test/harness/temporary-directory.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { bearer, enableAuth } from '../../etcd/testing/enable-auth.ts';

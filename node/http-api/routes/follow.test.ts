@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { encodeReplays } from '../../store/codec/replays-codec.ts';
 import { replayOf } from '../../store/testing/replays.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
@@ -50,8 +50,7 @@ test('a follow request with an invalid source, revision or users is rejected', a
 });
 
 test('the admin token keeps working after users are replicated from the source', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-follow-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'right');
   const { request, post, put } = await startTestApi(t, { adminAuth: { tokenFile, certificateNames: null } });

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { KeyObject } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request as httpsRequest } from 'node:https';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { issueClientCertificate } from '../../../operator/certificates/issue.ts';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { PATIENT } from '../../server/testing/test-cluster.ts';
 import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
@@ -18,8 +18,7 @@ import { routes } from '../routes.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 function tokenFile(t: TestContext, content: string): string {
-  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-token-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   const file = path.join(directory, 'token');
   writeFileSync(file, content);
   return file;

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { fenceEtcd, isFenced, keepFenced, repairFence, unfenceEtcd } from './fence.ts';
 import { findEtcdFiles } from './source.ts';
 
 function dataDirectory(t: TestContext): { root: string; snap: string; database: string } {
-  const root = fs.mkdtempSync(join(tmpdir(), 'quorate-fence-'));
-  t.after(() => fs.rmSync(root, { recursive: true }));
+  const root = createTestDirectory(t);
   const snap = join(root, 'member/snap');
   for (const directory of [snap, join(root, 'member/quorate')]) fs.mkdirSync(directory, { recursive: true });
   return { root, snap, database: join(snap, 'db') };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
 import type { Entry } from '../snapshot-file/bolt-pages.ts';
 import { boltFile } from '../snapshot-file/bolt-writer.ts';
@@ -46,8 +46,7 @@ async function hashOf(
       yield entries;
     },
   });
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-hash-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   await writeFile(
     join(directory, 'db'),
     boltFile([

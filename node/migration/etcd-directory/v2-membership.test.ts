@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { crc32c } from './crc32c.ts';
 import type { EtcdMembership } from './members.ts';
 import { scanSinceSnapshot } from './source.ts';
@@ -33,8 +33,7 @@ function snapFile(keys: object = {}): Buffer {
 }
 
 async function filesOf(t: TestContext, writer: WalWriter, snap: Buffer | null): Promise<[string, Wal]> {
-  const snapDirectory = await mkdtemp(join(tmpdir(), 'quorate-v2-'));
-  t.after(() => rm(snapDirectory, { recursive: true }));
+  const snapDirectory = createTestDirectory(t);
   await writeFile(join(snapDirectory, '0000000000000000-0000000000000000.wal'), writer.commit(3).cut());
   if (snap !== null) await writeFile(join(snapDirectory, '0000000000000000-0000000000000003.snap'), snap);
   return [snapDirectory, await scanSinceSnapshot({ snapDirectory, segments: await listSegments(snapDirectory) }, 3)];

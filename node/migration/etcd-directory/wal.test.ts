@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { crc32c } from './crc32c.ts';
 import { scanSinceSnapshot } from './source.ts';
 import { WalWriter } from './testing/wal-writer.ts';
@@ -14,8 +14,7 @@ const LARGE = 'x'.repeat(2000);
 
 /** @param segments by `sequence-firstIndex` */
 async function scan(t: TestContext, segments: Readonly<Record<string, Buffer>>, afterIndex = 0): Promise<Wal> {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-wal-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   for (const [name, bytes] of Object.entries(segments)) {
     await writeFile(join(directory, `${name.replace(/\d+/g, (digits) => digits.padStart(16, '0'))}.wal`), bytes);
   }

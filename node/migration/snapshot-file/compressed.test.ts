@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { temporaryDirectory } from '../../../test/cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test/harness/temporary-directory.ts';
 import { compressionOf, decompress } from './compressed.ts';
 import { zipOf } from './testing/zip.ts';
 

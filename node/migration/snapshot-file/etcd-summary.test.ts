@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { verifySnapshotFile } from '../../data-directory/snapshot-file.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { summarizeEtcdSnapshot } from './etcd-summary.ts';
 import { convertEtcdSnapshot } from './from-etcd.ts';
 
 test('the summary of an etcd snapshot matches its conversion and creates no files', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   const [file, made] = [join(directory, 'etcd'), join(directory, 'made')];
   const content = gunzipSync(await readFile(new URL('testing/etcd-3.7.snapshot.gz', import.meta.url)));
   await writeFile(file, content);

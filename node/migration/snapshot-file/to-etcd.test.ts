@@ -1,11 +1,11 @@
 // @test {"alwaysRunsInCi": true}
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from '../../../test/fast-check.ts';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { rowsOfSnapshotFile } from '../../data-directory/state-rows.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
@@ -35,8 +35,7 @@ async function thereAndBack(engine: MemoryEngine, directory: string): Promise<St
 }
 
 test('a round trip through an etcd snapshot preserves every revision', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   await fc.assert(
     fc.asyncProperty(fc.array(keyCommands, { maxLength: 200, size: 'max' }), async (commands) => {
       const subject = await StoreUnderTest.create();
@@ -65,8 +64,7 @@ test('a round trip through an etcd snapshot preserves every revision', async (t)
 });
 
 test('a round trip preserves users, roles and permissions, including users without a password', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   const subject = await StoreUnderTest.create();
   const ofRange = { right: 'ReadWrite', key: 'AGE=', rangeEnd: 'AA==' } as const;
   const ofKey = { right: 'Read', key: 'YQ==', rangeEnd: null } as const;
@@ -97,8 +95,7 @@ test('a round trip preserves users, roles and permissions, including users witho
 });
 
 test('a bumped revision is exported as a final event without a key', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   const subject = await StoreUnderTest.create();
   await subject.apply(put('a', '1'));
   await subject.store.writeBack();
@@ -114,8 +111,7 @@ test('a bumped revision is exported as a final event without a key', async (t) =
 });
 
 test('a round trip preserves a file with many pages, including overflow pages', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
+  const directory = createTestDirectory(t);
   const subject = await StoreUnderTest.create();
   const value = Buffer.alloc(5000, 'v');
   const flags = { lease: 0n, returnPrevious: false };

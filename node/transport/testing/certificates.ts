@@ -1,8 +1,7 @@
 /** A test CA, and certificate files issued by it. */
 import 'reflect-metadata'; // @peculiar/x509 needs it to be imported first
 import type { webcrypto } from 'node:crypto';
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import {
@@ -13,6 +12,7 @@ import {
   type X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import type { TlsFiles } from '../tls.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
@@ -73,8 +73,7 @@ export function makeTlsPaths(
   t: TestContext,
   allowedNames: readonly string[] | null = null,
 ): TlsFiles & { readonly caPath: string } {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = createTestDirectory(t);
   return {
     certPath: join(directory, 'tls.crt'),
     keyPath: join(directory, 'tls.key'),

@@ -1,8 +1,8 @@
 /** A cluster started by `quorate up`, on free ports and in a temporary directory. */
 import { type Client, createClient } from '../../../client/client.ts';
 import { freePorts } from '../../harness/free-ports.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { type Finished, type Program, run, start } from './program.ts';
-import { temporaryDirectory } from './temporary-directory.ts';
 
 export class UpCluster implements AsyncDisposable {
   readonly endpoints: readonly string[];

@@ -8,7 +8,7 @@ import { etcdVariant } from '../../../tools/image/etcd/variant.ts';
 import { writeLayer } from '../../../tools/image/layer.ts';
 import { layoutFiles, writeIndex, writeManifest } from '../../../tools/image/oci-layout.ts';
 import { hostPlatform } from '../../../tools/image/platforms.ts';
-import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { e2eSetting } from '../environment.ts';
 import { command } from '../kubectl.ts';
 

@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { until } from '../../harness/until.ts';
 import { ControlPlaneNode } from './control-plane-node.ts';
 import { yamlInGuide } from './guide.ts';

@@ -1,8 +1,8 @@
 /** A sample of `npm run starting-states`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { CLI } from '../../harness/member-commands.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { checkSeed } from './oracle.ts';
 import { describeState, generateState } from './state.ts';
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { releaseName } from '../../../tools/release/releases.ts';
 import { CHART, helm } from '../../chart/helm.ts';
-import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { releasedTree, releasesUnderTest } from '../released-tree.ts';
 
 for (const release of releasesUnderTest) {

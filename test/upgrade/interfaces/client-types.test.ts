@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releaseName } from '../../../tools/release/releases.ts';
-import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
+import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { releasedTree, releasesUnderTest } from '../released-tree.ts';
 
 const PRESENT = fileURLToPath(new URL('../../..', import.meta.url));
