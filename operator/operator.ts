@@ -2,12 +2,13 @@
 import { randomBytes } from 'node:crypto';
 import { NEWEST_FORMAT } from '../node/formats/data-formats.ts';
 import { VERSION } from '../node/process/version.ts';
+import type { Clock } from '../node/runtime/clock.ts';
 import type { RaftCluster } from './api/types.ts';
 import { BackupController } from './backups/controller/backup-controller.ts';
 import { monitoringKinds, type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';
 import { decide } from './decide/decide.ts';
 import type { Events } from './kube/events.ts';
-import type { Clock, KubeApi, Leadership, Random } from './kube/types.ts';
+import type { KubeApi, Leadership, Random } from './kube/types.ts';
 import { WorkQueue } from './kube/work-queue.ts';
 import { ClusterMemories } from './reconcile/cluster-memory.ts';
 import { LeaderPoller } from './reconcile/leader-poller.ts';

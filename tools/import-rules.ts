@@ -149,7 +149,9 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     packages: pureNode,
   },
   'operator/members/': { allowed: ['operator/api/', 'operator/kube/kinds.ts', 'client/'] },
-  'operator/observe/': { allowed: ['operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'] },
+  'operator/observe/': {
+    allowed: ['node/runtime/clock.ts', 'operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'],
+  },
   'operator/decide/': {
     allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/types.ts'],
     packages: pureNode,
@@ -162,8 +164,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: ['operator/api/', 'operator/observe/types.ts', 'operator/decide/types.ts'],
     packages: pureNode,
   },
-  'operator/backups/controller/': { allowed: ['operator/'] },
-  'operator/users/controller/': { allowed: ['operator/', 'client/'] },
+  'operator/backups/controller/': { allowed: ['node/runtime/clock.ts', 'operator/'] },
+  'operator/users/controller/': { allowed: ['node/runtime/clock.ts', 'operator/', 'client/'] },
   'operator/users/': { allowed: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
   'operator/status/': {
     allowed: [
@@ -185,6 +187,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'operator/actions/': {
     allowed: [
+      'node/runtime/clock.ts',
       'operator/api/',
       'operator/kube/',
       'operator/resources/',

@@ -3,12 +3,11 @@
  */
 import { existsSync } from 'node:fs';
 import { VERSION } from '../../node/process/version.ts';
+import { type Clock, systemClock } from '../../node/runtime/clock.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
 import type { ApiServer } from '../../operator/kube/api-server.ts';
-import { systemClock } from '../../operator/kube/clock.ts';
 import type { Requests } from '../../operator/kube/requests.ts';
-import type { Clock } from '../../operator/kube/types.ts';
 
 export type KubernetesOptions = {
   readonly kubeconfig?: string;

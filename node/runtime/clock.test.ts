@@ -12,3 +12,9 @@ test('a delay beyond the 24.8 days of a Node.js timer is kept', (t) => {
   t.mock.timers.tick(1);
   assert.equal(callback.mock.callCount(), 1);
 });
+
+test('a fractional delay is rounded up', (t) => {
+  const { mock } = t.mock.method(globalThis, 'setTimeout');
+  systemClock.after(1.2, () => {}).cancel();
+  assert.equal(mock.calls[0]?.arguments[1], 2);
+});

@@ -1,4 +1,4 @@
-/** The member's interface to time, which the simulation replaces with its own clock. */
+/** The interface to time, which tests and simulations replace with their own clocks. */
 
 export interface Timer {
   cancel(): void;
@@ -33,7 +33,8 @@ export const systemClock: Clock = {
       const next = leftMs > LONGEST_TIMER_MS ? () => wait(leftMs - LONGEST_TIMER_MS) : callback;
       timer = setTimeout(next, Math.min(leftMs, LONGEST_TIMER_MS)).unref();
     };
-    wait(delayMs);
+    // Rounded up, because setTimeout truncates fractions and would call back too early.
+    wait(Math.ceil(delayMs));
     return { cancel: () => clearTimeout(timer) };
   },
   soon: (callback) => void setImmediate(callback),

@@ -5,13 +5,13 @@
  * Under backpressure, frames are queued here and not in the socket, so that urgent frames can overtake them.
  */
 import type { Socket } from 'node:net';
+import type { Clock } from '../runtime/clock.ts';
 import { formatAddress } from './address.ts';
 import { BodyReader } from './body-reader.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameType } from './frame-types.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { type Goodbye, GREETING_LIMIT_BYTES, readGoodbye, writeGoodbye } from './handshake-frames.ts';
-import type { TransportClock } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { RefusedHandshake } from './types.ts';
 
@@ -53,7 +53,7 @@ export class Connection {
   /** Resolves when the socket is closed. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
-  readonly #clock: TransportClock;
+  readonly #clock: Clock;
   readonly #reader: FrameReader;
   readonly #maxFrameBytes: number;
   #handler: ConnectionHandler;
@@ -73,7 +73,7 @@ export class Connection {
   /** Buffers frames that overtake those of `writer`. */
   readonly urgentWriter: FrameWriter;
 
-  constructor(socket: Socket, clock: TransportClock, maxFrameBytes: number, handler: ConnectionHandler) {
+  constructor(socket: Socket, clock: Clock, maxFrameBytes: number, handler: ConnectionHandler) {
     this.#socket = socket;
     this.#clock = clock;
     this.#maxFrameBytes = maxFrameBytes;

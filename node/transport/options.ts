@@ -1,15 +1,9 @@
 /** Options and dependencies of the peer network. */
+
+import type { Clock } from '../runtime/clock.ts';
 import type { HostPort } from './address.ts';
 import type { ReloadingTls } from './tls.ts';
 import type { TransportLog } from './types.ts';
-
-/** A monotonic clock, with timers that do not keep the process alive. */
-export interface TransportClock {
-  nowMs(): number;
-  /** The wall-clock time, which only serves to detect clock skew. */
-  wallMs(): number;
-  after(delayMs: number, callback: () => void): { cancel(): void };
-}
 
 /** Serves inquiries (inquiry.ts). */
 export interface InquiryHandler {
@@ -47,7 +41,7 @@ export type TcpNetworkOptions = {
   readonly handshakeTimeoutMs: number;
   /** Interval between pings. A connection that receives no data for five intervals is closed. */
   readonly keepAliveMs: number;
-  readonly clock: TransportClock;
+  readonly clock: Clock;
   /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly log: TransportLog;

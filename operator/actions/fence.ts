@@ -1,6 +1,8 @@
 /** Restricts the writes of a reconciliation to the period in which this process is guaranteed to be the leader. */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Clock, Leadership } from '../kube/types.ts';
+import type { Leadership } from '../kube/types.ts';
 
 export type Fence = {
   /** Options to spread into every Kubernetes API write. */

@@ -1,4 +1,6 @@
 /** The caches of all objects that the operator reads, and the mapping from changes to the affected RaftClusters. */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import { labels } from '../api/names.ts';
 import { type CacheObserver, type CacheOptions, startCache } from '../kube/cache.ts';
 import { isKubeError } from '../kube/errors.ts';
@@ -22,7 +24,7 @@ import {
   statefulSetKind,
   storageClassKind,
 } from '../kube/kinds.ts';
-import type { Cache, Change, Clock, Kind, KubeApi, KubeObject, Random, Scope, Stored } from '../kube/types.ts';
+import type { Cache, Change, Kind, KubeApi, KubeObject, Random, Scope, Stored } from '../kube/types.ts';
 import { type RaftBackupObject, raftBackupKind } from '../observe/backup-runs.ts';
 import { type RaftClusterObject, raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Caches } from '../observe/source.ts';

@@ -1,5 +1,6 @@
 /** The Kubernetes API over HTTP. */
 
+import type { Clock } from '../../node/runtime/clock.ts';
 import { type Rate, TokenBucket } from '../../node/runtime/token-bucket.ts';
 import type { ApiServer } from './api-server.ts';
 import { isKubeError, KubeError } from './errors.ts';
@@ -11,7 +12,6 @@ import { errorFromStatusObject } from './status.ts';
 import { Transport } from './transport.ts';
 import type {
   ApplyOptions,
-  Clock,
   DeleteOptions,
   Eviction,
   EvictOptions,

@@ -3,11 +3,12 @@
  * stops at the first error other than 410, and hangs on a connection whose peer died without closing it.
  */
 import { backoffMs } from '../../node/runtime/backoff.ts';
+import type { Clock } from '../../node/runtime/clock.ts';
 import { pause } from './clock.ts';
 import { isKubeError, KubeError } from './errors.ts';
 import { isOlder } from './resource-version.ts';
 import { Store } from './store.ts';
-import type { Cache, Change, Clock, Kind, KubeApi, KubeObject, Random, Scope, Stored, WatchEvent } from './types.ts';
+import type { Cache, Change, Kind, KubeApi, KubeObject, Random, Scope, Stored, WatchEvent } from './types.ts';
 
 export interface CacheTimes {
   /** The watch timeout, reduced by up to 20% jitter. */

@@ -1,16 +1,5 @@
-/** The real clock; tests and simulations use their own. */
-import type { Clock, Timer } from './types.ts';
-
-export const systemClock: Clock = {
-  nowMs: () => performance.now(),
-  wallMs: () => Date.now(),
-  after(delayMs, callback): Timer {
-    // Rounded up, because setTimeout truncates fractions and would call back too early.
-    const timer = setTimeout(callback, Math.ceil(delayMs));
-    timer.unref();
-    return { cancel: () => clearTimeout(timer) };
-  },
-};
+/** Waits on a clock, and formats its time for the Kubernetes API. */
+import type { Clock } from '../../node/runtime/clock.ts';
 
 /** Resolves after the delay, or as soon as the signal aborts; never rejects. */
 export function pause(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {

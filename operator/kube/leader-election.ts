@@ -7,10 +7,12 @@
  * the shorter renew deadline, measured from just before the last renewal was sent. The difference between the two
  * durations lets the old leader's in-flight writes finish before a new leader acts.
  */
+
+import type { Clock, Timer } from '../../node/runtime/clock.ts';
 import { microTime, pause } from './clock.ts';
 import { isKubeError, isStaleView, type KubeError } from './errors.ts';
 import { type Lease, leaseKind } from './kinds.ts';
-import type { Clock, KubeApi, Leadership, ObjectName, Random, Stored, Timer } from './types.ts';
+import type { KubeApi, Leadership, ObjectName, Random, Stored } from './types.ts';
 
 export interface LeaderElectionTimes {
   /** How long a candidate waits after it last saw the holder renew the Lease. A multiple of 1000. */

@@ -4,12 +4,13 @@
  */
 import { addAbortListener } from 'node:events';
 import type { Middleware, ResponseContext } from '@kubernetes/client-node';
+import type { Clock } from '../../node/runtime/clock.ts';
 import type { TokenBucket } from '../../node/runtime/token-bucket.ts';
 import { pause } from './clock.ts';
 import { KubeError } from './errors.ts';
 import { errorFromRefusal } from './status.ts';
 import type { HttpRequest, Transport } from './transport.ts';
-import type { Clock, RequestOptions } from './types.ts';
+import type { RequestOptions } from './types.ts';
 
 export interface RequestObserver {
   /** @param code the HTTP status, or the code of the KubeError if there was no response */

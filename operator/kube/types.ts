@@ -223,19 +223,6 @@ export interface KubeApi {
   evict(pod: ObjectName, options?: EvictOptions): Promise<Eviction>;
 }
 
-export interface Timer {
-  cancel(): void;
-}
-
-export interface Clock {
-  /** Monotonic time in milliseconds, with fractions. */
-  nowMs(): number;
-  /** Wall clock in milliseconds since 1970; it may jump. */
-  wallMs(): number;
-  /** Calls back once, `delayMs` from now or later. A waiting timer does not keep the process alive. */
-  after(delayMs: number, callback: () => void): Timer;
-}
-
 /** A random number, uniform in [0, 1), as from Math.random. */
 export type Random = () => number;
 

@@ -3,7 +3,8 @@
  * duplicate keys are coalesced, and failures are retried with exponential backoff.
  */
 import { type BackoffBounds, backoffMs } from '../../node/runtime/backoff.ts';
-import type { Clock, Random, Timer } from './types.ts';
+import type { Clock, Timer } from '../../node/runtime/clock.ts';
+import type { Random } from './types.ts';
 
 export interface Work {
   /** The delay before the key is requeued. By default it is processed again only when added. */

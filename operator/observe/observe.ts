@@ -1,6 +1,7 @@
 /** Reads the state of one RaftCluster into a frozen value, from either the caches or the API server. */
 
 import type { ApiCluster } from '../../client/types.ts';
+import type { Clock } from '../../node/runtime/clock.ts';
 import { isImportPending } from '../api/etcd-import.ts';
 import { podName, restorer as restorerName, type SetName, setName, volumeName } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
@@ -8,7 +9,7 @@ import { archiveToRestore } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { deepFreeze } from '../kube/freeze.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
-import type { Clock, ObjectName, Stored } from '../kube/types.ts';
+import type { ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
 import { crowdedNode, nodesFor } from './critical-node.ts';

@@ -3,10 +3,12 @@
  * quota or an admission policy. Only events carry this information. There are too many to cache, so they are read on
  * demand per object.
  */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type Event, eventKind } from '../kube/kinds.ts';
-import type { Clock, KubeApi, Stored } from '../kube/types.ts';
+import type { KubeApi, Stored } from '../kube/types.ts';
 
 export type Warned = {
   readonly namespace: string;

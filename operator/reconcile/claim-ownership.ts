@@ -2,10 +2,12 @@
  * Records this operator as the cluster's owner in the status before it acts on the cluster. If another operator is the
  * owner, this one stands by.
  */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import type { Fence } from '../actions/fence.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
-import type { Clock, KubeApi, ObjectName, Stored } from '../kube/types.ts';
+import type { KubeApi, ObjectName, Stored } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import { type RaftClusterObject, raftClusterKind, readCluster } from '../observe/cluster-kind.ts';
 import type { Log } from '../telemetry/logging.ts';

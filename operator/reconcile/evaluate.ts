@@ -1,10 +1,12 @@
 /** Evaluates one RaftCluster: observes it, decides, and computes the pending writes. Read-only. */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { Action, Decision } from '../decide/types.ts';
 import { type ClusterView, viewOf } from '../decide/view/cluster-view.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
-import type { Clock, ObjectName, Stored } from '../kube/types.ts';
+import type { ObjectName, Stored } from '../kube/types.ts';
 import { type ObserverParts, observe } from '../observe/observe.ts';
 import type { Source } from '../observe/source.ts';
 import type { Observed } from '../observe/types.ts';

@@ -2,9 +2,11 @@
  * Polls one member of each cluster every second for the current leader. Elections are invisible to Kubernetes, but the
  * leader Service must track them. The poller asks a follower, because a follower still responds when the leader fails.
  */
+
+import type { Clock, Timer } from '../../node/runtime/clock.ts';
 import { labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Clock, Stored, Timer } from '../kube/types.ts';
+import type { Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import { type RaftClusterObject, readCluster } from '../observe/cluster-kind.ts';
 import type { Caches } from '../observe/source.ts';

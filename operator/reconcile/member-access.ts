@@ -1,9 +1,11 @@
 /** Provides access to the members of each RaftCluster, using addresses, certificates and the token from the caches. */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import { adminTokenSecret, labels, peerService, tlsSecret } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import { secretKind } from '../kube/kinds.ts';
-import type { Clock, KubeApi } from '../kube/types.ts';
+import type { KubeApi } from '../kube/types.ts';
 import { MemberConnections, type MemberTls } from '../members/connections.ts';
 import { adminTokenIn, findMountedSecret, memberTlsIn } from '../members/credentials.ts';
 import { httpMembers } from '../members/http-members.ts';

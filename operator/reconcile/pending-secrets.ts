@@ -1,8 +1,9 @@
 /** Finds the Secrets of a RaftCluster that must be issued: missing ones and expiring certificates. */
+
+import type { Clock } from '../../node/runtime/clock.ts';
 import { checkSecrets, type DueSecrets } from '../actions/secrets.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
-import type { Clock } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 

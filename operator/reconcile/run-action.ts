@@ -1,5 +1,6 @@
 /** Performs the action of a reconciliation and reports the outcome. */
 
+import type { Clock } from '../../node/runtime/clock.ts';
 import { doneEvent, failedEvent, refusedEvent, taskOf } from '../actions/action-events.ts';
 import type { Fence } from '../actions/fence.ts';
 import { perform } from '../actions/perform.ts';
@@ -10,7 +11,7 @@ import { stableMessage } from '../api/stable-message.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Action } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
-import type { Clock, KubeApi } from '../kube/types.ts';
+import type { KubeApi } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import type { BlockedAction } from '../observe/types.ts';

@@ -34,7 +34,7 @@ const resourceWrite: readonly ResourceWrite[] = [serviceKind, podDisruptionBudge
 function setUp() {
   const api = new StrictApi();
   const reported: ActionEvent[] = [];
-  const clock = { nowMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => undefined }) };
+  const clock = { nowMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => undefined }), soon: queueMicrotask };
   const metrics = createOperatorMetrics();
   const parts: SyncParts = {
     api,

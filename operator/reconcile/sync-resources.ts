@@ -3,6 +3,7 @@
  * rules see the refusal and decide what must wait for it.
  */
 
+import type { Clock } from '../../node/runtime/clock.ts';
 import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
 import type { Fence } from '../actions/fence.ts';
 import { refusalOf } from '../actions/refusal.ts';
@@ -12,7 +13,7 @@ import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
-import type { Clock, KubeApi } from '../kube/types.ts';
+import type { KubeApi } from '../kube/types.ts';
 import { errorCode } from '../telemetry/error-code.ts';
 import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';

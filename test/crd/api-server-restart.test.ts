@@ -10,10 +10,10 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
 import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
+import { systemClock } from '../../node/runtime/clock.ts';
 import { type OperatorCaches, onClusterChange, startCaches } from '../../operator/cache/caches.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
 import { defaultCacheTimes, startCache } from '../../operator/kube/cache.ts';
-import { systemClock } from '../../operator/kube/clock.ts';
 import { isKubeError, type KubeError } from '../../operator/kube/errors.ts';
 import {
   type CustomResourceDefinition,

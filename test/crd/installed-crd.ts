@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parse } from 'yaml';
+import { systemClock } from '../../node/runtime/clock.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../operator/api/types.ts';
 import { HttpKubeApi } from '../../operator/kube/api.ts';
-import { systemClock } from '../../operator/kube/clock.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import {
   type CustomResourceDefinition,

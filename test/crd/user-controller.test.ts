@@ -9,10 +9,10 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
+import { systemClock } from '../../node/runtime/clock.ts';
 import { raftUserSpec } from '../../operator/api/user.ts';
 import { startCaches } from '../../operator/cache/caches.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
-import { systemClock } from '../../operator/kube/clock.ts';
 import {
   type CustomResourceDefinition,
   customResourceDefinitionKind,

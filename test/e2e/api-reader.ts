@@ -3,8 +3,8 @@
  * overload a small machine.
  */
 import { text } from 'node:stream/consumers';
+import { systemClock } from '../../node/runtime/clock.ts';
 import { HttpKubeApi } from '../../operator/kube/api.ts';
-import { systemClock } from '../../operator/kube/clock.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { kubeconfigApiServer, kubeconfigFiles } from '../../operator/kube/kubeconfig.ts';
 

@@ -1,4 +1,4 @@
-/** A clock that stands still until a test advances it. It implements the member's and the operator's `Clock`. */
+/** A clock that stands still until a test advances it. */
 import type { Clock, Timer } from '../../node/runtime/clock.ts';
 
 type PendingTimer = { readonly atMs: number; readonly callback: () => void };

@@ -85,6 +85,7 @@ class World {
       clock: {
         nowMs: () => this.nowMs,
         wallMs: () => START_MS + this.nowMs,
+        soon: queueMicrotask,
         after: () => ({ cancel: () => undefined }),
       },
       log: { write: () => undefined, child: () => assert.fail(), flush: () => undefined },

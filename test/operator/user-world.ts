@@ -173,6 +173,7 @@ export class UserWorld {
       clock: {
         nowMs: () => this.nowMs,
         wallMs: () => START_MS + this.nowMs,
+        soon: queueMicrotask,
         after: () => ({ cancel: () => undefined }),
       },
       log: { write: () => undefined, child: () => assert.fail(), flush: () => undefined },

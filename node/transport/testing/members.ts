@@ -3,10 +3,11 @@ import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { type RelayOptions, TcpRelay } from '../../../test/harness/tcp-relay.ts';
 import { until } from '../../../test/harness/until.ts';
+import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { parseAddress } from '../address.ts';
 import { MESSAGE_FORMAT } from '../messages.ts';
 import { createTcpNetwork, type TcpNetwork } from '../network.ts';
-import type { TcpNetworkOptions, TransportClock } from '../options.ts';
+import type { TcpNetworkOptions } from '../options.ts';
 import { ReloadingTls, type TlsFiles } from '../tls.ts';
 import type {
   Hello,
@@ -18,9 +19,9 @@ import type {
   SnapshotReceiver,
 } from '../types.ts';
 
-const realClock: TransportClock = {
-  nowMs: () => performance.now(),
-  wallMs: () => Date.now(),
+/** Its timers keep the process alive. */
+const realClock: Clock = {
+  ...systemClock,
   after: (delayMs, callback) => {
     const timer = setTimeout(callback, delayMs);
     return { cancel: () => clearTimeout(timer) };

@@ -2,6 +2,8 @@
  * Carries out the steps that `decideBackups, RUNNING_MS` returns for each RaftCluster. This controller has its own work queue, so
  * an unavailable bucket never delays work on the members.
  */
+
+import type { Clock } from '../../../node/runtime/clock.ts';
 import { type Fence, fenceOf } from '../../actions/fence.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
@@ -15,7 +17,7 @@ import type { ActionEvent } from '../../decide/types.ts';
 import { controllerOf } from '../../kube/controller-of.ts';
 import { isKubeError, isStaleView } from '../../kube/errors.ts';
 import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from '../../kube/kinds.ts';
-import type { Cache, Clock, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
+import type { Cache, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
 import type { Work } from '../../kube/work-queue.ts';
 import { backupRun, hasEnded, raftBackupKind } from '../../observe/backup-runs.ts';
 import {

@@ -2,9 +2,11 @@
  * A Lease shared by several processes, each on its own unreliable network. The test controls when each request and
  * response is delivered, so an abandoned request may still take effect.
  */
+
+import type { Clock } from '../../../node/runtime/clock.ts';
 import { KubeError } from '../errors.ts';
 import type { Lease } from '../kinds.ts';
-import type { Clock, KubeApi, Preconditions, RequestOptions, Stored } from '../types.ts';
+import type { KubeApi, Preconditions, RequestOptions, Stored } from '../types.ts';
 
 export interface Call {
   readonly who: string;

@@ -1,6 +1,7 @@
 /** Reads and changes the users of one cluster during one reconciliation. */
+
+import type { Clock } from '../../../node/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
-import type { Clock } from '../../kube/types.ts';
 import { ROOT, type StoredUsers, type UserChange, type Users } from '../../members/users.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import { userPrefix } from '../names.ts';

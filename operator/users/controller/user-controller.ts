@@ -8,13 +8,14 @@
  * the Quorate users that a deleted RaftUser has left behind.
  */
 import { QuorateError } from '../../../client/errors.ts';
+import type { Clock } from '../../../node/runtime/clock.ts';
 import { type Fence, fenceOf } from '../../actions/fence.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import { stableMessage } from '../../api/stable-message.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { isKubeError, isStaleView } from '../../kube/errors.ts';
 import type { Secret } from '../../kube/kinds.ts';
-import type { Cache, Clock, EventRecorder, KubeApi, Leadership } from '../../kube/types.ts';
+import type { Cache, EventRecorder, KubeApi, Leadership } from '../../kube/types.ts';
 import type { Work } from '../../kube/work-queue.ts';
 import type { Members } from '../../members/types.ts';
 import {

@@ -3,6 +3,7 @@
  * user in the Quorate cluster that was issued to the RaftUser.
  */
 import { QuorateError } from '../../../client/errors.ts';
+import type { Clock } from '../../../node/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
 import { caSecret, labels, operatorName, userSecret } from '../../api/names.ts';
 import { wholeSentence } from '../../api/sentence.ts';
@@ -12,7 +13,7 @@ import type { RaftCluster } from '../../api/types.ts';
 import { controllerOf } from '../../kube/controller-of.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { type Secret, secretKind } from '../../kube/kinds.ts';
-import type { Cache, Clock, EventRecorder, KubeApi, Stored } from '../../kube/types.ts';
+import type { Cache, EventRecorder, KubeApi, Stored } from '../../kube/types.ts';
 import type { Members } from '../../members/types.ts';
 import { metadataPatch } from '../../resources/user-metadata.ts';
 import type { Log } from '../../telemetry/logging.ts';

@@ -692,6 +692,7 @@ class Run {
     const clock = {
       nowMs: () => this.#nowMs,
       wallMs: () => START_MS + this.#nowMs,
+      soon: queueMicrotask,
       after: () => ({ cancel: () => undefined }),
     };
     const memories = new ClusterMemories(this.#random);
