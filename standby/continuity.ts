@@ -5,10 +5,11 @@
  * the revision, and the term and index of a restored cluster eventually pass their old values.
  */
 import type { ApiFollowed } from '../client/types.ts';
+import { keyAfter } from '../node/store/key-range.ts';
 import { type Continuity, continuity } from '../node/store/lineage.ts';
 import { replicationOf } from './cluster.ts';
 import { HistoriesDiffer } from './error.ts';
-import { type KeyPair, keyAfter, quoted } from './key-pairs.ts';
+import { type KeyPair, quoted } from './key-pairs.ts';
 import type { Session } from './session.ts';
 import type { SourceConnection } from './source.ts';
 

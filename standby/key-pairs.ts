@@ -1,5 +1,6 @@
 /** Reads the keys of the standby and of the source side by side, one page at a time. */
 import type { KeyValue as StandbyKey } from '../client/key-value.ts';
+import { keyAfter } from '../node/store/key-range.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import type { Standby } from './cluster.ts';
 import type { SourceConnection } from './source.ts';
@@ -58,10 +59,6 @@ export async function* keyPairs(
 function nextLimit(limit: number, items: readonly KeyValue[]): number {
   const bytes = items.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
   return Math.max(1, Math.min(MAX_PAGE_KEYS, 4 * limit, Math.floor((PAGE_BYTES / bytes) * items.length)));
-}
-
-export function keyAfter(key: Uint8Array): Buffer {
-  return Buffer.concat([key, ZERO]);
 }
 
 export function quoted(key: Buffer): string {

@@ -9,7 +9,7 @@ import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { jobKind, secretKind, statefulSetKind } from '../kube/kinds.ts';
-import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } from '../kube/types.ts';
+import type { Kind, KubeApi, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import { isDetachedFrom, ownerUidOf } from '../observe/ownership.ts';
 import { childMeta } from '../resources/child-meta.ts';
@@ -21,6 +21,7 @@ import type { ActionContext } from './context.ts';
 import type { Fence } from './fence.ts';
 import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
+import { requireUnchanged } from './preconditions.ts';
 
 export type ChildWrite = {
   /** `Change`: the desired state differs from the last applied one. `PutBack`: the object was changed externally. */
@@ -82,7 +83,7 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
   const { kind, object, live } = write;
   const { name, namespace = '' } = object.metadata;
   if (write.verb === 'Delete') {
-    await api.delete(kind, { namespace, name }, { ...versionOf(live!), ...fence.options });
+    await api.delete(kind, { namespace, name }, { ...requireUnchanged(live!.metadata), ...fence.options });
     return null;
   }
   // The operator has no permission to get or patch Jobs.
@@ -91,7 +92,10 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
   // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
   // Otherwise a delayed apply request could undo scaling, or reset an existing cluster to its initial size.
   if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
-  const asRead = isSized(kind) && live !== null ? versionOf(await upgradeManagedFields(kind, live, api, fence)) : {};
+  const asRead =
+    isSized(kind) && live !== null
+      ? requireUnchanged((await upgradeManagedFields(kind, live, api, fence)).metadata)
+      : {};
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
   return undoAdditions(kind, object, applied, api, fence);
 }
@@ -105,7 +109,7 @@ export function detachChild<T extends KubeObject>(
 ): Promise<Stored<T>> {
   const { name, namespace = '', annotations: present } = object.metadata;
   const metadata = { ownerReferences: null, annotations: detachedAnnotations(cluster, present) };
-  return api.patch(kind, { namespace, name }, { metadata }, { ...versionOf(object), ...fence.options });
+  return api.patch(kind, { namespace, name }, { metadata }, { ...requireUnchanged(object.metadata), ...fence.options });
 }
 
 /** The fields that a mutating admission webhook changed during the write. */
@@ -170,7 +174,7 @@ async function undoAdditions(
     ...(withoutAdditions(applied, content) as Record<string, unknown>),
     ...(hasUnwantedOwner(applied, object) ? { metadata: { ownerReferences: null } } : {}),
   };
-  return api.patch(kind, { namespace, name }, patch, { ...versionOf(applied), ...fence.options });
+  return api.patch(kind, { namespace, name }, patch, { ...requireUnchanged(applied.metadata), ...fence.options });
 }
 
 function isAsWanted(kind: Kind<KubeObject>, live: Stored<KubeObject>, wanted: KubeObject): boolean {
@@ -213,10 +217,6 @@ function withoutSize(kind: Kind<KubeObject>, object: KubeObject): KubeObject {
   if (!isSized(kind)) return object;
   const { replicas: _, ordinals: __, ...spec } = (object as { spec: Record<string, unknown> }).spec;
   return { ...object, spec } as KubeObject;
-}
-
-function versionOf({ metadata: { uid, resourceVersion } }: Stored<KubeObject>): Preconditions {
-  return { uid, resourceVersion };
 }
 
 /**

@@ -7,7 +7,7 @@ import { QuorateError } from '../../client/errors.ts';
 import type { ApiBootstrap } from '../../client/types.ts';
 import { annotations, setName } from '../api/names.ts';
 import { finalizer, foregroundFinalizer } from '../api/types.ts';
-import type { Action, PodRef } from '../decide/types.ts';
+import type { Action } from '../decide/types.ts';
 import { isStaleView } from '../kube/errors.ts';
 import { podKind, statefulSetKind } from '../kube/kinds.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
@@ -15,6 +15,7 @@ import { bootstrappedMark } from '../observe/origin.ts';
 import type { Observed } from '../observe/types.ts';
 import { attachChildren } from './children.ts';
 import type { ActionContext, Outcome } from './context.ts';
+import { requireUnchanged } from './preconditions.ts';
 import { reachableMembers } from './reachable-members.ts';
 import {
   deleteVolume,
@@ -133,7 +134,11 @@ async function attempt(
       return eviction.outcome === 'Refused' ? { kind: 'Refused', why: eviction.message } : undefined;
     }
     case 'DeletePod': {
-      await api.delete(podKind, { namespace, name: action.pod.name }, { ...only(action.pod), ...fence.options });
+      await api.delete(
+        podKind,
+        { namespace, name: action.pod.name },
+        { ...requireUnchanged(action.pod), ...fence.options },
+      );
       return;
     }
     case 'RecoverQuorum':
@@ -154,7 +159,7 @@ async function attempt(
     case 'MarkCluster': {
       const { metadata } = observed.cluster;
       const patch = { metadata: { annotations: { [annotations.bootstrapped]: bootstrappedMark(metadata) } } };
-      await api.patch(raftClusterKind, { namespace, name }, patch, { ...only(metadata), ...fence.options });
+      await api.patch(raftClusterKind, { namespace, name }, patch, { ...requireUnchanged(metadata), ...fence.options });
       return;
     }
     case 'StopCascade':
@@ -218,10 +223,6 @@ async function setFinalizers(
 
 function isOther(name: string): boolean {
   return name !== finalizer;
-}
-
-function only({ uid, resourceVersion }: PodRef) {
-  return { uid, resourceVersion };
 }
 
 function uidOf(uid: string | undefined) {

@@ -6,6 +6,7 @@ import { type PersistentVolumeClaim, persistentVolumeClaimKind } from '../kube/k
 import type { Stored } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ActionContext, Outcome } from './context.ts';
+import { requireUnchanged } from './preconditions.ts';
 import { reachableMembers } from './reachable-members.ts';
 
 type Of<Kind extends Action['kind']> = Extract<Action, { kind: Kind }>;
@@ -28,7 +29,10 @@ export async function markVolume(
     ...argoCdProtection,
   };
   const patch = { metadata: { annotations: marks } };
-  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
+  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, {
+    ...requireUnchanged(action.volume),
+    ...fence.options,
+  });
 }
 
 /**
@@ -68,7 +72,10 @@ export async function disposeVolume(
   if (claim.metadata.annotations?.[annotations.ownerUid] !== action.ownerUid) {
     return { kind: 'Superseded', why: `volume ${action.volume.name} was created for another RaftCluster` };
   }
-  await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { ...only(action), ...fence.options });
+  await api.delete(persistentVolumeClaimKind, nameOf(action, observed), {
+    ...requireUnchanged(action.volume),
+    ...fence.options,
+  });
   return;
 }
 
@@ -78,7 +85,10 @@ export async function releaseVolume(
   { api, fence }: ActionContext,
 ): Promise<undefined> {
   const patch = { metadata: { annotations: { [annotations.released]: 'true' } } };
-  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
+  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, {
+    ...requireUnchanged(action.volume),
+    ...fence.options,
+  });
 }
 
 export async function protectFromPruning(
@@ -89,7 +99,7 @@ export async function protectFromPruning(
   const patch = { metadata: { annotations: argoCdProtection } };
   for (const volume of volumes) {
     await api.patch(persistentVolumeClaimKind, nameOf({ volume }, observed), patch, {
-      ...only({ volume }),
+      ...requireUnchanged(volume),
       ...fence.options,
     });
   }
@@ -119,7 +129,10 @@ export async function expandVolume(
   { api, fence }: ActionContext,
 ): Promise<undefined> {
   const patch = { spec: { resources: { requests: { storage: action.size } } } };
-  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
+  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, {
+    ...requireUnchanged(action.volume),
+    ...fence.options,
+  });
 }
 
 async function readClaim(
@@ -133,8 +146,4 @@ async function readClaim(
 
 function nameOf({ volume }: { readonly volume: { readonly name: string } }, { cluster }: Observed) {
   return { namespace: cluster.metadata.namespace, name: volume.name };
-}
-
-function only({ volume: { uid, resourceVersion } }: { readonly volume: Of<'DeleteVolume'>['volume'] }) {
-  return { uid, resourceVersion };
 }

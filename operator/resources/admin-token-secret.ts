@@ -1,11 +1,9 @@
 /** The Secret that holds the admin token, and its pod mounts. */
 import { adminTokenSecret } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Pod, Secret } from '../kube/kinds.ts';
+import type { PodSpec, Secret } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
 import { paths } from './member-arguments.ts';
-
-type PodSpec = NonNullable<Pod['spec']>;
 
 /**
  * Create this Secret once and never apply it again: an apply would replace the token that members and operator already

@@ -2,10 +2,7 @@
  * The volumes, environment variables and `quorate backup` arguments that a pod needs to reach the backup destination.
  */
 import { addressOf, type BackupLocation, namedLocation } from '../api/backup-destination.ts';
-import type { Pod } from '../kube/kinds.ts';
-
-type PodSpec = NonNullable<Pod['spec']>;
-type Container = PodSpec['containers'][number];
+import type { Container, PodSpec } from '../kube/kinds.ts';
 
 export type DestinationParts = {
   readonly volumes: NonNullable<PodSpec['volumes']>;

@@ -2,17 +2,16 @@
 import type { BackupSpec } from '../api/backup.ts';
 import * as names from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Pod, ServiceAccount } from '../kube/kinds.ts';
+import type { Container, PodSpec, ServiceAccount } from '../kube/kinds.ts';
 import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { destinationParts } from './backup-destination.ts';
 import { childMeta } from './child-meta.ts';
 import { commandPod } from './command-pod.ts';
 import { detachedIfProtected } from './deletion-protection.ts';
 import { clientScheme, paths } from './member-arguments.ts';
-import { type Container, clientTlsFiles, clientTlsVariables, type Variables } from './quorate-container.ts';
+import { clientTlsFiles, clientTlsVariables, type Variables } from './quorate-container.ts';
 import { withCommonMetadata } from './user-metadata.ts';
 
-type PodSpec = NonNullable<Pod['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
 type Mount = NonNullable<Container['volumeMounts']>[number];
 

@@ -6,13 +6,11 @@
 import { commandContainer } from '../api/names.ts';
 import type { AuxiliaryTask } from '../api/spec/auxiliary-resources.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Pod } from '../kube/kinds.ts';
+import type { Container, Pod, PodSpec } from '../kube/kinds.ts';
 import { podVariables } from './member-arguments.ts';
-import { type Container, heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
+import { heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
 import { podClasses } from './scheduling.ts';
 import { podSecurityContext } from './security-context.ts';
-
-type PodSpec = NonNullable<Pod['spec']>;
 
 export type QuorateCommand = {
   /** Selects the entry in `spec.auxiliaryResources`. */

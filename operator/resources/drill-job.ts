@@ -6,15 +6,12 @@
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { apiVersion, kind, type RaftCluster } from '../api/types.ts';
-import type { Job, Pod } from '../kube/kinds.ts';
+import type { Container, Job, PodSpec } from '../kube/kinds.ts';
 import { destinationParts } from './backup-destination.ts';
 import { besideArchiver } from './backup-job.ts';
 import { backupAccountOf, memberParts, scratch } from './backup-pod.ts';
 import { commandPod, commandPodMeta, withMemberAccount } from './command-pod.ts';
-import type { Container } from './quorate-container.ts';
 import { withCommonMetadata } from './user-metadata.ts';
-
-type PodSpec = NonNullable<Pod['spec']>;
 
 export type DrillRequest = {
   /** The name of the Job. */

@@ -6,11 +6,10 @@ import { annotations, labels, memberContainer } from '../api/names.ts';
 import { snapshotPath } from '../api/restore.ts';
 import type { RaftClusterSpecInput } from '../api/spec.ts';
 import type { RaftCluster } from '../api/types.ts';
+import type { PodSpec } from '../kube/kinds.ts';
 import { gracePeriodSeconds, memberArguments, prestopTimeoutSeconds, stopTimeoutSeconds } from './member-arguments.ts';
-import { type PodTemplate, podTemplate, templateHash } from './pod-template.ts';
+import { podTemplate, templateHash } from './pod-template.ts';
 import { anySpec, clusterOf, desired } from './testing/specs.ts';
-
-type PodSpec = NonNullable<PodTemplate['spec']>;
 
 function podOf(spec: RaftClusterSpecInput = {}, status: RaftCluster['status'] = {}): PodSpec {
   return podTemplate(clusterOf(spec, status), desired, 'Voters').spec!;

@@ -3,7 +3,7 @@ import * as names from '../api/names.ts';
 import { fetchContainer as fetchContainerName } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
-import type { StatefulSet } from '../kube/kinds.ts';
+import type { Container, PodSpec, StatefulSet } from '../kube/kinds.ts';
 import { adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { clusterLabels } from './child-meta.ts';
 import { hashOf } from './hash.ts';
@@ -22,19 +22,12 @@ import {
   prestopKey,
 } from './member-arguments.ts';
 import { probes } from './probes.ts';
-import {
-  type Container,
-  clientTlsVariables,
-  heapVariable,
-  quorateContainer,
-  type Variables,
-} from './quorate-container.ts';
+import { clientTlsVariables, heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
 import { nothingToRestore, type RestoreParts, restoreParts } from './restore.ts';
 import { scheduling } from './scheduling.ts';
 import { podSecurityContext } from './security-context.ts';
 
 export type PodTemplate = NonNullable<StatefulSet['spec']>['template'];
-type PodSpec = NonNullable<PodTemplate['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
 type TemplateState = Pick<DesiredState, 'image'>;
 

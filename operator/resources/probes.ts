@@ -2,9 +2,8 @@
  * The probes that decide when the kubelet restarts a member and when Services route to it. They all use the health
  * port, which is plain HTTP in every TLS mode and responds as soon as the process runs.
  */
-import type { Pod } from '../kube/kinds.ts';
+import type { Container } from '../kube/kinds.ts';
 
-type Container = NonNullable<Pod['spec']>['containers'][number];
 type Probes = Pick<Container, 'startupProbe' | 'livenessProbe' | 'readinessProbe' | 'lifecycle'>;
 
 const livez = { path: '/livez', port: 'health' };

@@ -6,8 +6,8 @@ import { annotations, memberContainer } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { TemplateChoice } from '../decide/types.ts';
+import type { Container } from '../kube/kinds.ts';
 import type { PodTemplate } from './pod-template.ts';
-import type { Container } from './quorate-container.ts';
 import type { LiveSet } from './types.ts';
 
 /** Kubernetes allows 256 KiB for all annotations of an object. A larger template is rolled out without a fallback. */

@@ -2,11 +2,10 @@
 import { heapMiB } from '../../node/process/heap-size.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
-import type { Pod } from '../kube/kinds.ts';
+import type { Container } from '../kube/kinds.ts';
 import { paths } from './member-arguments.ts';
 import { restrictedContainer } from './security-context.ts';
 
-export type Container = NonNullable<Pod['spec']>['containers'][number];
 export type Variables = NonNullable<Container['env']>;
 
 export function quorateContainer({ spec }: RaftCluster, image: string): Omit<Container, 'name'> {

@@ -4,11 +4,8 @@ import * as names from '../api/names.ts';
 import { fetchedSnapshot, type Restore, restoreDirectory, snapshotSource } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
-import type { Pod } from '../kube/kinds.ts';
+import type { Container, PodSpec } from '../kube/kinds.ts';
 import { adminTokenFile, adminTokenMount } from './admin-token-secret.ts';
-
-type PodSpec = NonNullable<Pod['spec']>;
-type Container = PodSpec['containers'][number];
 
 export type RestoreParts = {
   /** The annotation that names the snapshot. The operator uses it to tell which snapshot a pod restores. */

@@ -1,9 +1,8 @@
 /** Where the scheduler may place the pods of a StatefulSet. */
 import { labels, type SetName, setLabel } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Pod } from '../kube/kinds.ts';
+import type { PodSpec } from '../kube/kinds.ts';
 
-type PodSpec = NonNullable<Pod['spec']>;
 type Affinity = NonNullable<PodSpec['affinity']>;
 type Spread = NonNullable<PodSpec['topologySpreadConstraints']>;
 

@@ -2,9 +2,7 @@
  * The settings required by the `restricted` Pod Security Standard. 65532 is the `nonroot` user of distroless images.
  */
 import type { RaftClusterSpec } from '../api/spec.ts';
-import type { Pod } from '../kube/kinds.ts';
-
-type PodSpec = NonNullable<Pod['spec']>;
+import type { PodSpec } from '../kube/kinds.ts';
 
 export function podSecurityContext(spec: RaftClusterSpec): NonNullable<PodSpec['securityContext']> {
   return {

@@ -3,10 +3,9 @@
  * terminates.
  */
 import type { RaftCluster } from '../api/types.ts';
-import type { Deployment, Pod } from '../kube/kinds.ts';
+import type { Container, Deployment, Pod } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
 import { commandPodMeta } from './command-pod.ts';
-import type { Container } from './quorate-container.ts';
 
 export type SinglePod = {
   readonly labels: Readonly<Record<string, string>>;
