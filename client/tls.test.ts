@@ -13,7 +13,7 @@ test('a certificate renewed on disk is used for the next connection', async (t) 
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(issuingCa, server, ['127.0.0.1']);
   await issue(issuingCa, own, ['app.example']);
-  const log = { info: () => undefined, warn: () => undefined };
+  const log = () => undefined;
   const { url } = await startTestApi(t, {
     adminAuth: { tokenFile: null, certificateNames: ['admin.example'] },
     tls: { files: new ReloadingTls(server, log), clientCertificates: 'Request' },
@@ -39,7 +39,7 @@ test('errors explain TLS configuration mistakes', async (t) => {
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(issuingCa, server, ['127.0.0.1']);
   await issue(await makeCa('another'), own, ['app.example']);
-  const log = { info: () => undefined, warn: () => undefined };
+  const log = () => undefined;
   const { url } = await startTestApi(t, {
     tls: { files: new ReloadingTls(server, log), clientCertificates: 'Require' },
   });

@@ -28,8 +28,8 @@ import { createLogger, type Logger } from './process/logging.ts';
 import { VERSION } from './process/version.ts';
 import { systemClock } from './runtime/clock.ts';
 import { installDnsFallback } from './runtime/dns-fallback.ts';
+import type { Log } from './runtime/log.ts';
 import { LocalMember } from './server/member.ts';
-import type { Observer } from './server/observer.ts';
 import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
 import { type Addresses, peerEndpoints, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
@@ -43,7 +43,6 @@ import { assertCanListen } from './startup/port-check.ts';
 import { registeredPeerAddress } from './startup/registered-address.ts';
 import { type Bootstrap, hasNoData, type StartContext, type StartMode, startModeOf } from './startup/start-mode.ts';
 import { loadTls, type MemberTls } from './startup/tls-files.ts';
-import { transportLog } from './startup/transport-log.ts';
 import { BY_MEMBER } from './store/auth/proposer.ts';
 import { unexpandedPathProblem } from './text/unexpanded-path.ts';
 import { documentText } from './text/utf8.ts';
@@ -63,8 +62,6 @@ const HAND_OVER_TIMEOUT_MS = 2000;
 /** How long a stopping member keeps serving accepted requests before it stops participating in the cluster. */
 const FINISH_REQUESTS_MS = 1000;
 const READY_POLL_MS = 20;
-
-export type Log = Observer['log'];
 
 /** Hooks through which a command, such as `quorate etcd`, customizes the member's startup. */
 export type MemberHooks = {
@@ -367,7 +364,7 @@ function networkOptions({ config, addresses, tls, log }: StartContext): TcpNetwo
     keepAliveMs: KEEP_ALIVE_MS,
     clock: systemClock,
     random: Math.random,
-    log: transportLog(log),
+    log,
   };
 }
 

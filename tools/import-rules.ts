@@ -127,7 +127,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   'node/process/': {
-    allowed: ['node/admission/', 'node/server/observer.ts', 'node/text/', 'client/types.ts', 'package.json'],
+    allowed: ['node/admission/', 'node/runtime/log.ts', 'node/text/', 'client/types.ts', 'package.json'],
   },
   'node/text/': { allowed: [], packages: ['node:buffer', 'node:fs', 'node:net', 'node:path', 'zod'] },
   // The rest of node/ assembles the parts.

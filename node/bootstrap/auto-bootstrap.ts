@@ -9,7 +9,7 @@ import { QuorateError } from '../../client/errors.ts';
 import { type JoinProgress, joinCluster } from '../../client/join.ts';
 import type { BootstrapMode } from '../config/config.ts';
 import { ConfigError } from '../process/configuration.ts';
-import type { Observer } from '../server/observer.ts';
+import type { Log } from '../runtime/log.ts';
 
 export type AutoBootstrapOptions = {
   readonly formation: BootstrapMode;
@@ -17,7 +17,7 @@ export type AutoBootstrapOptions = {
   readonly self: string;
   readonly token: string | undefined;
   readonly fetch: typeof globalThis.fetch | undefined;
-  readonly log: Observer['log'];
+  readonly log: Log;
   readonly signal: AbortSignal;
   /** Called at most once per second while the member catches up. */
   readonly onProgress: (progress: JoinProgress) => void;

@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../config/config.ts';
 import { hashPassword } from '../etcd/services/auth/password.ts';
 import { ConfigError } from '../process/configuration.ts';
+import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { Observer } from '../server/observer.ts';
 import { ANONYMOUS } from '../store/auth/proposer.ts';
 import { type AuthChange, ROOT } from '../store/auth/state.ts';
 import { randomTokenKey } from '../store/auth/token-key.ts';
@@ -19,7 +19,7 @@ export async function enableAuth(
   member: LocalMember,
   password: string,
   bootstrapPort: 'Peer' | 'Client',
-  { config, log, signal }: { readonly config: Config; readonly log: Observer['log']; readonly signal: AbortSignal },
+  { config, log, signal }: { readonly config: Config; readonly log: Log; readonly signal: AbortSignal },
 ): Promise<void> {
   if (isClosed(member)) return;
   if (bootstrapPort === 'Client' && member.replica === null) {

@@ -15,8 +15,8 @@ import { systemDisk } from '../data-directory/system-disk.ts';
 import type { DataDirectory } from '../data-directory/types.ts';
 import { ConfigError } from '../process/configuration.ts';
 import { EntryKind } from '../raft/types.ts';
+import type { Log } from '../runtime/log.ts';
 import { ancestryOf } from '../server/forks/ancestry.ts';
-import type { Observer } from '../server/observer.ts';
 import { newerOf } from '../server/state/state-at-start.ts';
 import { describeState } from '../server/stored-state.ts';
 
@@ -27,7 +27,7 @@ export type ForceNewClusterOptions = {
   readonly path: string;
   readonly peerAddress: string;
   readonly open: () => Promise<DataDirectory>;
-  readonly log: Observer['log'];
+  readonly log: Log;
 };
 
 /** @throws ConfigError if the cluster cannot be recovered from this member's data */
@@ -53,7 +53,7 @@ export async function forceNewCluster({ isSet, path, peerAddress, open, log }: F
   await writeRecordFile(systemDisk, path, MARKER, Buffer.alloc(0));
 }
 
-async function keepOnlySelf(directory: DataDirectory, peerAddress: string, log: Observer['log']): Promise<void> {
+async function keepOnlySelf(directory: DataDirectory, peerAddress: string, log: Log): Promise<void> {
   const { grant } = directory.identity;
   if (grant.kind === 'None') return;
   const id = grant.kind === 'Joiner' ? grant.record.memberId : grant.memberId;

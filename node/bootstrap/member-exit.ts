@@ -1,8 +1,8 @@
 /** Ends the process, as etcd does, when the member stops participating in its cluster (the `Parked` state). */
 
 import { ConfigError } from '../process/configuration.ts';
+import type { Log } from '../runtime/log.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { Observer } from '../server/observer.ts';
 
 const REJOIN =
   'run "etcdctl member remove" if the cluster still lists this member, empty its data directory, run ' +
@@ -13,7 +13,7 @@ const REJOIN =
  *
  * @throws ConfigError when the member stops participating for another reason
  */
-export function untilRemoved(member: LocalMember, log: Observer['log']): Promise<void> {
+export function untilRemoved(member: LocalMember, log: Log): Promise<void> {
   return new Promise((resolve, reject) => {
     const check = (): void => {
       const { phase } = member;

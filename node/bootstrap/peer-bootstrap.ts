@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { InitialPeer, PeerBootstrap } from '../config/membership.ts';
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { ConfigError } from '../process/configuration.ts';
+import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { Observer } from '../server/observer.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import { awaitsPromotion, isUnclaimed } from '../store/membership.ts';
 import { inquire } from '../transport/inquiry.ts';
@@ -44,14 +44,14 @@ const UNREPORTED_FORMAT = 6;
 
 export class PeerBootstrapper implements InquiryHandler {
   readonly #settings: PeerBootstrap;
-  readonly #log: Observer['log'];
+  readonly #log: Log;
   #member: LocalMember | null = null;
   /** The status that this member reports to its peers while it waits to bootstrap. */
   #empty: EmptyStatus | null = null;
   /** Serves the peer port until the member has a cluster. */
   #listener: Listener | null = null;
 
-  constructor(settings: PeerBootstrap, log: Observer['log']) {
+  constructor(settings: PeerBootstrap, log: Log) {
     this.#settings = settings;
     this.#log = log;
   }

@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { IDENTITY_FORMAT } from '../formats/data-formats.ts';
+import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { Observer } from '../server/observer.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import type { MemberRecord, MembershipChange } from '../store/types.ts';
 
@@ -37,7 +37,7 @@ export function nextPublication(
 export async function publishMember(
   member: LocalMember,
   own: Attributes,
-  log: Observer['log'],
+  log: Log,
   signal: AbortSignal,
 ): Promise<void> {
   for (let logged = ''; !signal.aborted && member.replica !== null; ) {

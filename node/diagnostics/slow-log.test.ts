@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { ClientRequest } from '../admission/client-request.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import { systemClock } from '../runtime/clock.ts';
-import { type Observer, silentObserver } from '../server/observer.ts';
+import type { Log } from '../runtime/log.ts';
+import { silentObserver } from '../server/observer.ts';
 import { ANONYMOUS } from '../store/auth/proposer.ts';
 import type { Command, Put } from '../store/types.ts';
 import { logSlowRequests, withSlowApplyLog } from './slow-log.ts';
@@ -55,7 +56,7 @@ test('fast requests, watches and locks are not logged, and 0 disables the log', 
 
 test('a slow batch is described by its first range, without values', () => {
   const lines: unknown[] = [];
-  const log: Observer['log'] = (_level, _event, fields) => lines.push(fields);
+  const log: Log = (_level, _event, fields) => lines.push(fields);
   const observer = withSlowApplyLog({ ...silentObserver, log }, 100, systemClock);
   const put: Put = {
     kind: 'Put',

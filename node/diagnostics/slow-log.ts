@@ -1,6 +1,7 @@
 /** Logs slow requests and slow batches of log entries. These are the only log lines that contain keys. */
 import type { Admission } from '../admission/admission.ts';
 import type { Clock } from '../runtime/clock.ts';
+import type { Log } from '../runtime/log.ts';
 import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import type { Observer } from '../server/observer.ts';
 import { mainRangeOf } from '../store/main-range.ts';
@@ -12,7 +13,7 @@ const LINES_PER_MINUTE = 10;
 const EXPENSIVE_COST = 256;
 
 /** @param thresholdMs 0 disables the log */
-export function logSlowRequests(admission: Admission, thresholdMs: number, log: Observer['log']): void {
+export function logSlowRequests(admission: Admission, thresholdMs: number, log: Log): void {
   if (thresholdMs === 0) return;
   const { clock } = admission;
   const open = () => new RateLimitedLog((line) => log('warn', 'slow_request', line), clock, LINES_PER_MINUTE);

@@ -76,7 +76,7 @@ test('kube-apiserver can compact with only its certificate, even if an admin tok
   await issue(await makeCa('clients'), paths, ['127.0.0.1']);
   const tokenFile = join(paths.certPath, '..', 'token');
   writeFileSync(tokenFile, 'secret');
-  const files = new ReloadingTls(paths, { info: () => undefined, warn: () => undefined });
+  const files = new ReloadingTls(paths, () => undefined);
   const tls = { files, clientCertificates: 'Request' } as const;
   const { client, call, url } = await startTestEtcd(t, {}, { tls, adminAuth: { tokenFile, certificateNames: 'Any' } });
   await call('KV/Put', 'PutRequest', { key: Buffer.from('a') });

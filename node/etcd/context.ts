@@ -2,6 +2,7 @@
 
 import type { ApiReadiness } from '../../client/types.ts';
 import { LIMITS } from '../admission/limit-table.ts';
+import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
@@ -81,7 +82,7 @@ export type EtcdOptions = {
   readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;
   /** `--require-auth`: only administrators are served while authentication is disabled. */
   readonly requiresAuth?: boolean;
-  readonly log: { error(fields: object, event: string): void };
+  readonly log: Log;
   /** Called when a gRPC or gateway call ends, with its status code and duration. */
   readonly observe?: (path: string, code: string, seconds: number) => void;
   /** Present if etcd's metrics are on. */

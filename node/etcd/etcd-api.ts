@@ -28,7 +28,7 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
   const etcd = new EtcdContext(options);
   const served = options.started === undefined ? allMethods(etcd) : holdCalls(allMethods(etcd), options.started);
   const methods = meter?.attach(served) ?? served;
-  const log = (cause: unknown, path: string): void => options.log.error({ err: cause, path }, 'etcd_request_failed');
+  const log = (cause: unknown, path: string): void => options.log('error', 'etcd_request_failed', { err: cause, path });
   const onStart = meter?.started.bind(meter);
   const observe = (path: string, code: Code, seconds: number): void => {
     onCall?.(path, codeName(code), seconds);

@@ -213,7 +213,7 @@ test('a TLS client that offers both protocols gets gRPC, the HTTP API, and the p
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);
   const tls = {
-    files: new ReloadingTls(paths, { info: () => undefined, warn: () => undefined }),
+    files: new ReloadingTls(paths, () => undefined),
     clientCertificates: 'Request',
   } as const;
   const { url, call } = await startTestEtcd(t, {}, { tls, adminAuth: { tokenFile: null, certificateNames: 'Any' } });

@@ -120,7 +120,7 @@ async function serve(
  */
 async function assertAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
-  const { check } = await adminCredentialsOf(api.adminAuth, request, api.logger);
+  const { check } = await adminCredentialsOf(api.adminAuth, request, api.log);
   const hasBearer = bearerToken(request.headers.authorization) !== null;
   exchange.member.recognizeAdministrator((users) => {
     try {
@@ -143,7 +143,7 @@ async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
   const { authorization } = request.headers;
   if (authorization === undefined || exchange.member.isUser) return;
-  if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.logger))
+  if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.log))
     exchange.member.recognizeAdministrator(() => true);
 }
 

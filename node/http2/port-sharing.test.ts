@@ -144,7 +144,7 @@ test('with TLS, the client’s first ALPN choice is used', async (t) => {
   const authority = await makeCa('servers');
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);
-  const log = { info: () => undefined, warn: () => undefined };
+  const log = () => undefined;
   const { api, acceptor } = start(t, { tls: { files: new ReloadingTls(paths, log), clientCertificates: 'None' } });
   const { url, port } = await api;
   const ca = authority.pem;

@@ -3,11 +3,11 @@
  * line never contains a user's values. Keys appear only in the fields `key` and `range_end`, which bug reports omit.
  */
 import { type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
-import type { Observer } from '../server/observer.ts';
+import type { Log } from '../runtime/log.ts';
 import { type Destination, logOutputs } from './log-output.ts';
 
 export type Logger = {
-  readonly log: Observer['log'];
+  readonly log: Log;
   /** Synchronously writes buffered lines. Call it before the process exits. */
   flush(): void;
 };

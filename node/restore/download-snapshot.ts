@@ -1,8 +1,8 @@
 /** Downloads a snapshot over HTTP into a file, resuming after a broken connection. */
 import { open } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import type { Observer } from '../server/observer.ts';
 import { withoutSecrets } from '../server/snapshots/snapshot-source-name.ts';
 
 export type DownloadOptions = {
@@ -11,7 +11,7 @@ export type DownloadOptions = {
   /** The destination file. Any existing content is replaced. */
   readonly downloadTo: string;
   readonly signal: AbortSignal;
-  readonly log: Observer['log'];
+  readonly log: Log;
 };
 
 /**

@@ -10,8 +10,8 @@ import { isDiskFull, SnapshotDamaged } from '../data-directory/errors.ts';
 import { compressionOf, decompress } from '../migration/snapshot-file/compressed.ts';
 import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
+import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import type { Observer } from '../server/observer.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
@@ -21,7 +21,7 @@ export type InitialSnapshotOptions = {
   /** The download destination. Any existing file is replaced. */
   readonly downloadTo: string;
   readonly signal: AbortSignal;
-  readonly log: Observer['log'];
+  readonly log: Log;
 };
 
 /**

@@ -1,16 +1,14 @@
 /** The events that a member reports. Metrics and logs are built on this interface, so the member depends on neither. */
 import type { RaftEvent, Refusal } from '../raft/types.ts';
+import type { Log } from '../runtime/log.ts';
 import type { CommittedEntry, Result } from '../store/types.ts';
-
-export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 export type ProposalRefusal = Refusal | 'NoLeader' | 'NoSpace' | 'Overloaded' | 'Stopping';
 
 export type HandoverReason = 'SlowDisk' | 'ProcessPauses' | 'Corrupt';
 
 export type Observer = {
-  /** Logs one line with a stable event name. The fields never include values, and only the slow log has keys. */
-  log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
+  log: Log;
   raftEvent(event: RaftEvent): void;
   /** The duration and size of one durable log write. */
   logAppended(seconds: number, entries: number, bytes: number): void;

@@ -25,10 +25,10 @@ import { grpcMetrics, httpMetrics } from '../metrics/request-metrics.ts';
 import { etcdSnapshotOf } from '../migration/snapshot-file/to-etcd.ts';
 import { diskSizeOf, freshUnlessHung, lastMeasured } from '../process/disk-size.ts';
 import { VERSION } from '../process/version.ts';
+import type { Log } from '../runtime/log.ts';
 import { logAuthFailures } from '../server/auth/failure-log.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { Observer } from '../server/observer.ts';
 import type { ReloadingTls } from '../transport/tls.ts';
 import type { Addresses } from './addresses.ts';
 import { startListeners } from './listeners.ts';
@@ -43,7 +43,7 @@ export type ClientPortParts = {
   readonly addresses: Addresses;
   readonly member: LocalMember;
   readonly tokens: Tokens;
-  readonly log: Observer['log'];
+  readonly log: Log;
   readonly metrics: Metrics;
   readonly drain: Drain;
   readonly health: HealthServer | null;
@@ -90,7 +90,6 @@ export async function startClientPort({
   logRefusals(member.admission, log);
   logSlowRequests(member.admission, config.slowRequestMs, log);
   health?.watch({ member, metrics: shownMetrics });
-  const logger = { error: (fields: object, event: string) => log('error', event, { ...fields }) };
   const adminAuth: AdminAuth = {
     tokenFile: config.adminTokenFile,
     // In etcd, a certificate grants no more than the permissions of its user.
@@ -106,7 +105,7 @@ export async function startClientPort({
       requiresAuth: config.requireAuth,
       tokens,
       limits: apiLimits(config),
-      logger,
+      log,
       audit: (event, fields) => log('info', event, fields),
       version: VERSION,
       disk: lastMeasured(disk),
@@ -130,10 +129,10 @@ export async function startClientPort({
       limits: etcdLimits(config),
       policies: config,
       requiresAuth: config.requireAuth,
-      adminCredentialsOf: (request) => adminCredentialsOf(adminAuth, request, logger),
+      adminCredentialsOf: (request) => adminCredentialsOf(adminAuth, request, log),
       tokens,
       etcdSnapshotOf,
-      log: logger,
+      log,
       observe: grpcMetrics(metrics),
       meter: metrics.etcd?.calls,
     },

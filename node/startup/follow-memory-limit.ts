@@ -9,13 +9,13 @@ import { isOutOfFiles } from '../process/out-of-files.ts';
 import { processMemory } from '../process/process-memory.ts';
 import { processResources } from '../process/resources.ts';
 import type { Timer } from '../runtime/clock.ts';
-import type { Observer } from '../server/observer.ts';
+import type { Log } from '../runtime/log.ts';
 
 /** @param root as in `memoryLimit` */
 export function followMemoryLimit(
   config: Pick<Config, 'memoryLimitBytes' | 'clientTls'>,
   admission: Admission,
-  log: Observer['log'],
+  log: Log,
   root?: string,
 ): Timer {
   let knownBytes: number | null = null;

@@ -8,7 +8,7 @@ import type { Listeners } from '../config/listeners.ts';
 import { sendText } from '../etcd/probes.ts';
 import { type HttpServer, type ServerTls, startHttpServer } from '../http-api/server/http-server.ts';
 import type { Http2Acceptor } from '../http2/port-sharing.ts';
-import type { Observer } from '../server/observer.ts';
+import type { Log } from '../runtime/log.ts';
 import type { HostPort } from '../transport/address.ts';
 
 const REASON = "the member is importing etcd's data";
@@ -40,7 +40,7 @@ export class ImportProbes {
     return this.#servers.length > 0;
   }
 
-  async open({ client, metrics }: Listeners<HostPort>, tls: ServerTls | null, log: Observer['log']): Promise<void> {
+  async open({ client, metrics }: Listeners<HostPort>, tls: ServerTls | null, log: Log): Promise<void> {
     let hasWarned = false;
     const warnOnce = (): void => {
       if (!hasWarned) log('warn', 'etcd_import_probe_failed', { message: PROBE_ADVICE });

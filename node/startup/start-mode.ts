@@ -7,8 +7,8 @@ import type { Config } from '../config/config.ts';
 import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../process/configuration.ts';
+import type { Log } from '../runtime/log.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { Observer } from '../server/observer.ts';
 import { documentText } from '../text/utf8.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
 import type { Addresses } from './addresses.ts';
@@ -27,7 +27,7 @@ export type StartContext = {
   readonly config: Config;
   readonly addresses: Addresses;
   readonly tls: MemberTls;
-  readonly log: Observer['log'];
+  readonly log: Log;
   /** Aborted when the process begins to stop. */
   readonly signal: AbortSignal;
   /** Ends the process with this error. */

@@ -2,15 +2,13 @@
 import { existsSync } from 'node:fs';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
 import { ConfigError } from '../process/configuration.ts';
-import type { Observer } from '../server/observer.ts';
+import type { Log } from '../runtime/log.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
 import { TlsFileError } from '../transport/pem-files.ts';
 import { RevocationList } from '../transport/revocation-list.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import type { TlsPolicy } from '../transport/tls-policy.ts';
-import { transportLog } from './transport-log.ts';
 
-type Log = Observer['log'];
 type Use = 'peer' | 'client';
 
 export type MemberTls = { readonly peerTls: ReloadingTls | null; readonly clientTls: ReloadingTls | null };
@@ -61,7 +59,7 @@ function reloadingTls(use: Use, settings: TlsSettings, log: Log): ReloadingTls {
   const open = (pair: Pick<TlsSettings, 'certFile' | 'keyFile'>, policy: TlsPolicy | null, other?: ReloadingTls) =>
     new ReloadingTls(
       { certPath: pair.certFile, keyPath: pair.keyFile, caPath: caFile, allowedNames: null },
-      transportLog(log),
+      log,
       policy,
       other,
     );

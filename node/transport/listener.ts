@@ -67,7 +67,7 @@ export class Listener {
     server.maxConnections = MAX_CONNECTIONS;
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: RefusedSocket) => {
       const address = addressOf(socket.socket ?? socket);
-      log.warn({ address, reason: tlsProblem(error, socket) }, 'peer_tls_failed');
+      log('warn', 'peer_tls_failed', { address, reason: tlsProblem(error, socket) });
       // Node leaves the socket open after a TLS handshake timeout.
       socket.destroy();
     });
@@ -81,7 +81,7 @@ export class Listener {
         server.off('error', reject);
         // A later accept can fail, for example with too many open files. That must lose one connection, not crash the
         // member.
-        server.on('error', (error) => this.#options.log.warn({ reason: error.message }, 'peer_accept_failed'));
+        server.on('error', (error) => this.#options.log('warn', 'peer_accept_failed', { reason: error.message }));
         resolve();
       });
     });
@@ -106,10 +106,10 @@ export class Listener {
     this.#greeting.add(socket);
     // One deadline covers the whole handshake, so that a caller that trickles bytes cannot hold a connection slot.
     const timer = this.#options.clock.after(this.#options.handshakeTimeoutMs, () => {
-      this.#options.log.warn(
-        { address: addressOf(socket), reason: 'the handshake timed out' },
-        'peer_handshake_failed',
-      );
+      this.#options.log('warn', 'peer_handshake_failed', {
+        address: addressOf(socket),
+        reason: 'the handshake timed out',
+      });
       socket.destroy();
     });
     const over = (): void => {
@@ -135,7 +135,7 @@ export class Listener {
         over();
         if (isDeliberate) return;
         if (isEtcd) return this.#logEtcd(connection.remoteAddress);
-        this.#options.log.warn({ address: connection.remoteAddress, reason }, 'peer_handshake_failed');
+        this.#options.log('warn', 'peer_handshake_failed', { address: connection.remoteAddress, reason });
       },
     });
   }
@@ -148,7 +148,7 @@ export class Listener {
       .respond(readJson(new BodyReader(body)))
       .then((response) => sendReply(connection, response))
       .catch((error: unknown) => {
-        log.warn({ address: connection.remoteAddress, reason: String(error) }, 'peer_handshake_failed');
+        log('warn', 'peer_handshake_failed', { address: connection.remoteAddress, reason: String(error) });
         connection.closeWithoutGoodbye();
       })
       .finally(over);
@@ -158,7 +158,10 @@ export class Listener {
     const { clock, log } = this.#options;
     if (clock.nowMs() - this.#etcdLoggedAtMs < ETCD_LOG_INTERVAL_MS) return;
     this.#etcdLoggedAtMs = clock.nowMs();
-    log.warn({ address, message: `an etcd member connected to the peer port. ${NO_MIXED_CLUSTERS}` }, 'peer_is_etcd');
+    log('warn', 'peer_is_etcd', {
+      address,
+      message: `an etcd member connected to the peer port. ${NO_MIXED_CLUSTERS}`,
+    });
   }
 
   #respond(connection: Connection, { hello, purpose, expected }: Opening): void {

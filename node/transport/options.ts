@@ -1,9 +1,9 @@
 /** Options and dependencies of the peer network. */
 
 import type { Clock } from '../runtime/clock.ts';
+import type { Log } from '../runtime/log.ts';
 import type { HostPort } from './address.ts';
 import type { ReloadingTls } from './tls.ts';
-import type { TransportLog } from './types.ts';
 
 /** Serves inquiries (inquiry.ts). */
 export interface InquiryHandler {
@@ -44,7 +44,7 @@ export type TcpNetworkOptions = {
   readonly clock: Clock;
   /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
-  readonly log: TransportLog;
+  readonly log: Log;
   /** If absent, inquiries are rejected. */
   readonly inquiries?: InquiryHandler | undefined;
 };

@@ -125,15 +125,12 @@ export class OutgoingStream {
   #noticeMove(advertised: string): void {
     this.#otherAddress = advertised;
     const { id, address } = this.#peer;
-    this.#options.log.warn(
-      {
-        peer: id,
-        listed: address,
-        says: advertised,
-        remedy: addressRemedy(this.#peer.etcdId ?? id.toString(16), advertised),
-      },
-      'peer_address_differs',
-    );
+    this.#options.log('warn', 'peer_address_differs', {
+      peer: id,
+      listed: address,
+      says: advertised,
+      remedy: addressRemedy(this.#peer.etcdId ?? id.toString(16), advertised),
+    });
   }
 
   #wait(): State {
@@ -150,7 +147,7 @@ export class OutgoingStream {
     this.#state = { kind: 'Connected', connection, hello, sinceMs };
     connection.messageFormat = hello.messageFormat;
     this.#loggedReasons.clear();
-    log.info({ peer: this.#peer.id, address: this.address }, 'peer_connected');
+    log('info', 'peer_connected', { peer: this.#peer.id, address: this.address });
     connection.established(
       {
         frame: (body) => {
@@ -174,6 +171,6 @@ export class OutgoingStream {
   #logOnce(reason: string): void {
     if (reason === this.#loggedReasons.get(this.usesTls)) return;
     this.#loggedReasons.set(this.usesTls, reason);
-    this.#options.log.warn({ peer: this.#peer.id, address: this.#peer.address, reason }, 'peer_not_connected');
+    this.#options.log('warn', 'peer_not_connected', { peer: this.#peer.id, address: this.#peer.address, reason });
   }
 }

@@ -35,7 +35,7 @@ export class PeerLink {
     this.#events = events;
     this.#peer = peer;
     this.isListed = isListed;
-    this.#skewLog = new RateLimitedLog((line) => options.log.warn(line, 'clock_skew'), options.clock);
+    this.#skewLog = new RateLimitedLog((line) => options.log('warn', 'clock_skew', line), options.clock);
     this.#outgoing = this.#connect();
   }
 
@@ -72,7 +72,11 @@ export class PeerLink {
     this.#messagesDropped += leftOut;
     if (leftOut > 0) {
       const { maxFrameBytes } = this.#options;
-      this.#options.log.warn({ peer: this.#peer.id, kind: frame.kind, limitBytes: maxFrameBytes }, 'frame_too_large');
+      this.#options.log('warn', 'frame_too_large', {
+        peer: this.#peer.id,
+        kind: frame.kind,
+        limitBytes: maxFrameBytes,
+      });
     }
     connection.flushSoon();
   }

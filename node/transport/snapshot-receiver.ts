@@ -1,21 +1,22 @@
 /** Receives snapshots from peers, one at a time per peer. See snapshot-protocol.ts. */
 import type { MemberId } from '../raft/types.ts';
+import type { Log } from '../runtime/log.ts';
 import type { Connection, Traffic } from './connection.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameType } from './frame-types.ts';
 import { readOffer } from './handshake-frames.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { WINDOW_CHUNKS } from './snapshot-protocol.ts';
-import type { NetworkEvents, SnapshotReceiver, TransportLog } from './types.ts';
+import type { NetworkEvents, SnapshotReceiver } from './types.ts';
 
 type Transfer = { readonly connection: Connection; readonly frames: FrameQueue; readonly done: Promise<void> };
 
 export class SnapshotIntake {
   readonly #events: NetworkEvents;
-  readonly #log: TransportLog;
+  readonly #log: Log;
   readonly #transfers = new Map<MemberId, Transfer>();
 
-  constructor(events: NetworkEvents, log: TransportLog) {
+  constructor(events: NetworkEvents, log: Log) {
     this.#events = events;
     this.#log = log;
   }
@@ -84,7 +85,7 @@ export class SnapshotIntake {
       }
     } catch (error) {
       const reason = error instanceof Error ? error : new Error(String(error));
-      this.#log.warn({ peer: from, reason: reason.message }, 'snapshot_not_received');
+      this.#log('warn', 'snapshot_not_received', { peer: from, reason: reason.message });
       respond(connection, FrameType.SnapshotFailed, reason.message);
       if (receiver !== null && !isComplete) receiver.aborted(reason);
     }

@@ -65,7 +65,7 @@ export class SnapshotTransfer {
         if (this.#acknowledged > acknowledgedBefore) failedAttempts = 0;
         failedAttempts += 1;
         if (failedAttempts === MAX_ATTEMPTS_WITHOUT_PROGRESS) throw error;
-        this.#options.log.warn({ peer: this.#peer.id, reason: error.message }, 'snapshot_interrupted');
+        this.#options.log('warn', 'snapshot_interrupted', { peer: this.#peer.id, reason: error.message });
         await this.#wait(backoffMs(this.#options.reconnect, failedAttempts, this.#options.random));
       }
     }

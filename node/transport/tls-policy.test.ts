@@ -32,7 +32,7 @@ function load(t: TestContext, { cert, key }: Pems, ca: string, policy: Partial<T
     allowed: null,
     revoked: null,
   };
-  return new ReloadingTls(paths, { info: () => {}, warn: () => {} }, { ...defaults, ...policy });
+  return new ReloadingTls(paths, () => {}, { ...defaults, ...policy });
 }
 
 async function listen(t: TestContext, tls: ReloadingTls) {

@@ -13,7 +13,7 @@ import { type Ca, issue, makeCa, makeTlsPaths, replaceFile } from './testing/cer
 import { call, ended, linkAll, startMember, startRelay, type TestMember } from './testing/members.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
 
-const SILENT = { info: () => {}, warn: () => {} };
+const SILENT = () => {};
 
 test('members with certificates from the same CA connect', async (t) => {
   const issuingCa = await makeCa('quorate test');

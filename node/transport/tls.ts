@@ -21,6 +21,7 @@ import {
   type TlsOptions,
 } from 'node:tls';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
+import type { Log } from '../runtime/log.ts';
 import { dialedHostProblem } from './certificate-names.ts';
 import { type LoadedFiles, type Material, readMaterial, signatureOf, type TlsPaths } from './pem-files.ts';
 import {
@@ -30,7 +31,6 @@ import {
   type TlsPolicy,
   verifiedCertificate,
 } from './tls-policy.ts';
-import type { TransportLog } from './types.ts';
 import type { Usage } from './x509/verify-chain.ts';
 
 export type TlsFiles = TlsPaths & {
@@ -51,7 +51,7 @@ export type ClientCertificates =
 
 export class ReloadingTls {
   readonly #files: TlsFiles;
-  readonly #log: TransportLog;
+  readonly #log: Log;
   readonly #policy: TlsPolicy | null;
   readonly #options: SecureContextOptions;
   readonly #outgoing: ReloadingTls;
@@ -67,7 +67,7 @@ export class ReloadingTls {
    * @param outgoing another certificate for the connections that this member opens
    * @throws TlsFileError
    */
-  constructor(files: TlsFiles, log: TransportLog, policy: TlsPolicy | null = null, outgoing?: ReloadingTls) {
+  constructor(files: TlsFiles, log: Log, policy: TlsPolicy | null = null, outgoing?: ReloadingTls) {
     this.#policy = policy;
     this.#options = contextOptions(policy);
     this.#outgoing = outgoing ?? this;
@@ -203,13 +203,13 @@ export class ReloadingTls {
       this.#signature = signature;
       this.#failure = null;
       this.#generation += 1;
-      this.#log.info({ cert: this.#files.certPath }, 'tls_files_reloaded');
+      this.#log('info', 'tls_files_reloaded', { cert: this.#files.certPath });
     } catch (error) {
       // During a renewal, the certificate and key may briefly not match. Keep using the old pair until they do.
       const reason = (error as Error).message;
       if (this.#failure === signature + reason) return;
       this.#failure = signature + reason;
-      this.#log.warn({ cert: this.#files.certPath, reason }, 'tls_files_not_reloaded');
+      this.#log('warn', 'tls_files_not_reloaded', { cert: this.#files.certPath, reason });
     }
   }
 }

@@ -245,9 +245,3 @@ export interface Network {
   /** Sends a goodbye frame on every stream, then closes. */
   close(): Promise<void>;
 }
-
-/** The logger interface that the transport needs. As with pino, the arguments are fields, then a stable event name. */
-export interface TransportLog {
-  info(fields: object, event: string): void;
-  warn(fields: object, event: string): void;
-}

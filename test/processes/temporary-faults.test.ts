@@ -141,7 +141,9 @@ async function setUpCertificates(t: TestContext): Promise<Phases> {
   const [ca, files, renewed] = [await makeCa('ca'), makeTlsPaths(t), makeTlsPaths(t)];
   for (const paths of [files, renewed]) await issue(ca, paths, ['localhost']);
   const warn = t.mock.fn();
-  const tls = new ReloadingTls(files, { info: () => {}, warn });
+  const tls = new ReloadingTls(files, (level) => {
+    if (level === 'warn') warn();
+  });
   const assertUses = (key: Buffer, warnings: number): undefined => {
     assert.deepEqual([tls.material.key, tls.material.key, warn.mock.callCount()], [key, key, warnings]);
   };

@@ -18,7 +18,6 @@ import { GrpcConnection } from '../../standby/grpc-connection.ts';
 import { startTimeAt } from '../../standby/start-time.ts';
 
 const host = '127.0.0.1';
-const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 const root = await makeCa('root');
 const intermediate = await makeCa('intermediate', root);
 const sibling = await makeCa('sibling', root);
@@ -31,11 +30,11 @@ const CLIENTS: Record<string, (target: Target) => Promise<unknown>> = {
   'the client library with renewable files': ({ url, pem }) => tlsFetch(() => pem)(url),
   'a member that dials a peer': ({ port, files }) =>
     once(
-      new ReloadingTls(files, QUIET).connect({ host, port }, () => {}),
+      new ReloadingTls(files, () => {}).connect({ host, port }, () => {}),
       'secureConnect',
     ),
   'a member that reads a status': ({ url, files }) =>
-    statusOverHttp(() => new ReloadingTls(files, QUIET).requestOptions())(url, 60_000),
+    statusOverHttp(() => new ReloadingTls(files, () => {}).requestOptions())(url, 60_000),
   'the gRPC client of a standby': ({ url, pem }) => GrpcConnection.open(url, pem, { detectsSilence: false }),
   'the metrics client of a standby': async ({ url, pem }) => assert.equal(await startTimeAt(url, pem), '7'),
   'the operator': ({ url, pem }) => new MemberConnections(() => null).fetchFor('cluster', 'pod', pem)(url),

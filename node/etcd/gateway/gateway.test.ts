@@ -22,7 +22,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits & typeof 
   const drain = new Drain();
   const faults: object[] = [];
   const observed: string[] = [];
-  const log = { error: (fields: object) => void faults.push(fields) };
+  const log = (_level: string, _event: string, fields: object) => void faults.push(fields);
   const options = {
     member,
     readiness: () => drain.readiness(member.readiness()),

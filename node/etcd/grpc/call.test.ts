@@ -91,7 +91,7 @@ test('a call exposes the name of a trusted client certificate, or why the certif
   await issue(issuingCa, paths.server, ['127.0.0.1']);
   await issue(issuingCa, paths.client, ['alice']);
   await issue(await makeCa('strangers'), paths.foreign, ['alice']);
-  const log = { info: () => undefined, warn: () => undefined };
+  const log = () => undefined;
   const names: (string | null)[] = [];
   const refusals: (string | null)[] = [];
   const look = async (call: Call): Promise<void> => {

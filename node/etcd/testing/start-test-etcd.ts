@@ -60,10 +60,9 @@ export async function startTestEtcd(
           version: '3.7.4',
           peerScheme: 'http',
           etcdSnapshotOf,
-          adminCredentialsOf: (request) =>
-            adminCredentialsOf(options.adminAuth ?? NO_ADMINS, request, { error: () => {} }),
+          adminCredentialsOf: (request) => adminCredentialsOf(options.adminAuth ?? NO_ADMINS, request, () => {}),
           tokens: options.tokens ?? new SimpleTokens(),
-          log: { error: (fields, event) => void faults.push({ fields, event }) },
+          log: (_level, event, fields) => void faults.push({ fields, event }),
           observe: (path, code) => void calls.push(`${path} ${code}`),
           meter,
         },
@@ -114,6 +113,6 @@ export function contextOf(member: TestMember): EtcdContext {
     etcdSnapshotOf,
     adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
-    log: { error: () => undefined },
+    log: () => {},
   });
 }

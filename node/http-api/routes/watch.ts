@@ -88,7 +88,7 @@ function startOf(lastEventId: string | string[] | undefined, startRevision: numb
 
 function failureOf(exchange: Exchange, error: unknown): RequestError {
   if (error instanceof RequestError) return error;
-  exchange.api.logger.error({ err: error }, 'api_watch_failed');
+  exchange.api.log('error', 'api_watch_failed', { err: error });
   return new RequestError('internal', "the watch failed; see this member's log for details");
 }
 

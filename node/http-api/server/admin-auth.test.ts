@@ -146,7 +146,7 @@ test('an administrator certificate is accepted instead of the token, and other c
   await issue(issuingCa, paths.admin, ['admin.example.org']);
   await issue(issuingCa, paths.other, ['app.example.org']);
   await issue(await makeCa('strangers'), paths.foreign, ['admin.example.org']);
-  const log = { info: () => undefined, warn: () => undefined };
+  const log = () => undefined;
   const { port } = await startTestApi(t, {
     adminAuth: { tokenFile: tokenFile(t, 'right'), certificateNames: ['admin.example.org'] },
     tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },
@@ -181,7 +181,7 @@ test('a user certificate grants access to keys but never administration, whether
   const ofApp = await issueClientCertificate(signer, 'app', { nowMs: Date.now(), lifetimeMs: 3_600_000 });
   const app: Credentials = { cert: Buffer.from(ofApp.certificatePem), key: Buffer.from(ofApp.keyPem) };
   const admin: Credentials = { cert: readFileSync(paths.admin.certPath), key: readFileSync(paths.admin.keyPath) };
-  const log = { info: () => undefined, warn: () => undefined };
+  const log = () => undefined;
   const { member, server } = await startTestApi(t, {
     adminAuth: { tokenFile: null, certificateNames: 'Any' },
     tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },
@@ -219,7 +219,7 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
     await issue(issuingCa, paths.server, ['127.0.0.1']);
     await issue(issuingCa, paths.root, ['root']);
     await issue(issuingCa, paths.reader, ['reader']);
-    const log = { info: () => undefined, warn: () => undefined };
+    const log = () => undefined;
     const { member, server } = await startTestApi(t, {
       adminAuth: { tokenFile: tokenFile(t, 'right'), certificateNames: 'Any', certificatePolicy },
       tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },

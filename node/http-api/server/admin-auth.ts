@@ -7,6 +7,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { PeerCertificate } from 'node:tls';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
+import type { Log } from '../../runtime/log.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
 import { isRoot } from '../../store/auth/authorization.ts';
@@ -14,7 +15,6 @@ import type { AuthState } from '../../store/auth/state.ts';
 import { certificatesNeedRoot } from '../../store/auth/token-key.ts';
 import { documentText } from '../../text/utf8.ts';
 import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
-import type { ApiLogger } from './errors.ts';
 
 export type AdminAuth = {
   /**
@@ -43,12 +43,8 @@ export type AdminRequest = {
 };
 
 /** Reads the administrator credentials of a request. */
-export async function adminCredentialsOf(
-  auth: AdminAuth,
-  request: AdminRequest,
-  logger: ApiLogger,
-): Promise<AdminCredentials> {
-  const hasToken = await hasAdminToken(request.headers.authorization, auth.tokenFile, logger);
+export async function adminCredentialsOf(auth: AdminAuth, request: AdminRequest, log: Log): Promise<AdminCredentials> {
+  const hasToken = await hasAdminToken(request.headers.authorization, auth.tokenFile, log);
   // A stream asks for each chunk, and parsing the certificate is expensive.
   let validIn: AuthState | null = null;
   const check = (users: AuthState): boolean => {
@@ -96,10 +92,10 @@ function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequ
 export async function hasAdminToken(
   authorization: string | undefined,
   tokenFile: string | null,
-  logger: ApiLogger,
+  log: Log,
 ): Promise<boolean> {
   const token = bearerToken(authorization);
-  return token !== null && tokenFile !== null && (await isToken(token, tokenFile, logger));
+  return token !== null && tokenFile !== null && (await isToken(token, tokenFile, log));
 }
 
 export function bearerToken(header: string | undefined): string | null {
@@ -115,13 +111,13 @@ function readShared(file: string): Promise<Buffer> {
   return read;
 }
 
-async function isToken(token: string, tokenFile: string, logger: ApiLogger): Promise<boolean> {
+async function isToken(token: string, tokenFile: string, log: Log): Promise<boolean> {
   let content: string;
   try {
     content = documentText(await readShared(tokenFile), 'it');
   } catch (error) {
     // Fail closed.
-    logger.error({ file: tokenFile, err: error }, 'api_admin_token_unreadable');
+    log('error', 'api_admin_token_unreadable', { file: tokenFile, err: error });
     return false;
   }
   const given = digest(token);

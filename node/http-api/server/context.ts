@@ -3,6 +3,7 @@
 import type { ApiStatus, ApiVersion } from '../../../client/types.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { LoadSampler } from '../../diagnostics/load-sampler.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { AuthorizedMember, Credentials } from '../../server/auth/authorized-member.ts';
 import type { Tokens } from '../../server/auth/user-tokens.ts';
 import type { Member, MemberInfo } from '../../server/types.ts';
@@ -10,7 +11,6 @@ import type { EngineReader } from '../../store/engine.ts';
 import type { AdminAuth } from './admin-auth.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { Drain } from './drain.ts';
-import type { ApiLogger } from './errors.ts';
 import type { ApiLimits } from './limits.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
@@ -32,7 +32,7 @@ export type HttpApiOptions = {
   readonly requiresAuth?: boolean;
   readonly tokens: Tokens;
   readonly limits: ApiLimits;
-  readonly logger: ApiLogger;
+  readonly log: Log;
   /** Records the actions of administrators. */
   readonly audit: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   readonly version: ApiVersion;

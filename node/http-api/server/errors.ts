@@ -195,6 +195,3 @@ export function invalid(message: string): RequestError {
 
 /** Thrown when the client disconnects before it has sent the whole request, so no response is needed. */
 export class ClientGone extends Error {}
-
-/** Writes named events to the member's log. */
-export type ApiLogger = { error(fields: object, event: string): void };

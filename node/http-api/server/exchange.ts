@@ -202,12 +202,12 @@ export class Exchange {
 
   /** Like `fail`, but with a clearer message if the caller sent the admin token to a route that requires a user. */
   async failExplained(error: unknown): Promise<void> {
-    const { member, adminAuth, logger } = this.api;
+    const { member, adminAuth, log } = this.api;
     const isAdminToken =
       error instanceof RequestError &&
       error.code === 'unauthenticated' &&
       member.auth().isEnabled &&
-      (await hasAdminToken(this.request.headers.authorization, adminAuth.tokenFile, logger));
+      (await hasAdminToken(this.request.headers.authorization, adminAuth.tokenFile, log));
     if (isAdminToken) this.refuse('unauthenticated', ADMIN_TOKEN_IS_NO_USER);
     else this.fail(error);
   }
@@ -222,7 +222,7 @@ export class Exchange {
     } else {
       const errorId = randomUUID();
       const fields = { error_id: errorId, method: this.request.method, route: this.route, err: error };
-      this.api.logger.error(fields, 'api_request_failed');
+      this.api.log('error', 'api_request_failed', fields);
       this.refuse('internal', `internal error: see this member's log for error ID ${errorId}`);
     }
   }

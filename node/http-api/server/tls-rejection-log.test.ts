@@ -12,7 +12,7 @@ import type { Refusal } from './tls-rejection-log.ts';
 async function startPort(t: TestContext, clientCertificates: ClientCertificates) {
   const files = makeTlsPaths(t);
   await issue(await makeCa('clients'), files, ['127.0.0.1']);
-  const tls = new ReloadingTls(files, { info: () => undefined, warn: () => undefined });
+  const tls = new ReloadingTls(files, () => undefined);
   const refusals: Refusal[] = [];
   const onRefused = (refusal: Refusal): void => void refusals.push(refusal);
   const { port } = await startTestApi(t, { tls: { files: tls, clientCertificates, onRefused } });

@@ -72,7 +72,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
       adminAuth: { tokenFile: null, certificateNames: null },
       tokens: new SimpleTokens(),
       limits: { ...testApiLimits, ...limits },
-      logger: { error: (fields, event) => void logged.push({ fields: fields as Record<string, unknown>, event }) },
+      log: (_level, event, fields) => void logged.push({ fields, event }),
       audit: (event, fields) => void logged.push({ fields, event }),
       drain: new Drain(),
       disk: () => ({ freeBytes: 3, sizeBytes: 4 }),

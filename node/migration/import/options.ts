@@ -1,7 +1,7 @@
 /** The settings and dependencies of an import. */
 import type { EtcdImport } from '../../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../../config/membership.ts';
-import type { Observer } from '../../server/observer.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { NewMember } from '../../server/snapshots/restore-data-directories.ts';
 import type { TcpNetworkOptions } from '../../transport/options.ts';
 
@@ -25,6 +25,6 @@ export type ImportOptions = ImportSettings & {
   readonly freeBytes: () => Promise<number>;
   /** Called if there is data to import, before any slow work. */
   readonly onStart: () => Promise<void>;
-  readonly log: Observer['log'];
+  readonly log: Log;
   readonly signal: AbortSignal;
 };

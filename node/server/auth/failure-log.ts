@@ -1,12 +1,12 @@
 /** Logs failed logins and rejected tokens. A line never contains a password or a token. */
 import type { Admission } from '../../admission/admission.ts';
+import type { Log } from '../../runtime/log.ts';
 import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
-import type { Observer } from '../observer.ts';
 
 const LINES_PER_HOST = 5;
 const MAX_NAME_CHARACTERS = 128;
 
-export function logAuthFailures(admission: Admission, log: Observer['log']): void {
+export function logAuthFailures(admission: Admission, log: Log): void {
   const limited = (event: string) =>
     new RateLimitedLog((line) => log('warn', event, line), admission.clock, LINES_PER_HOST);
   const logs = { Login: limited('login_failed'), Token: limited('token_rejected') };

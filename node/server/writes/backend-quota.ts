@@ -4,12 +4,12 @@
  * rejects writes that grow the store until an administrator disarms it.
  */
 
+import type { Log } from '../../runtime/log.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { COMMANDS, payloadBytes } from '../../store/commands.ts';
 import { RECORD_BYTES } from '../../store/history/retained-size.ts';
 import type { Command } from '../../store/types.ts';
-import type { Observer } from '../observer.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
 
 const REMEDY =
@@ -21,11 +21,11 @@ type AlarmingMember = Pick<Member, 'membersOverQuota' | 'position' | 'propose'>;
 export class BackendQuota {
   readonly #limitBytes: number;
   readonly #member: AlarmingMember;
-  readonly #log: Observer['log'];
+  readonly #log: Log;
   /** The proposal of the alarm while it is in flight, which all rejected writes share. */
   #raising: Promise<void> | null = null;
 
-  constructor(limitBytes: number, member: AlarmingMember, log: Observer['log']) {
+  constructor(limitBytes: number, member: AlarmingMember, log: Log) {
     this.#limitBytes = limitBytes;
     this.#member = member;
     this.#log = log;

@@ -7,12 +7,12 @@
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import type { Log } from '../../runtime/log.ts';
 import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
-import type { Observer } from '../observer.ts';
 
 type LagBackpressureDependencies = {
   readonly clock: Clock;
-  readonly log: Observer['log'];
+  readonly log: Log;
   /** Sends a report to the other members. It may be lost. */
   readonly report: (deadlineMs: number) => void;
 };

@@ -14,7 +14,7 @@ const network = createTcpNetwork({
   maxFrameBytes: 1_000_000,
   snapshotBytesPerSecond: 1_000_000,
   ...timing,
-  log: { info: ignore, warn: ignore },
+  log: ignore,
 });
 await network.start(helloOf(2), {
   frame: ignore,

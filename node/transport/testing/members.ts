@@ -77,17 +77,17 @@ export function helloOf(id: number): Hello {
 /** Starts a member that has no peers yet; it is closed when the test ends. */
 export async function startMember(t: TestContext, id: number, settings: TestMemberSettings = {}): Promise<TestMember> {
   const logged: TestMember['logged'][number][] = [];
-  const write = (fields: object, event: string): void => {
+  const write = (_level: string, event: string, fields: object): void => {
     logged.push({ event, fields: { ...fields } });
   };
   const network = createTcpNetwork({
     listen: { host: '127.0.0.1', port: 0 },
-    tls: settings.tlsFiles === undefined ? null : new ReloadingTls(settings.tlsFiles, { info: write, warn: write }),
+    tls: settings.tlsFiles === undefined ? null : new ReloadingTls(settings.tlsFiles, write),
     sendQueueLimitBytes: 16 * 1024 * 1024,
     maxFrameBytes: 4 * 1024 * 1024,
     snapshotBytesPerSecond: 1e9,
     ...timing,
-    log: { info: write, warn: write },
+    log: write,
     ...settings.options,
   });
   const member: TestMember = {

@@ -1,7 +1,6 @@
 import { systemDisk } from '../../../node/data-directory/system-disk.ts';
 import type { ImportOptions } from '../../../node/migration/import/options.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
-import { transportLog } from '../../../node/startup/transport-log.ts';
 import { timing } from '../../../node/transport/testing/members.ts';
 import type { Host } from './host.ts';
 
@@ -28,7 +27,7 @@ export function importOptions({ spec }: Host, directory: string): ImportOptions 
       snapshotBytesPerSecond: Number.POSITIVE_INFINITY,
       clock: systemClock,
       random: () => 0.5,
-      log: transportLog(log),
+      log,
     },
     reserveBytes: 0,
     freeBytes: () => systemDisk.freeBytes(directory),

@@ -85,6 +85,6 @@ function etcdOptions(member: LocalMember): EtcdOptions {
     etcdSnapshotOf,
     adminCredentialsOf: async () => ({ hasToken: false, check: () => false }),
     tokens: new SimpleTokens(),
-    log: { error: () => {} },
+    log: () => {},
   };
 }

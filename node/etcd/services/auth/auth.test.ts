@@ -241,7 +241,7 @@ test('a client whose certificate is rejected gets the reason', async (t) => {
   const [server, foreign] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(await makeCa('clients'), server, ['127.0.0.1']);
   await issue(await makeCa('strangers'), foreign, ['root']);
-  const files = new ReloadingTls(server, { info: () => undefined, warn: () => undefined });
+  const files = new ReloadingTls(server, () => undefined);
   const etcd = await enableAuth(t, new SimpleTokens(), { tls: { files, clientCertificates: 'Request' } });
   const pair = { cert: readFileSync(foreign.certPath), key: readFileSync(foreign.keyPath) };
   const client = await GrpcClient.connect(t, etcd.url, { rejectUnauthorized: false, ...pair });
