@@ -86,7 +86,7 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     )
     .option('--preserve-revisions', PRESERVE_REVISIONS)
     .addOption(flagAlias('--go-on', '--preserve-revisions'))
-    .action(fetched);
+    .action(fetchAndVerify);
   command
     .command('restore')
     .description('Create the data directories of a new cluster from a snapshot. Start the members afterwards.')
@@ -114,7 +114,7 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     });
 }
 
-async function fetched(
+async function fetchAndVerify(
   url: string,
   file: string,
   { tokenFile, reportFile, preserveRevisions = false }: FetchOptions,
@@ -123,7 +123,7 @@ async function fetched(
   let about = '{}';
   let summary: SnapshotSummary | null = null;
   const check = async (fetchedFile: string): Promise<void> => {
-    summary = await verified(fetchedFile);
+    summary = await verifyNativeSnapshot(fetchedFile);
   };
   const fetch =
     tokenFile === undefined
@@ -174,7 +174,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     return withSnapshotFile(file, unfinished, (given) =>
       withConverted(given, unfinished, options.preserveRevisions ?? false, async (backup) => {
         progress.show(`checking ${file}`);
-        const { header } = await verified(backup);
+        const { header } = await verifyNativeSnapshot(backup);
         const { restoreSnapshot } = await import('../../node/restore/restore-snapshot.ts');
         const directories = members.map((member) => ({ ...member, directory: join(unfinished, member.name) }));
         const id = await restoreSnapshot(resolve(backup), directories, ({ name }) => progress.show(`restored ${name}`));
@@ -202,7 +202,7 @@ async function status(file: string, options: { json?: true }): Promise<void> {
     const ofEtcd = await summaryOfEtcd(given);
     // An etcd snapshot has no cluster ID.
     if (ofEtcd !== null) return { ...ofEtcd, clusterId: null };
-    const own = await verified(given);
+    const own = await verifyNativeSnapshot(given);
     return { ...own, clusterId: own.header.clusterId };
   });
   const { revision, index, term, format } = header;
@@ -225,7 +225,7 @@ async function status(file: string, options: { json?: true }): Promise<void> {
   );
 }
 
-async function verified(file: string): Promise<SnapshotSummary> {
+async function verifyNativeSnapshot(file: string): Promise<SnapshotSummary> {
   const { verifySnapshot } = await import('../../node/restore/restore-snapshot.ts');
   try {
     return await verifySnapshot(file);
@@ -290,7 +290,7 @@ async function save(file: string, options: SaveOptions): Promise<void> {
       await output.close();
     }
     if (options.format === 'etcd') await verifyEtcdSnapshot(unfinished);
-    else await verified(unfinished);
+    else await verifyNativeSnapshot(unfinished);
     return savedBytes;
   });
   progress.done(`saved ${formatBytes(sizeBytes)} to ${file}`);

@@ -8,7 +8,7 @@ test('a member that cannot join a cluster with authentication gets instructions 
   await using self = await FakeMember.start(json(200, status));
   await using cluster = await FakeMember.start(failure(401, 'unauthenticated'));
   const joining = bootstrapOrJoin({
-    formation: { kind: 'Join', urls: [cluster.url], replace: null },
+    bootstrapMode: { kind: 'Join', urls: [cluster.url], replace: null },
     self: self.url,
     token: undefined,
     fetch: undefined,

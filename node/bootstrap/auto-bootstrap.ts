@@ -12,7 +12,7 @@ import { ConfigError } from '../process/configuration.ts';
 import type { Log } from '../runtime/log.ts';
 
 export type AutoBootstrapOptions = {
-  readonly formation: BootstrapMode;
+  readonly bootstrapMode: BootstrapMode;
   /** Client URL of this member. */
   readonly self: string;
   readonly token: string | undefined;
@@ -31,7 +31,7 @@ export type AutoBootstrapOptions = {
  * it keeps running, but does not participate in a cluster.
  */
 export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<void> {
-  const { formation, self, signal, log } = options;
+  const { bootstrapMode, self, signal, log } = options;
   const clientOf = (endpoints: readonly string[]) =>
     createClient({
       endpoints,
@@ -39,21 +39,21 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
       ...(options.fetch === undefined ? {} : { fetch: options.fetch }),
     });
   const onWait = (message: string): void => log('info', 'forming_waits', { message });
-  switch (formation.kind) {
+  switch (bootstrapMode.kind) {
     case 'Wait':
     case 'Peers':
       return;
     case 'InitialCluster': {
-      const initialMembers = formation.members.map(({ name, url }) => ({ name, endpoint: url }));
+      const initialMembers = bootstrapMode.members.map(({ name, url }) => ({ name, endpoint: url }));
       await formCluster(clientOf(initialMembers.map(({ endpoint }) => endpoint)), initialMembers, { signal, onWait });
       return;
     }
     case 'Expect': {
-      const endpoints = formation.urls.length === 0 ? [self] : formation.urls;
-      if (endpoints.length !== formation.count) {
+      const endpoints = bootstrapMode.urls.length === 0 ? [self] : bootstrapMode.urls;
+      if (endpoints.length !== bootstrapMode.count) {
         throw new ConfigError([
-          `--bootstrap-expect is ${formation.count}, but --join has ${endpoints.length} URLs: list the client ` +
-            `URLs of all ${formation.count} members, including this one`,
+          `--bootstrap-expect is ${bootstrapMode.count}, but --join has ${endpoints.length} URLs: list the client ` +
+            `URLs of all ${bootstrapMode.count} members, including this one`,
         ]);
       }
       await formCluster(
@@ -64,8 +64,8 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
       return;
     }
     case 'Join': {
-      const replace = formation.replace === null ? {} : { replace: formation.replace };
-      await joinCluster(clientOf(formation.urls), clientOf([self]), {
+      const replace = bootstrapMode.replace === null ? {} : { replace: bootstrapMode.replace };
+      await joinCluster(clientOf(bootstrapMode.urls), clientOf([self]), {
         signal,
         onProgress: options.onProgress,
         onWait,

@@ -44,7 +44,7 @@ export type Config = ApiPolicies & {
   readonly [Name in SettingName as Name extends Regrouped ? never : Name]: Settings[Name];
 } & NetworkConfig & {
     readonly advertisePeer: string;
-    readonly formation: BootstrapMode;
+    readonly bootstrapMode: BootstrapMode;
     readonly autoCompaction: AutoCompaction;
     /** How to import etcd's data. If null, the member refuses to start in etcd's data directory. */
     readonly etcdImport: EtcdImport | null;
@@ -153,7 +153,7 @@ function assemble(all: Settings): Config {
     peerSourceAddress: null,
     etcdAccess: null,
     advertisePeer: all.advertisePeer ?? all.listenPeer,
-    formation: bootstrapModeOf(all),
+    bootstrapMode: bootstrapModeOf(all),
     etcdImport:
       importEtcd === null
         ? null

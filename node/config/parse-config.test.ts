@@ -36,7 +36,7 @@ test('the defaults are valid', () => {
   assert.equal(config.maxRequestBytes, 1.5 * 1024 * 1024);
   assert.equal(config.advertiseClientUrl, 'http://127.0.0.1:2379');
   assert.equal(config.advertisePeer, '127.0.0.1:2380');
-  assert.deepEqual(config.formation, { kind: 'Wait' });
+  assert.deepEqual(config.bootstrapMode, { kind: 'Wait' });
   assert.equal(config.peerTls, null);
 });
 
@@ -58,8 +58,8 @@ test('an environment variable can name the configuration file', () => {
 test('the configuration is deeply frozen', () => {
   const config = parse({ flags: { 'initial-cluster': 'a=http://h:1,b=http://h:2' } });
   assert.ok(Object.isFrozen(config));
-  assert.equal(config.formation.kind, 'InitialCluster');
-  assert.ok(config.formation.kind === 'InitialCluster' && Object.isFrozen(config.formation.members[0]));
+  assert.equal(config.bootstrapMode.kind, 'InitialCluster');
+  assert.ok(config.bootstrapMode.kind === 'InitialCluster' && Object.isFrozen(config.bootstrapMode.members[0]));
 });
 
 test('an invalid value is reported in one line with the setting, the value and the allowed values', () => {
@@ -121,7 +121,7 @@ test('a missing or invalid YAML file is reported in one line', () => {
 test('durations, sizes and lists accept common notations', () => {
   const file = 'join: [http://a:1, http://b:2/]\nbootstrap-expect: 3\nmax-log-size: 1.5 GiB\nelection-timeout: 0.5s';
   const config = parse({ file });
-  assert.deepEqual(config.formation, { kind: 'Expect', count: 3, urls: ['http://a:1', 'http://b:2'] });
+  assert.deepEqual(config.bootstrapMode, { kind: 'Expect', count: 3, urls: ['http://a:1', 'http://b:2'] });
   assert.equal(config.maxLogBytes, 1.5 * 2 ** 30);
   assert.equal(config.electionTimeoutMs, 500);
   assert.equal(parse({ flags: { 'max-log-size': '20000000' } }).maxLogBytes, 20_000_000);
@@ -146,10 +146,10 @@ test('the election timeout must be at least three heartbeat intervals', () => {
 
 test('a bootstrap or join flag overrides a conflicting environment variable', () => {
   const env = { QUORATE_INITIAL_CLUSTER: 'a=http://h:1' };
-  assert.equal(parse({ env, flags: { join: 'http://b:1' } }).formation.kind, 'Join');
+  assert.equal(parse({ env, flags: { join: 'http://b:1' } }).bootstrapMode.kind, 'Join');
   const others = { QUORATE_JOIN: 'http://b:1', QUORATE_BOOTSTRAP_EXPECT: '3' };
   const flags = { 'initial-cluster': 'a=http://h:1' };
-  assert.equal(parse({ env: others, flags }).formation.kind, 'InitialCluster');
+  assert.equal(parse({ env: others, flags }).bootstrapMode.kind, 'InitialCluster');
   assert.match(refusal({ env: { ...env, ...others } }), /choose one way/);
 });
 
@@ -212,7 +212,7 @@ test('a value in the file is read literally, as in a flag', () => {
   assert.match(refusal({ file: 'max-txn-operations: 1e3' }), /'1e3' must be a whole number/);
   assert.equal(parse({ file: 'name:\u00a0alice' }).name, 'alice');
   for (const unset of ['', '~', 'null'])
-    assert.equal(parse({ file: `name: m1\njoin: ${unset}` }).formation.kind, 'Wait');
+    assert.equal(parse({ file: `name: m1\njoin: ${unset}` }).bootstrapMode.kind, 'Wait');
 });
 
 test('a value that YAML would misparse is rejected with advice on quoting', () => {

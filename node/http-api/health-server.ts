@@ -15,7 +15,7 @@ import type { Drain } from './server/drain.ts';
 import { serveInTurns } from './server/request-turns.ts';
 
 /** The member and its metrics, available once the member has opened its data directory. */
-export type Watched = { readonly member: MemberInfo; readonly metrics: HttpMetrics };
+export type ProbeTarget = { readonly member: MemberInfo; readonly metrics: HttpMetrics };
 
 export type HealthServerOptions = {
   readonly listen: { readonly host: string; readonly port: number };
@@ -33,12 +33,12 @@ export type HealthServerOptions = {
 
 export type HealthServer = {
   readonly address: AddressInfo;
-  watch(watched: Watched): void;
+  watch(target: ProbeTarget): void;
   /** Closes the port without finishing pending responses. A probe then gets a connection error, which is sufficient. */
   close(): Promise<void>;
 };
 
-type Call = (watched: Watched | null, request: IncomingMessage, response: ServerResponse) => Promise<void> | void;
+type Call = (target: ProbeTarget | null, request: IncomingMessage, response: ServerResponse) => Promise<void> | void;
 
 const starting: ApiReadiness = {
   ready: false,
@@ -47,9 +47,9 @@ const starting: ApiReadiness = {
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
-  let watched: Watched | null = null;
+  let target: ProbeTarget | null = null;
   const calls = callsOf(options);
-  const serveNow: RequestListener = (request, response) => void serve(calls, watched, request, response);
+  const serveNow: RequestListener = (request, response) => void serve(calls, target, request, response);
   let serveInTurn = serveNow;
   const used = new WeakSet<Socket>();
   const server = createServer({ keepAliveTimeout: 75_000, requestTimeout: 10_000 }, (request, response) => {
@@ -59,7 +59,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
     serveNow(request, response);
   });
   // These connections use the same file descriptors as those of the client port.
-  server.on('connection', (socket) => watched?.member.admission.accept(socket));
+  server.on('connection', (socket) => target?.member.admission.accept(socket));
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen({ ...options.listen, backlog: LISTEN_BACKLOG }, resolve);
@@ -69,7 +69,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   return {
     address: server.address() as AddressInfo,
     watch: (ready) => {
-      watched = ready;
+      target = ready;
       serveInTurn = serveInTurns(ready.member.admission, serveNow);
     },
     close: async () => {
@@ -82,32 +82,32 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
 
 function callsOf(options: HealthServerOptions): Map<string, Call> {
   const { drain, prestopTimeoutMs: timeoutMs, prestopKey, drainMs, onPrestop } = options;
-  const livez: Call = (_watched, _request, response) => send(response, 200, 'text/plain; charset=utf-8', 'ok\n');
-  const readyz: Call = (watched, request, response) => {
-    const { ready, checks } = drain.readiness(watched === null ? starting : ownReadiness(watched.member));
+  const livez: Call = (_target, _request, response) => send(response, 200, 'text/plain; charset=utf-8', 'ok\n');
+  const readyz: Call = (target, request, response) => {
+    const { ready, checks } = drain.readiness(target === null ? starting : ownReadiness(target.member));
     const isVerbose = request.url!.endsWith('?verbose');
     sendJson(response, ready ? 200 : 503, {
       ready,
       // Lets a supervisor distinguish a long log replay from a failed member.
-      ...(watched === null ? { opening: true } : {}),
+      ...(target === null ? { opening: true } : {}),
       checks: isVerbose ? checks : checks.filter(({ ok }) => !ok),
     });
   };
-  const metrics: Call = async (watched, request, response) => {
-    if (watched === null) return sendJson(response, 503, starting);
-    const { admission } = watched.member;
+  const metrics: Call = async (target, request, response) => {
+    if (target === null) return sendJson(response, 503, starting);
+    const { admission } = target.member;
     const scrape = admission.begin(admission.clients.of(request.socket), `${request.method} /metrics`);
     response.once('close', () => scrape.end(response.writableFinished ? response.statusCode : 'Canceled'));
-    const { contentType, text } = await scrape.runIn(admission.scrapes, () => watched.metrics.exposition());
+    const { contentType, text } = await scrape.runIn(admission.scrapes, () => target.metrics.exposition());
     send(response, 200, contentType, text);
   };
-  const beforeStop: Call = async (watched, _request, response) => {
+  const beforeStop: Call = async (target, _request, response) => {
     const gone = new AbortController();
     response.once('close', () => gone.abort());
     const reply =
-      watched === null
+      target === null
         ? { waited_ms: 0, quorum_critical: false }
-        : await prestop({ status: () => watched.member.status(), drain, timeoutMs, drainMs }, gone.signal);
+        : await prestop({ status: () => target.member.status(), drain, timeoutMs, drainMs }, gone.signal);
     onPrestop(reply);
     sendJson(response, 200, reply);
   };
@@ -132,7 +132,7 @@ function ownReadiness(member: MemberInfo): ApiReadiness {
 
 async function serve(
   calls: ReadonlyMap<string, Call>,
-  watched: Watched | null,
+  target: ProbeTarget | null,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -144,7 +144,7 @@ async function serve(
     return sendJson(response, 405, { error: `${path} supports only GET` });
   }
   try {
-    await call(watched, request, response);
+    await call(target, request, response);
   } catch (error) {
     sendJson(response, 500, { error: error instanceof Error ? error.message : String(error) });
   }

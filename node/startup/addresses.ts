@@ -13,7 +13,7 @@ export type Addresses = {
   readonly listenHealth: HostPort | null;
   readonly advertiseClientUrl: string;
   readonly advertisePeer: string;
-  readonly formation: BootstrapMode;
+  readonly bootstrapMode: BootstrapMode;
 };
 
 /** @throws ConfigError if a template refers to something that this machine does not have */
@@ -39,7 +39,7 @@ export function resolveAddresses(config: Config, machine: Machine): Addresses {
     listenHealth: listenHealth === null ? null : listenAddress(resolved('listenHealth', listenHealth), machine),
     advertiseClientUrl: resolved('advertiseClientUrl', config.advertiseClientUrl),
     advertisePeer: resolved('advertisePeer', config.advertisePeer),
-    formation: resolveBootstrapMode(config.formation, resolved),
+    bootstrapMode: resolveBootstrapMode(config.bootstrapMode, resolved),
   };
 }
 
@@ -55,22 +55,22 @@ function listenAddress(text: string, { interfaces }: Machine): HostPort {
   return { host: host === '::' && !hasIPv6 ? '0.0.0.0' : host, port };
 }
 
-function resolveBootstrapMode(formation: BootstrapMode, resolved: Resolve): BootstrapMode {
-  switch (formation.kind) {
+function resolveBootstrapMode(bootstrapMode: BootstrapMode, resolved: Resolve): BootstrapMode {
+  switch (bootstrapMode.kind) {
     case 'Wait':
     case 'Peers':
-      return formation;
+      return bootstrapMode;
     case 'InitialCluster':
       return {
-        ...formation,
-        members: formation.members.map(({ name, url }) => ({
+        ...bootstrapMode,
+        members: bootstrapMode.members.map(({ name, url }) => ({
           name: resolved('initialCluster', name),
           url: resolved('initialCluster', url),
         })),
       };
     case 'Expect':
     case 'Join':
-      return { ...formation, urls: formation.urls.map((url) => resolved('join', url)) };
+      return { ...bootstrapMode, urls: bootstrapMode.urls.map((url) => resolved('join', url)) };
   }
 }
 
@@ -82,13 +82,13 @@ type PeerEndpoints = Pick<
 /** Where the peer network listens, and how it calls other members. */
 export function peerEndpoints(
   { peerScheme, peerSourceAddress }: NetworkConfig,
-  { listeners, formation }: Addresses,
+  { listeners, bootstrapMode }: Addresses,
 ): PeerEndpoints {
   const [listen, ...alsoListen] = listeners.peer.map(({ at, security }) => ({
     ...at,
     isPlaintext: security === 'Plain',
   }));
-  const urls = formation.kind === 'Peers' ? formation.members.flatMap(({ peerUrls }) => peerUrls) : [];
+  const urls = bootstrapMode.kind === 'Peers' ? bootstrapMode.members.flatMap(({ peerUrls }) => peerUrls) : [];
   const inquiresWithTls = new Map(urls.map((url) => [url.replace(/^\w+:\/\//, ''), hasTls(url)]));
   return {
     listen: listen!,

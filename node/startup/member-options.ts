@@ -53,21 +53,21 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
   };
 }
 
-function forkOptions({ formation, advertisePeer }: Addresses): MemberOptions['forks'] {
+function forkOptions({ bootstrapMode, advertisePeer }: Addresses): MemberOptions['forks'] {
   // Only a member that bootstraps from its own flags can do so by accident. A development server has no peers.
-  const mayStartAtOnce = formation.kind === 'Wait' || advertisePeer.startsWith('localhost:');
+  const mayStartAtOnce = bootstrapMode.kind === 'Wait' || advertisePeer.startsWith('localhost:');
   return {
     listenMs: mayStartAtOnce ? 0 : 1.5 * RECONNECT.maxMs,
-    tokenHash: hash('sha256', formation.kind === 'Peers' ? formation.token : ''),
+    tokenHash: hash('sha256', bootstrapMode.kind === 'Peers' ? bootstrapMode.token : ''),
   };
 }
 
-function configuredInitialCluster({ formation }: Addresses): string[] | null {
-  switch (formation.kind) {
+function configuredInitialCluster({ bootstrapMode }: Addresses): string[] | null {
+  switch (bootstrapMode.kind) {
     case 'InitialCluster':
-      return formation.members.map(({ name, url }) => `${name}=${url}`).sort();
+      return bootstrapMode.members.map(({ name, url }) => `${name}=${url}`).sort();
     case 'Expect':
-      return [...formation.urls].sort();
+      return [...bootstrapMode.urls].sort();
     case 'Wait':
     case 'Peers':
     case 'Join':

@@ -42,14 +42,14 @@ export type Bootstrap = {
   readonly run: (member: LocalMember, network: TcpNetworkOptions) => Promise<void>;
 };
 
-export function startModeOf({ formation, dataDir }: Config): StartMode {
-  if (formation.kind !== 'Peers')
+export function startModeOf({ bootstrapMode, dataDir }: Config): StartMode {
+  if (bootstrapMode.kind !== 'Peers')
     return { directory: resolve(dataDir), etcdFlags: null, prepareBootstrap: clientBootstrap };
   const directory = memberDirectoryIn(resolve(dataDir));
   return {
     directory,
-    etcdFlags: formation,
-    prepareBootstrap: (context) => peerBootstrap(formation, directory, context),
+    etcdFlags: bootstrapMode,
+    prepareBootstrap: (context) => peerBootstrap(bootstrapMode, directory, context),
   };
 }
 
@@ -76,7 +76,7 @@ async function peerBootstrap(flags: PeerBootstrap, directory: string, context: S
 
 async function clientBootstrap(context: StartContext): Promise<Bootstrap> {
   const run: Bootstrap['run'] = async (member) => {
-    if (hasNoData(member) && context.addresses.formation.kind !== 'Wait') await autoBootstrap(context);
+    if (hasNoData(member) && context.addresses.bootstrapMode.kind !== 'Wait') await autoBootstrap(context);
   };
   return { port: 'Client', inquiries: undefined, run };
 }
@@ -91,7 +91,7 @@ async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signa
         ? undefined
         : (await import('../../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
     await bootstrapOrJoin({
-      formation: addresses.formation,
+      bootstrapMode: addresses.bootstrapMode,
       self: addresses.advertiseClientUrl,
       token:
         config.adminTokenFile === null

@@ -33,7 +33,7 @@ export type Hello = {
 };
 
 /** Whether a member is connected to a quorum of its cluster, and whether it also leads. */
-export type Standing = 'Leader' | 'Quorum' | 'Minority';
+export type QuorumStatus = 'Leader' | 'Quorum' | 'Minority';
 
 /**
  * Why the caller dials an address. If a member of another cluster responds, it uses this to detect that the two
@@ -45,7 +45,7 @@ export type Claim =
       readonly kind: 'Member';
       readonly listedAddress: string;
       readonly listedName: string;
-      readonly standing: Standing;
+      readonly standing: QuorumStatus;
       readonly tokenHash: string;
     }
   /** The caller's membership listed a member there before the caller's quorum recovery. See `Ancestry`. */

@@ -37,7 +37,7 @@ test("the defaults are etcd's", () => {
   assert.deepEqual(config.autoCompaction, { kind: 'Off' });
   assert.equal(config.watchProgressIntervalMs, 600_000);
   assert.equal(config.backendQuotaBytes, 2 * 1024 ** 3);
-  assert.deepEqual(config.formation, {
+  assert.deepEqual(config.bootstrapMode, {
     kind: 'Peers',
     state: 'new',
     token: 'etcd-cluster',

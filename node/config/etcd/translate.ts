@@ -47,7 +47,7 @@ export function translate(flags: Flags, env: Environment, machine: Machine): Tra
     requestTimeoutMs: base.requestTimeoutMs + (env['QUORATE_REQUEST_TIMEOUT'] ? 0 : 2 * values['election-timeout']),
     name,
     dataDir,
-    formation: translateBootstrap(flags, {
+    bootstrapMode: translateBootstrap(flags, {
       name,
       peerUrls: network.peerUrls,
       hasPeerTls: network.config.peerTls !== null,

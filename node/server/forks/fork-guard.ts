@@ -10,8 +10,8 @@ import type {
   ForkHandler,
   Hello,
   Network,
+  QuorumStatus,
   RefusedHandshake,
-  Standing,
 } from '../../transport/types.ts';
 import { quorumOf } from '../leader/membership-guard.ts';
 import type { MemberOptions } from '../options.ts';
@@ -131,7 +131,7 @@ export class ForkGuard implements ForkHandler {
   }
 
   /** Counts connections, because a healthy cluster has no leader for a moment after it loses the called member. */
-  #standingIn({ voters }: Membership): Standing {
+  #standingIn({ voters }: Membership): QuorumStatus {
     const { self, network, raft } = this.#deps;
     const reachable = [self, ...network.peers().flatMap(({ id, isConnected }) => (isConnected ? [id] : []))];
     if (voters.filter((id) => reachable.includes(id)).length < quorumOf(voters.length)) return 'Minority';

@@ -14,7 +14,7 @@ import { call, sleep } from './calls.ts';
 import { serve } from './connection.ts';
 import { decodeJoinedEvents } from './joined-events.ts';
 import { drawCaller } from './restricted-client.ts';
-import { drawWatched } from './watch-burst.ts';
+import { drawWatchSelector } from './watch-burst.ts';
 
 const NOPUT = 0;
 const NODELETE = 1;
@@ -34,7 +34,7 @@ export class StreamClient {
     const random = cluster.random.fork(`stream ${name}`);
     this.#random = random;
     this.#subscriptions = Array.from({ length: random.integer(2, 5) }, () => ({
-      watched: drawWatched(random),
+      watched: drawWatchSelector(random),
       seenRevision: 0,
     }));
   }

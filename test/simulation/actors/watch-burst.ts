@@ -3,7 +3,7 @@
  * at nearly the same time, as real clients do.
  */
 import type { Keys } from '../../../node/store/types.ts';
-import type { Watched } from '../checkers/watch-violation.ts';
+import type { WatchSelector } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine, ProcessState } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
@@ -25,12 +25,12 @@ export function watchBurst(cluster: Cluster): Watcher[] {
     return home.machine;
   };
   return Array.from({ length: cluster.plan.bursts.watches }, (_, at) => {
-    const watched = drawWatched(random);
+    const watched = drawWatchSelector(random);
     return new Watcher(cluster, `crowd ${at}`, { watched, nextMachine, relapseChance: 0.1, progressChance: 0.1 });
   });
 }
 
-export function drawWatched(random: Random): Watched {
+export function drawWatchSelector(random: Random): WatchSelector {
   return {
     ...drawKeys(random),
     returnPrevious: random.chance(0.3),

@@ -2,7 +2,7 @@
 
 import type { Watch, WatchBatch } from '../../../node/server/types.ts';
 import { batchesOf } from '../../../node/store/testing/watch-batches.ts';
-import type { Watched } from '../checkers/watch-violation.ts';
+import type { WatchSelector } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
@@ -10,7 +10,7 @@ import { call, sleep } from './calls.ts';
 import { ALL_KEYS } from './workload.ts';
 
 export type WatcherHabits = {
-  readonly watched: Watched;
+  readonly watched: WatchSelector;
   /** Picks the machine to resume on. */
   readonly nextMachine: () => Machine;
   /** The probability that the client forgets its position and restarts from a past revision. */

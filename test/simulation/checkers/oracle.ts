@@ -19,7 +19,7 @@ import { describeItem, describeKeyValue, describeRange, expectedRange } from './
 import { History, type Step } from './history.ts';
 import type { MirroredEntry } from './log-mirror.ts';
 import { isIn, latin, type ModelEvent, type ModelStore } from './model-store.ts';
-import { type Watched, watchViolation } from './watch-violation.ts';
+import { type WatchSelector, watchViolation } from './watch-violation.ts';
 
 /** The minimum number of keys for a delete to count as large. */
 const MANY_KEYS = 10;
@@ -229,7 +229,7 @@ export class Oracle {
    *
    * @param context the start of the failure message
    */
-  watched(options: Watched, after: number, batch: WatchBatch, context = ''): void {
+  watched(options: WatchSelector, after: number, batch: WatchBatch, context = ''): void {
     this.#look();
     const { firstRevision } = this.history;
     if (after < firstRevision && batch.revision >= firstRevision && firstRevision > 1)

@@ -8,11 +8,11 @@ import type { World } from '../world.ts';
 import type { Observers } from './observers.ts';
 import type { Oracle } from './oracle.ts';
 import type { Caller, Permissions } from './permissions.ts';
-import type { Watched } from './watch-violation.ts';
+import type { WatchSelector } from './watch-violation.ts';
 
 /** A watch that outlives its streams. */
 export type Subscription = {
-  readonly watched: Watched;
+  readonly watched: WatchSelector;
   /** Everything through this revision has been delivered. 0 means that the watch starts at the current revision. */
   seenRevision: number;
 };

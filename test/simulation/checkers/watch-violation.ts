@@ -4,10 +4,15 @@ import { describeItem, describeKeyValue } from './expected-responses.ts';
 import { isIn, latin, type ModelEvent, type ModelStore } from './model-store.ts';
 
 /** Watch options without the start revision. The client resumes after the last revision that it saw. */
-export type Watched = Omit<WatchOptions, 'startRevision'>;
+export type WatchSelector = Omit<WatchOptions, 'startRevision'>;
 
 /** @param after the revision through which the watch has delivered all events */
-export function watchViolation(model: ModelStore, watched: Watched, after: number, batch: WatchBatch): string | null {
+export function watchViolation(
+  model: ModelStore,
+  watched: WatchSelector,
+  after: number,
+  batch: WatchBatch,
+): string | null {
   const isWatched = ({ key, item }: ModelEvent): boolean =>
     isIn(watched, key) && !(item === null ? watched.skipDeletes : watched.skipPuts);
   for (const event of model.eventsBetween(after, batch.revision)) {

@@ -13,13 +13,13 @@ export type Descriptors = {
 
 type Field = { name: string; typeName?: string };
 type Message = { name: string; field?: Field[]; nestedType?: Message[] };
-type Describing = { toDescriptor(syntax: string): { file: File[] } };
+type DescriptorSource = { toDescriptor(syntax: string): { file: File[] } };
 type File = { name: string; package: string; dependency: string[]; messageType: Message[] };
 
 export function describeProtos(): Descriptors {
   const root = protoRoot();
   // `toDescriptor` is missing from protobufjs's type declarations.
-  const { file: files } = (root as unknown as Describing).toDescriptor('proto3');
+  const { file: files } = (root as unknown as DescriptorSource).toDescriptor('proto3');
   const packages = new Map(packagesBySymbol(root));
   for (const file of files) {
     const usedTypes = new Set<string>();
