@@ -23,7 +23,7 @@ class Leader {
     openFiles: () => this.openFiles(),
     openRows: () => this.openRows(),
     leadingTerm: () => this.term,
-    isSuspect: () => this.isSuspect,
+    isSuspect: async () => this.isSuspect,
     finished: (_to, outcome) => this.#finished(outcome),
   });
 

@@ -18,7 +18,7 @@ export type OutgoingSnapshotsEvents = {
   /** The term in which this member leads, or null if it is not the leader. */
   leadingTerm(): number | null;
   /** Whether the CORRUPT alarm says that this member's data may be wrong. */
-  isSuspect(): boolean;
+  isSuspect(): Promise<boolean>;
   finished(to: MemberId, outcome: 'Installed' | 'Failed'): void;
 };
 
@@ -46,30 +46,34 @@ export class OutgoingSnapshots {
 
   send(to: MemberId): void {
     if (this.#sending.has(to) || this.#isStopped) return;
-    if (this.#events.isSuspect()) {
-      this.#withheld.log(String(to), () => ({ to }));
-      // The core asks again after the next heartbeat.
-      return this.#events.finished(to, 'Failed');
-    }
     this.#sending.add(to);
-    const startedMs = this.#clock.nowMs();
-    void this.#transfer(to)
-      .then(
-        () => 'Installed' as const,
-        (error: unknown) => {
-          this.#observer.log('warn', 'snapshot_send_failed', { to, error: String(error) });
-          return 'Failed' as const;
-        },
-      )
-      .then((outcome) => {
-        this.#sending.delete(to);
-        this.#observer.snapshotSent((this.#clock.nowMs() - startedMs) / 1000, outcome);
-        if (!this.#isStopped) this.#events.finished(to, outcome);
-      });
+    void this.#sendUnlessSuspect(to).then((outcome) => {
+      this.#sending.delete(to);
+      if (!this.#isStopped) this.#events.finished(to, outcome);
+    });
   }
 
   stop(): void {
     this.#isStopped = true;
+  }
+
+  async #sendUnlessSuspect(to: MemberId): Promise<'Installed' | 'Failed'> {
+    const startedMs = this.#clock.nowMs();
+    let outcome: 'Installed' | 'Failed' = 'Installed';
+    try {
+      if (await this.#events.isSuspect()) {
+        this.#withheld.log(String(to), () => ({ to }));
+        // The core asks again after the next heartbeat.
+        return 'Failed';
+      }
+      if (this.#isStopped) return 'Failed';
+      await this.#transfer(to);
+    } catch (error) {
+      this.#observer.log('warn', 'snapshot_send_failed', { to, error: String(error) });
+      outcome = 'Failed';
+    }
+    this.#observer.snapshotSent((this.#clock.nowMs() - startedMs) / 1000, outcome);
+    return outcome;
   }
 
   async #transfer(to: MemberId): Promise<void> {
@@ -106,7 +110,7 @@ export class OutgoingSnapshots {
 
   async *#counted(chunks: AsyncIterable<Buffer>): AsyncIterable<Uint8Array> {
     for await (const chunk of chunks) {
-      if (this.#events.isSuspect()) throw new Error('the CORRUPT alarm was raised during the transfer');
+      if (await this.#events.isSuspect()) throw new Error('the CORRUPT alarm was raised during the transfer');
       this.#observer.snapshotBytes('sent', chunk.length);
       yield chunk;
     }

@@ -52,12 +52,12 @@ export class SnapshotExchange {
         return this.#isAccepted;
       },
     });
-    const alarm = new LatestAlarm(raft, state);
+    const alarm = new LatestAlarm(raft, state, clock);
     this.#outgoing = new OutgoingSnapshots(network, clock, observer, {
       openFiles: () => state.openSnapshotOfFiles(),
       openRows: () => state.openSnapshot(NEWEST_FORMAT),
       leadingTerm: () => (raft.leader === self ? raft.term : null),
-      isSuspect: () => alarm.names(self) || alarm.names(UNKNOWN_MEMBER_ID),
+      isSuspect: () => alarm.names([self, UNKNOWN_MEMBER_ID]),
       finished: (to, outcome) => {
         if (outcome === 'Failed') this.#catchingUp.delete(to);
         raft.reportSnapshot(to, outcome);
