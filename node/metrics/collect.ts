@@ -169,8 +169,10 @@ function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: re
     if (id !== running?.memberId) metrics.peerInfo.set({ peer: String(id), name }, 1);
   }
   metrics.peerEntriesBehind.reset();
-  for (const { id, match } of running?.peers ?? []) {
-    metrics.peerEntriesBehind.set({ peer: String(id) }, Math.max(0, running!.lastIndex - match));
+  for (const { id, match, next, state } of running?.peers ?? []) {
+    // A new leader knows no position until the follower responds. The position that it probes gives the minimum lag.
+    const position = match === 0 && state === 'Probe' ? next - 1 : match;
+    metrics.peerEntriesBehind.set({ peer: String(id) }, Math.max(0, running!.lastIndex - position));
   }
   const totals = [
     [metrics.peerSentBytes, 'bytesSent'],

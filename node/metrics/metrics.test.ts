@@ -58,7 +58,7 @@ const status: MemberStatus = {
       { ...record, id: 2, name: 'm2', isVoter: false },
     ],
   },
-  peers: [{ id: 2, match: 70, state: 'Replicate', lastContactMs: 3, roundTripMs: 2 }],
+  peers: [{ id: 2, match: 70, next: 90, state: 'Replicate', lastContactMs: 3, roundTripMs: 2 }],
 };
 
 const disk = async () => ({ freeBytes: 600, sizeBytes: 1000 });
@@ -193,6 +193,13 @@ test('process metrics are exported, including the event loop delay', async () =>
   ]) {
     assert.match(text, new RegExp(`^${name} `, 'm'));
   }
+});
+
+test('a follower that the leader has never reached lags by the entries since the election', async () => {
+  const peers = [{ id: 2, match: 0, next: 8998, state: 'Probe', lastContactMs: null, roundTripMs: null }] as const;
+  const status = { ...(await leading.status()), lastIndex: 9000, peers };
+  const text = await scrape(createMetrics(false), { ...leading, status: async () => status });
+  assertLine(text, 'quorate_peer_entries_behind{peer="2"} 3');
 });
 
 test('a prefix exports its quotas, and its usage once that is known', async () => {

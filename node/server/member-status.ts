@@ -86,7 +86,7 @@ export type StoreStatus = {
   readonly replication: Replication;
 };
 
-export type PeerStatus = Pick<PeerProgress, 'id' | 'match' | 'state'> & {
+export type PeerStatus = Pick<PeerProgress, 'id' | 'match' | 'next' | 'state'> & {
   /** Milliseconds since the last message from this peer; null before the first. */
   readonly lastContactMs: number | null;
   readonly roundTripMs: number | null;

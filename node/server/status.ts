@@ -102,9 +102,10 @@ function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {
   const roundTripsMs = new Map(replica.peers.states().map(({ id, roundTripMs }) => [id, roundTripMs]));
   return raft.peers
     .filter(({ id }) => id !== replica.id)
-    .map(({ id, match, state }) => ({
+    .map(({ id, match, next, state }) => ({
       id,
       match,
+      next,
       state,
       lastContactMs: replica.peers.lastContactMs(id),
       roundTripMs: roundTripsMs.get(id) ?? null,

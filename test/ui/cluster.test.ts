@@ -40,6 +40,7 @@ const peer = (id: number, match: number) => ({
   id,
   match,
   state: 'Replicate' as const,
+  next: match + 1,
   lastContactMs: 10,
   roundTripMs: 0.4,
 });

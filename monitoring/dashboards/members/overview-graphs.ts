@@ -8,7 +8,7 @@ import { leaderTerm, quorum, term, voters, votersUp, votersWithLeader } from './
 
 const commitBuckets = `sum by (${CLUSTER_LABELS}, le) (rate(${clusterSeries('quorate_quorum_seconds_bucket')}[$__rate_interval]))`;
 const entriesBehind = clusterSeries('quorate_peer_entries_behind');
-/** A new leader reports the whole log until the follower responds, which would dwarf every real lag. */
+/** Up to 0.4.0, a new leader reports the whole log until the follower responds, which would dwarf every real lag. */
 const unknownLag = `${entriesBehind} >= ignoring (peer) group_left () ${clusterSeries('quorate_last_index')}
   unless ${clusterSeries('quorate_peer_connected')} == 1`;
 const lag = `(${entriesBehind} unless (${unknownLag}))`;
@@ -72,7 +72,7 @@ export const overviewGraphs: readonly (readonly Graph[])[] = [
       ...graph(
         'Follower lag, in entries',
         'short',
-        'Log entries that each follower is missing, as reported by the leader. A follower that has been unreachable since the election has no line, because its lag is unknown.',
+        'Log entries that each follower is missing, as reported by the leader. For a follower that has been unreachable since the election, only the entries since then count.',
         query('{{name}}', `max by (${CLUSTER_LABELS}, name) (${lagByName})`),
       ),
       alerts: ['QuorateFollowerLagging'],
