@@ -8,6 +8,7 @@ export type Finding = {
     | 'HistoryViolated'
     | 'WrongResponse'
     | 'Refused'
+    | 'LeaderHandedOver'
     | 'KeepsGrowing';
   readonly detail: string;
 };

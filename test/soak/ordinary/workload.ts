@@ -15,6 +15,8 @@ type Outcome = { readonly summary: string; readonly peaksMiB: readonly number[];
 const DISTANT_ROUND_TRIP_MS = 60;
 /** The metrics of refusals. A proxy can hide a refusal from its clients by retrying. */
 const REFUSALS = /^quorate_\w+_(?:refusals|refused)_total\S* [1-9].*$/gm;
+/** No member has a fault, so load alone must not move the leader. */
+const HANDOVERS = /^quorate_leader_handovers_total\S* [1-9].*$/gm;
 
 /** @param directory is created for the members' data and logs. Only the logs remain. */
 export async function runWorkload(
@@ -45,7 +47,7 @@ export async function runWorkload(
     });
     const peaksMiB = members.peaksMiB();
     findings.push(...(await members.check()));
-    if (members.areRunning) findings.push(...(await findRefusals(members)));
+    if (members.areRunning) findings.push(...(await checkMetrics(members)));
     return { summary, peaksMiB, findings };
   } finally {
     await members.killAll();
@@ -68,11 +70,13 @@ async function startProxy(member: string, directory: string, children: ChildProc
   return address;
 }
 
-async function findRefusals(members: Members): Promise<Finding[]> {
+async function checkMetrics(members: Members): Promise<Finding[]> {
   const findings: Finding[] = [];
   for (const { name, url } of members.all) {
     const metrics = await (await fetch(`${url}/metrics`)).text();
     for (const line of metrics.match(REFUSALS) ?? []) findings.push({ kind: 'Refused', detail: `${name}: ${line}` });
+    for (const line of metrics.match(HANDOVERS) ?? [])
+      findings.push({ kind: 'LeaderHandedOver', detail: `${name}: ${line}` });
   }
   return findings;
 }
