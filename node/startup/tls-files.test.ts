@@ -11,6 +11,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { X509CrlGenerator } from '@peculiar/x509';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
 import { startHttpServer } from '../http-api/server/http-server.ts';
+import { FileCheck } from '../transport/file-check.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import type { ReloadingTls } from '../transport/tls.ts';
 import { loadTls } from './tls-files.ts';
@@ -109,6 +110,9 @@ test('a revocation list applies from the next connection, and an unusable one ad
   const admits = await clientListener(t, { ...own, crlFile });
   const both = async () => [await admits(alice), await admits(bob)];
   assert.deepEqual(await both(), [true, true]);
+  const check = t.mock.method(FileCheck.prototype, 'run', async () => 'TimedOut');
+  assert.deepEqual(await both(), [false, false]);
+  check.mock.restore();
   await writeCrl(crlFile, ca, ['01', serialOf(alice)], 'der');
   assert.deepEqual(await both(), [false, true]);
   await writeCrl(crlFile, ca, [intermediate.certificate.serialNumber], 'pem');

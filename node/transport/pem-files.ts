@@ -3,7 +3,8 @@
  * reason.
  */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { type BigIntStats, readFileSync, statSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext, getCACertificates, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
@@ -51,18 +52,35 @@ export class TlsFileError extends Error {
  *
  * @throws TlsFileError
  */
-export function signatureOf(paths: TlsPaths): string {
-  return each(paths, fileSignature).join('\n');
-}
-
-export function fileSignature(path: string): string {
-  const { ino, size, mtimeNs } = statSync(path, { bigint: true });
-  return `${ino} ${size} ${mtimeNs}`;
+export async function readSignature(paths: TlsPaths): Promise<string> {
+  return (await readEach(paths, (path) => stat(path, { bigint: true }))).map(formatSignature).join('\n');
 }
 
 /** @throws TlsFileError */
+export function readSignatureSync(paths: TlsPaths): string {
+  return readEachSync(paths, (path) => formatSignature(statSync(path, { bigint: true }))).join('\n');
+}
+
+export function formatSignature({ ino, size, mtimeNs }: BigIntStats): string {
+  return `${ino} ${size} ${mtimeNs}`;
+}
+
+/**
+ * Blocks the event loop, so a serving member uses `reloadMaterial`.
+ * @throws TlsFileError
+ */
 export function readMaterial(paths: TlsPaths, options: SecureContextOptions = {}): LoadedFiles {
-  const [cert, key, ca] = each(paths, (path) => readFileSync(path)) as [Buffer, Buffer, Buffer | undefined];
+  const contents = readEachSync(paths, (path) => readFileSync(path));
+  return parseMaterial(paths, contents, options);
+}
+
+/** @throws TlsFileError */
+export async function reloadMaterial(paths: TlsPaths, options: SecureContextOptions): Promise<LoadedFiles> {
+  return parseMaterial(paths, await readEach(paths, (path) => readFile(path)), options);
+}
+
+function parseMaterial(paths: TlsPaths, contents: readonly Buffer[], options: SecureContextOptions): LoadedFiles {
+  const [cert, key, ca] = contents as [Buffer, Buffer, Buffer | undefined];
   const { certPath, keyPath, caPath } = paths;
   const chain = checked('cert', certPath, () => certificatesIn(cert));
   checked('key', keyPath, () => {
@@ -112,9 +130,29 @@ export function privateKeyIn(pem: Buffer): KeyObject {
   }
 }
 
-function each<T>({ certPath, keyPath, caPath }: TlsPaths, read: (path: string) => T): T[] {
-  const own = [checked('cert', certPath, () => read(certPath)), checked('key', keyPath, () => read(keyPath))];
-  return caPath === null ? own : [...own, checked('ca', caPath, () => read(caPath))];
+function listFiles({ certPath, keyPath, caPath }: TlsPaths): [TlsFile, string][] {
+  const own: [TlsFile, string][] = [
+    ['cert', certPath],
+    ['key', keyPath],
+  ];
+  return caPath === null ? own : [...own, ['ca', caPath]];
+}
+
+function readEachSync<T>(paths: TlsPaths, read: (path: string) => T): T[] {
+  return listFiles(paths).map(([file, path]) => checked(file, path, () => read(path)));
+}
+
+/** Reads in sequence, so that a hanging file system occupies only one thread. */
+async function readEach<T>(paths: TlsPaths, read: (path: string) => Promise<T>): Promise<T[]> {
+  const results: T[] = [];
+  for (const [file, path] of listFiles(paths)) {
+    try {
+      results.push(await read(path));
+    } catch (error) {
+      throw new TlsFileError(file, path, reasonOf(error));
+    }
+  }
+  return results;
 }
 
 /** @throws TlsFileError if `check` throws */

@@ -3,18 +3,32 @@
  * list's issuer, signature and expiry are not checked.
  */
 import { readFileSync } from 'node:fs';
-import { checked, fileSignature } from './pem-files.ts';
+import { readFile, stat } from 'node:fs/promises';
+import { reasonOf } from '../text/file-error-reason.ts';
+import { FileCheck } from './file-check.ts';
+import { checked, formatSignature, TlsFileError } from './pem-files.ts';
 import { elementsOf, fieldsOf, MalformedDer, Tag } from './x509/der.ts';
+
+/** Longer than the wait for a certificate, because a timeout rejects the connection. */
+const MAX_WAIT_MS = 5000;
 
 export class RevocationList {
   readonly #path: string;
+  readonly #check = new FileCheck(() => this.#reload(), MAX_WAIT_MS);
   #signature = '';
-  #serials: ReadonlySet<bigint> = new Set();
+  #serials: ReadonlySet<bigint>;
+  #failure: string | null = null;
 
   /** @throws TlsFileError */
   constructor(path: string) {
     this.#path = path;
-    this.#refresh();
+    this.#serials = checked('crl', path, () => revokedSerials(readFileSync(path)));
+  }
+
+  /** Reloads the file if it has changed. Never rejects. */
+  async refresh(): Promise<void> {
+    if ((await this.#check.run()) === 'TimedOut')
+      this.#failure = `reading the TLS files takes more than ${MAX_WAIT_MS} ms`;
   }
 
   /**
@@ -22,17 +36,19 @@ export class RevocationList {
    * @throws TlsFileError while the file is unusable. Falling back to an older list could admit a revoked certificate.
    */
   has(serial: string): boolean {
-    this.#refresh();
+    if (this.#failure !== null) throw new TlsFileError('crl', this.#path, this.#failure);
     return this.#serials.has(BigInt(`0x${serial.replace('-', '')}`));
   }
 
-  #refresh(): void {
-    checked('crl', this.#path, () => {
-      const signature = fileSignature(this.#path);
-      if (signature === this.#signature) return;
-      this.#serials = revokedSerials(readFileSync(this.#path));
+  async #reload(): Promise<void> {
+    try {
+      const signature = formatSignature(await stat(this.#path, { bigint: true }));
+      if (signature !== this.#signature) this.#serials = revokedSerials(await readFile(this.#path));
       this.#signature = signature;
-    });
+      this.#failure = null;
+    } catch (error) {
+      this.#failure = reasonOf(error);
+    }
   }
 }
 

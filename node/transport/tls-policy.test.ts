@@ -64,7 +64,10 @@ for (const [name, profiles] of Object.entries(validChains)) {
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
       assert.deepEqual(await outcomes(t, pems, { protocol: { maxVersion } }), [ACCEPTED, ACCEPTED]);
     }
-    const revoked = { has: (serial) => serial === parsed(pems.cert).at(-1)!.serialNumber } as RevocationList;
+    const revoked = {
+      refresh: async () => {},
+      has: (serial) => serial === parsed(pems.cert).at(-1)!.serialNumber,
+    } as RevocationList;
     for (const outcome of await outcomes(t, pems, { revoked })) assert.match(outcome, /is revoked/);
     for (const outcome of await outcomes(t, { ...pems, ca: ordinary.ca }))
       assert.match(outcome, /not issued by a trusted CA/);

@@ -104,6 +104,7 @@ async function callerProblem(
 ): Promise<string | null> {
   // Read the address now so that Node caches it for the log.
   const address = socket.remoteAddress;
+  if (policy.revoked !== null) await policy.revoked.refresh();
   const certificate = verifiedCertificate(socket, 'clientAuth', policy, cas);
   // Authentication and logging read the result from the socket.
   Object.assign(socket, { authorized: !(certificate instanceof Error), authorizationError: null });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpsServer, request } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -170,8 +171,42 @@ test('a mounted Secret is reloaded when the kubelet swaps its symbolic link', as
   assert.deepEqual(tls.serverOptions('Require').cert, readFileSync(first.certPath));
   symlinkSync(dirname(second.certPath), `${link}.new`);
   renameSync(`${link}.new`, link);
+  await tls.refresh();
   const renewed = tls.serverOptions('Require');
   assert.deepEqual([renewed.cert, renewed.ca], [readFileSync(second.certPath), readFileSync(second.caPath)]);
+});
+
+test('an outgoing connection never trusts a CA that has been removed', async (t) => {
+  const [issuingCa, files] = [await makeCa('old'), makeTlsPaths(t)];
+  const target = parseAddress((await secureMember(t, 1, issuingCa)).member.peer().address);
+  await issue(issuingCa, files, ['127.0.0.1']);
+  const tls = new ReloadingTls(files, SILENT);
+  replaceFile(files.caPath, (await makeCa('new')).pem);
+  for (const reason of [/files have changed/, /certificate/]) {
+    const socket = tls.connect(target, () => socket.destroy());
+    await assert.rejects(once(socket, 'close'), reason);
+  }
+});
+
+test('a connection that ends while the files are checked is closed', async (t) => {
+  const files = makeTlsPaths(t);
+  await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
+  const tls = new ReloadingTls(files, SILENT);
+  const server = createHttpsServer(tls.serverOptions('Request'));
+  tls.keepFresh(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  for (const bytes of ['', '\x16\x03', 'not a handshake']) {
+    const check = Promise.withResolvers<void>();
+    t.mock.method(tls, 'refresh', () => check.promise);
+    connect((server.address() as AddressInfo).port, '127.0.0.1')
+      .end(bytes)
+      .resume();
+    const [accepted] = await once(server, 'connection');
+    await until(() => accepted._readableState.ended);
+    check.resolve();
+    await until(() => accepted.destroyed);
+  }
 });
 
 test('a briefly missing file does not affect connections', async (t) => {
@@ -252,6 +287,7 @@ test('a CA file without certificates is an error at startup, and is ignored duri
   const tls = new ReloadingTls(files, SILENT);
   for (const none of ['', key]) {
     replaceFile(files.caPath, none);
+    await tls.refresh();
     assert.equal(tls.serverOptions('Require').ca?.toString(), caCertificates);
     assert.throws(() => new ReloadingTls(files, SILENT), {
       file: 'ca',

@@ -23,7 +23,16 @@ import {
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import type { Log } from '../runtime/log.ts';
 import { dialedHostProblem } from './certificate-names.ts';
-import { type LoadedFiles, type Material, readMaterial, signatureOf, type TlsPaths } from './pem-files.ts';
+import { FileCheck } from './file-check.ts';
+import {
+  type LoadedFiles,
+  type Material,
+  readMaterial,
+  readSignature,
+  readSignatureSync,
+  reloadMaterial,
+  type TlsPaths,
+} from './pem-files.ts';
 import {
   contextOptions,
   restrictionProblem,
@@ -49,18 +58,20 @@ export type ClientCertificates =
   /** Rejects connections without a valid client certificate. */
   | 'Require';
 
+/** How long a connection waits for the files before it uses the loaded ones. */
+const MAX_WAIT_MS = 1000;
+
 export class ReloadingTls {
   readonly #files: TlsFiles;
   readonly #log: Log;
   readonly #policy: TlsPolicy | null;
   readonly #options: SecureContextOptions;
   readonly #outgoing: ReloadingTls;
+  readonly #check = new FileCheck(() => this.#reload(), MAX_WAIT_MS);
   #signature: string;
   /** The last failed reload, which is logged once and not for each connection. */
   #failure: string | null = null;
   #loaded: LoadedFiles;
-  /** Incremented on every reload, so that each server applies each change once. */
-  #generation = 1;
 
   /**
    * @param policy null means mutual TLS without further restrictions
@@ -73,19 +84,27 @@ export class ReloadingTls {
     this.#outgoing = outgoing ?? this;
     this.#files = files;
     this.#log = log;
-    this.#signature = signatureOf(files);
+    this.#signature = readSignatureSync(files);
     this.#loaded = readMaterial(files, this.#options);
   }
 
-  /** The current certificate, key and CAs in PEM, for connections that do not use `connect`. */
+  /** Reloads the files if they have changed. Keeps the loaded ones if they are slow or unusable. */
+  async refresh(): Promise<void> {
+    if ((await this.#check.run()) === 'TimedOut')
+      this.#noteFailure(`reading the TLS files takes more than ${MAX_WAIT_MS} ms`);
+  }
+
+  /** The loaded certificate, key and CAs in PEM, for a caller that retries. A renewal applies to a later attempt. */
   get material(): Material {
-    return this.#freshOutgoing().#loaded.material;
+    void this.#outgoing.refresh();
+    return this.#outgoing.#loaded.material;
   }
 
   /** Options for an HTTPS request to another member. */
-  requestOptions(): ConnectionOptions {
+  async requestOptions(): Promise<ConnectionOptions> {
+    await this.#outgoing.refresh();
     return {
-      ...outgoingTlsOptions(this.material),
+      ...outgoingTlsOptions(this.#outgoing.#loaded.material),
       ...this.#options,
       ...(this.#policy?.verifyServer === false && { rejectUnauthorized: false }),
     };
@@ -98,7 +117,6 @@ export class ReloadingTls {
 
   /** Options for tls.createServer and https.createServer; call `keepFresh` with that server. */
   serverOptions(clientCertificates: ClientCertificates): TlsOptions {
-    this.#refresh();
     return {
       ...this.#loaded.material,
       ...this.#options,
@@ -109,14 +127,21 @@ export class ReloadingTls {
 
   /** Makes the server pick up changed files for each new connection. */
   keepFresh(server: Server): void {
-    let generation = this.#generation;
-    // Prepend the listener so that it runs before the server's own. An SNICallback would not work, because clients that
+    let applied = this.#loaded;
+    // Delay the server's own listener, which starts the handshake. An SNICallback would not work, because clients that
     // dial an IP address send no server name.
-    server.prependListener('connection', () => {
-      this.#refresh();
-      if (generation === this.#generation) return;
-      generation = this.#generation;
-      server.setSecureContext({ ...this.#loaded.material, ...this.#options });
+    const listeners = server.listeners('connection');
+    server.removeAllListeners('connection');
+    server.on('connection', async (socket: Socket) => {
+      // Until the listeners run, nothing else handles errors.
+      socket.on('error', () => socket.destroy());
+      await this.refresh();
+      if (!socket.readable) return void socket.destroy();
+      if (applied !== this.#loaded) {
+        applied = this.#loaded;
+        server.setSecureContext({ ...applied.material, ...this.#options });
+      }
+      for (const listener of listeners) listener.call(server, socket);
     });
   }
 
@@ -143,19 +168,31 @@ export class ReloadingTls {
 
   /**
    * Connects to a peer, and presents this member's certificate. The peer is not verified until `connected` is called, so
-   * write nothing before that.
+   * write nothing before that. The files are checked during the handshake, and the attempt fails if they have changed.
    */
   connect(target: NetConnectOpts & { readonly host: string }, connected: () => void): Socket {
     const { host } = target;
-    const { context: secureContext, cas } = this.#freshOutgoing().#loaded;
+    const outgoing = this.#outgoing;
+    const { context: secureContext, cas } = outgoing.#loaded;
     // Proxies route by the server name (SNI), which must not be an IP address.
     const options = { ...target, secureContext, ...(isIP(host) === 0 && { servername: host.replace(/\.$/, '') }) };
     const policy = this.#policy;
-    if (policy === null) return connect({ ...options, ...this.#serverCheck() }, connected);
-    const socket = connect({ ...options, rejectUnauthorized: false, checkServerIdentity: () => undefined }, () => {
-      if (!policy.verifyServer) return connected();
+    const refreshed = Promise.all([outgoing.refresh(), policy?.revoked?.refresh()]);
+    const findProblem = (): string | null => {
+      if (outgoing.#loaded.context !== secureContext) return 'the TLS files have changed: the next attempt uses them';
+      if (policy === null || !policy.verifyServer) return null;
       const certificate = verifiedCertificate(socket, 'serverAuth', policy, cas);
-      const problem = certificate instanceof Error ? certificate.message : dialedHostProblem(certificate, host);
+      return certificate instanceof Error ? certificate.message : dialedHostProblem(certificate, host);
+    };
+    const socket = connect({ ...options, ...this.#serverCheck() }, async () => {
+      // The caller handles only errors so far.
+      const failOnEnd = () =>
+        socket.destroy(Object.assign(new Error('the peer closed the connection'), { code: 'ECONNRESET' }));
+      socket.once('end', failOnEnd);
+      await refreshed;
+      socket.off('end', failOnEnd);
+      if (socket.destroyed) return;
+      const problem = findProblem();
       if (problem === null) connected();
       else socket.destroy(new Error(problem));
     });
@@ -170,13 +207,9 @@ export class ReloadingTls {
     return cas().chainProblem(chain, usage, Date.now()) ?? restrictionProblem(policy, chain);
   }
 
-  #freshOutgoing(): ReloadingTls {
-    const outgoing = this.#outgoing;
-    outgoing.#refresh();
-    return outgoing;
-  }
-
   #serverCheck(): ConnectionOptions {
+    // With a policy, `connect` verifies the server after the handshake.
+    if (this.#policy !== null) return { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     if (this.#files.allowedNames === null) return {};
     return { checkServerIdentity: (_host, certificate) => this.#nameProblem(certificate) ?? undefined };
   }
@@ -193,24 +226,26 @@ export class ReloadingTls {
     );
   }
 
-  #refresh(): void {
+  async #reload(): Promise<void> {
     let signature = '';
     try {
-      signature = signatureOf(this.#files);
+      signature = await readSignature(this.#files);
       if (signature === this.#signature) return;
-      this.#loaded = readMaterial(this.#files, this.#options);
+      this.#loaded = await reloadMaterial(this.#files, this.#options);
       // Only now, because a failure can end without a change to the files, for example after a chmod.
       this.#signature = signature;
       this.#failure = null;
-      this.#generation += 1;
       this.#log('info', 'tls_files_reloaded', { cert: this.#files.certPath });
     } catch (error) {
       // During a renewal, the certificate and key may briefly not match. Keep using the old pair until they do.
-      const reason = (error as Error).message;
-      if (this.#failure === signature + reason) return;
-      this.#failure = signature + reason;
-      this.#log('warn', 'tls_files_not_reloaded', { cert: this.#files.certPath, reason });
+      this.#noteFailure((error as Error).message, signature);
     }
+  }
+
+  #noteFailure(reason: string, signature = ''): void {
+    if (this.#failure === signature + reason) return;
+    this.#failure = signature + reason;
+    this.#log('warn', 'tls_files_not_reloaded', { cert: this.#files.certPath, reason });
   }
 }
 

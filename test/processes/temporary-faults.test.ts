@@ -25,7 +25,7 @@ import { until } from '../harness/until.ts';
 const PHASES = ['slow', 'failing', 'healthy'] as const;
 
 /** Each function enters its phase, and asserts what must work in it. */
-type Phases = Record<(typeof PHASES)[number], () => Promise<unknown> | undefined>;
+type Phases = Record<(typeof PHASES)[number], () => Promise<unknown>>;
 
 const DEPENDENCIES: Record<string, (t: TestContext) => Promise<Phases>> = {
   DNS: setUpDns,
@@ -144,25 +144,27 @@ async function setUpCertificates(t: TestContext): Promise<Phases> {
   const tls = new ReloadingTls(files, (level) => {
     if (level === 'warn') warn();
   });
-  const assertUses = (key: Buffer, warnings: number): undefined => {
-    assert.deepEqual([tls.material.key, tls.material.key, warn.mock.callCount()], [key, key, warnings]);
+  const assertUses = async (key: Buffer, warnings: number): Promise<void> => {
+    const keys = [(await tls.requestOptions()).key, (await tls.requestOptions()).key];
+    assert.deepEqual([...keys, warn.mock.callCount()], [key, key, warnings]);
   };
   const { readFileSync } = fs;
-  const read = t.mock.method(fs, 'readFileSync');
+  const { readFile } = fs.promises;
+  const read = t.mock.method(fs.promises, 'readFile');
   const oldKey = readFileSync(files.keyPath);
   return {
     slow: () => {
       fs.renameSync(renewed.keyPath, files.keyPath);
-      assertUses(oldKey, 1);
+      return assertUses(oldKey, 1);
     },
     failing: () => {
       fs.renameSync(renewed.certPath, files.certPath);
       read.mock.mockImplementation(() => assert.fail(systemError('EACCES')));
-      assertUses(oldKey, 2);
+      return assertUses(oldKey, 2);
     },
     healthy: () => {
-      read.mock.mockImplementation(readFileSync);
-      assertUses(readFileSync(files.keyPath), 2);
+      read.mock.mockImplementation(readFile);
+      return assertUses(readFileSync(files.keyPath), 2);
     },
   };
 }

@@ -11,17 +11,18 @@ const maxStatusBytes = 1024 * 1024;
  * request, because the files can change.
  */
 export function statusOverHttp(
-  tls: () => ConnectionOptions | null,
+  tls: () => Promise<ConnectionOptions> | null,
 ): (clientUrl: string, timeoutMs: number) => Promise<ApiStatus> {
   const httpAgent = new HttpAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000 });
   const httpsAgent = new HttpsAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000 });
   return async (clientUrl, timeoutMs) => {
     const url = new URL('/v1/status', clientUrl);
+    const tlsOptions = await tls();
     const signal = AbortSignal.timeout(timeoutMs);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const request =
         url.protocol === 'https:'
-          ? httpsGet(url, { ...tls(), agent: httpsAgent, signal }, resolve)
+          ? httpsGet(url, { ...tlsOptions, agent: httpsAgent, signal }, resolve)
           : httpGet(url, { agent: httpAgent, signal }, resolve);
       request.once('error', (error) =>
         reject(signal.aborted ? new Error(`no response within ${timeoutMs} ms`) : error),
