@@ -27,17 +27,16 @@ export async function measureFaults(
   durationMs: number,
   faults: readonly string[] = Object.keys(FAULTS),
 ): Promise<void> {
-  const servers = { Quorate: [process.execPath, shippedProgram(), 'etcd'], etcd: ['etcd'] };
+  const servers = [[process.execPath, shippedProgram(), 'etcd'], ['etcd']];
   const rows: string[][] = [];
   for (const fault of faults) {
-    const row = [`\`${fault}\`: ${FAULTS[fault]!.description}`];
-    for (const role of ['leader', 'follower'] as const) {
-      for (const [name, server] of Object.entries(servers)) {
-        row.push(`${Math.round(100 * (await measureShare({ server, role, fault, durationMs })))}%`);
-        console.error(`${name}, ${fault} on the ${role}: ${row.at(-1)}`);
-      }
-    }
-    rows.push(row);
+    // The load is light, so the four clusters of a row run at once, and meet the same noise from the machine.
+    const runs = (['leader', 'follower'] as const).flatMap((role) =>
+      servers.map((server) => measureShare({ server, role, fault, durationMs })),
+    );
+    const cells = (await Promise.all(runs)).map((share) => `${Math.round(100 * share)}%`);
+    console.error(`${fault}: ${cells.join(', ')}`);
+    rows.push([`\`${fault}\`: ${FAULTS[fault]!.description}`, ...cells]);
   }
   console.log(`Share of the clients' rate in the last ${durationMs / 2000} s, beside etcd ${etcdVersion()}:\n`);
   console.log(markdownTable(['Fault', 'On the leader: Quorate', 'etcd', 'On a follower: Quorate', 'etcd'], rows));
