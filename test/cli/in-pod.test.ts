@@ -3,7 +3,7 @@
 /** The runbooks' commands must work in a member's pod with only what the operator provides there. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { glob } from 'node:fs/promises';
+import { glob, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
@@ -21,6 +21,8 @@ test("the runbooks' commands work when client certificates are required", async 
   await issue(await makeCa('quorate test'), files, ['localhost', '127.0.0.1']);
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
+  const tokenFile = path.join(directory.path, 'token');
+  await writeFile(tokenFile, 'the-admin-token-of-this-test');
   await using _member = start([
     'node',
     '--name=db-0',
@@ -28,6 +30,7 @@ test("the runbooks' commands work when client certificates are required", async 
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
     '--bootstrap-expect=1',
+    `--admin-token-file=${tokenFile}`,
     `--client-tls-cert=${files.certPath}`,
     `--client-tls-key=${files.keyPath}`,
     `--client-tls-ca=${files.caPath}`,
@@ -37,6 +40,8 @@ test("the runbooks' commands work when client certificates are required", async 
     [`${paths.clientTls}/ca.crt`]: files.caPath,
     [`${paths.clientTls}/tls.crt`]: files.certPath,
     [`${paths.clientTls}/tls.key`]: files.keyPath,
+    [`${paths.adminToken}/token`]: tokenFile,
+    PREFIX: 'db-0/',
     'https://localhost:2379': `https://localhost:${port}`,
   };
   const cluster = clusterOf({ tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } });
@@ -44,22 +49,27 @@ test("the runbooks' commands work when client certificates are required", async 
   const env = Object.fromEntries(
     variables.flatMap(({ name, value = '' }) => (value in inPod ? [[name, inPod[value]!]] : [])),
   );
-  const formed = await run(['put', 'a', '1', '--timeout=60s'], { env });
+  const formed = await run(['put', 'db-0/a', '1', '--timeout=60s'], { env });
   assert.equal(formed.code, 0, formed.stderr);
+  const limited = await run(['limit', 'set', 'db-0/', '--keys=10'], { env });
+  assert.equal(limited.code, 0, limited.stderr);
 
-  const commands = await commandsOfRunbooks();
+  const commands = await readDiagnosticCommands();
   assert.ok(commands.size > 1);
   for (const command of commands) {
-    const { code, stdout, stderr } = await run(command.split(' '), { env });
+    const { code, stdout, stderr } = await run(
+      command.split(' ').map((word) => inPod[word] ?? word),
+      { env },
+    );
     assert.deepEqual([code, stderr], [0, command === 'status' ? '\nrevision 2\n' : ''], command);
     assert.match(stdout, /db-0/, command);
   }
 });
 
-async function commandsOfRunbooks(): Promise<ReadonlySet<string>> {
+async function readDiagnosticCommands(): Promise<ReadonlySet<string>> {
   const commands = new Set<string>();
   for await (const page of glob('*.md', { cwd: RUNBOOKS })) {
-    const text = readFileSync(path.join(RUNBOOKS, page), 'utf8');
+    const text = readFileSync(path.join(RUNBOOKS, page), 'utf8').split('## Mitigation')[0]!;
     for (const [, command] of text.matchAll(/exec POD -- quorate (.+)$/gm)) commands.add(command!);
   }
   return commands;
