@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { annotations, argoCdProtection, labels } from '../operator/api/names.ts';
+import { raftClusterSpec } from '../operator/api/spec.ts';
 
 const root = path.join(import.meta.dirname, '..');
 const pages = globSync(['*.md', 'docs/**/*.md', 'client/README.md'], { cwd: root }).map((file) => ({
@@ -32,6 +33,21 @@ function isIn(schema: Schema, [first, ...rest]: readonly string[]): boolean {
   const inner = schema.properties?.[first] ?? schema.items?.properties?.[first];
   return inner !== undefined && isIn(inner, rest);
 }
+
+test('every top-level field of a RaftCluster appears in a guide or an example', () => {
+  const inGuides = pages
+    .filter(({ file }) => /^docs\/(?:getting-started|guides|kubernetes)\//.test(file))
+    .flatMap(({ text }) => [...text.matchAll(/`(?:spec\.)?(\w+)[`.:]|^spec:\n {2}(\w+):/gm)])
+    .map(([, inProse, inYaml]) => inProse ?? inYaml);
+  const inExamples = globSync('examples/kubernetes/*.yaml', { cwd: root })
+    .flatMap((file) => parseAllDocuments(readFileSync(path.join(root, file), 'utf8')).map((one) => one.toJS()))
+    .flatMap(({ kind, spec }) => (kind === 'RaftCluster' ? Object.keys(spec) : []));
+  const documented = new Set([...inGuides, ...inExamples]);
+  assert.deepEqual(
+    Object.keys(raftClusterSpec.shape).filter((field) => !documented.has(field)),
+    [],
+  );
+});
 
 test('no CRD description depends on the fields around it', () => {
   // kubectl explain shows the description of a single field without any context.

@@ -6,9 +6,8 @@ import { start } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
-import { linesOf } from './console-lines.ts';
+import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
-import { Terminal } from './terminal.ts';
 
 test('a backup is taken and restored as documented', async () => {
   await using directory = await temporaryDirectory();
@@ -38,12 +37,15 @@ test('individual keys are restored from a backup', async () => {
   await using restored = await UpCluster.start(1);
   await restored.client.put('config/colour', 'green');
   await restored.client.put('other', 'old');
-  const [copy] = linesOf('docs/guides/backup-restore.md', 'Restore individual keys');
-  await using terminal = await Terminal.open(directory.path, {});
-  await terminal.type(
-    `${copy!.text.replace('http://127.0.0.1:2579', restored.endpoints[0]!).replace('http://127.0.0.1:2379', cluster.endpoints[0]!)} &`,
-  );
-  await until('the key to be copied', () => cluster.client.get('config/colour'));
+  const shell = shellIn(directory.path);
+  for (const line of linesOf('docs/guides/backup-restore.md', 'Restore individual keys')) {
+    const typed = line.text.replace(
+      /http:\/\/127\.0\.0\.1:(\d+)/,
+      (_, port) => (port === '2579' ? restored : cluster).endpoints[0]!,
+    );
+    assertPrints(line, await shell.run(`{ ${typed}\n} 2>&1`));
+  }
+  assert.equal((await cluster.client.get('config/colour'))?.value, 'green');
   assert.equal(await cluster.client.get('other'), null);
 });
 
