@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { glob, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { paths } from '../../operator/resources/member-arguments.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
@@ -16,13 +16,24 @@ import { run, start } from './testing/program.ts';
 
 const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
 
-test("the runbooks' commands work when client certificates are required", async (t) => {
+test("the runbooks' commands work when client certificates are required", (t) => checkCommands(t, { hasTls: true }));
+
+// A client certificate grants admin access, so only this test notices a missing --token-file.
+test("the runbooks' commands work without client TLS", (t) => checkCommands(t, { hasTls: false }));
+
+async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: boolean }): Promise<void> {
   const files = makeTlsPaths(t);
   await issue(await makeCa('quorate test'), files, ['localhost', '127.0.0.1']);
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   const tokenFile = path.join(directory.path, 'token');
   await writeFile(tokenFile, 'the-admin-token-of-this-test');
+  const tlsFlags = [
+    `--client-tls-cert=${files.certPath}`,
+    `--client-tls-key=${files.keyPath}`,
+    `--client-tls-ca=${files.caPath}`,
+    '--client-tls-require-client-cert',
+  ];
   await using _member = start([
     'node',
     '--name=db-0',
@@ -31,10 +42,7 @@ test("the runbooks' commands work when client certificates are required", async 
     `--listen-peer=127.0.0.1:${port + 1}`,
     '--bootstrap-expect=1',
     `--admin-token-file=${tokenFile}`,
-    `--client-tls-cert=${files.certPath}`,
-    `--client-tls-key=${files.keyPath}`,
-    `--client-tls-ca=${files.caPath}`,
-    '--client-tls-require-client-cert',
+    ...(hasTls ? tlsFlags : []),
   ]);
   const inPod: Readonly<Record<string, string>> = {
     [`${paths.clientTls}/ca.crt`]: files.caPath,
@@ -42,16 +50,19 @@ test("the runbooks' commands work when client certificates are required", async 
     [`${paths.clientTls}/tls.key`]: files.keyPath,
     [`${paths.adminToken}/token`]: tokenFile,
     PREFIX: 'db-0/',
+    'http://localhost:2379': `http://localhost:${port}`,
     'https://localhost:2379': `https://localhost:${port}`,
   };
-  const cluster = clusterOf({ tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } });
+  const cluster = clusterOf(
+    hasTls ? { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } } : {},
+  );
   const variables = podTemplate(cluster, desired, 'Voters').spec!.containers[0]!.env!;
   const env = Object.fromEntries(
     variables.flatMap(({ name, value = '' }) => (value in inPod ? [[name, inPod[value]!]] : [])),
   );
   const formed = await run(['put', 'db-0/a', '1', '--timeout=60s'], { env });
   assert.equal(formed.code, 0, formed.stderr);
-  const limited = await run(['limit', 'set', 'db-0/', '--keys=10'], { env });
+  const limited = await run(['limit', 'set', 'db-0/', '--keys=10', '--token-file', tokenFile], { env });
   assert.equal(limited.code, 0, limited.stderr);
 
   const commands = await readDiagnosticCommands();
@@ -64,7 +75,7 @@ test("the runbooks' commands work when client certificates are required", async 
     assert.deepEqual([code, stderr], [0, command === 'status' ? '\nrevision 2\n' : ''], command);
     assert.match(stdout, /db-0/, command);
   }
-});
+}
 
 async function readDiagnosticCommands(): Promise<ReadonlySet<string>> {
   const commands = new Set<string>();
