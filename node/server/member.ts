@@ -412,7 +412,7 @@ export class LocalMember implements Member {
       const { reads, state } = this.#serving();
       await reads.barrier(options);
       const current = { ...command, expectedConfigIndex: expectedConfigIndex ?? state.membership?.configIndex ?? 0 };
-      const refusal = await this.#writes.raiseFormatFor(current, firstFormatOf(command), options);
+      const refusal = await this.#writes.formats.raiseFor(current, firstFormatOf(command), options);
       if (refusal !== null) throw refusalOf(refusal);
     }
     assertFormatSupports(command, this.#serving().state.clusterFormat);

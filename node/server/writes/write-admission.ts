@@ -1,17 +1,14 @@
 /** Checks a client's write against the limits and quotas, and submits it to the log in the client's turn. */
 
-import { FORMAT } from '../../formats/data-formats.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import { firstFormatOf } from '../../store/commands.ts';
-import type { Engine } from '../../store/engine.ts';
 import { asTxn } from '../../store/execute/prescan.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, Failed, Result } from '../../store/types.ts';
+import type { Command, Result } from '../../store/types.ts';
 import type { LifecycleDependencies } from '../lifecycle.ts';
-import type { Replica } from '../replica.ts';
-import type { Member, ProposalOptions, RequestOptions } from '../types.ts';
+import type { Member, ProposalOptions } from '../types.ts';
 import { BackendQuota } from './backend-quota.ts';
 import { withDefaults } from './command-defaults.ts';
+import { FormatRaiser, type FormatRaiserDependencies } from './format-raiser.ts';
 import { LeaseLimit } from './lease-limit.ts';
 import { assertIndexesFit, putsLongKey } from './long-keys.ts';
 import { prescanWrite } from './prescan-write.ts';
@@ -19,23 +16,14 @@ import { QuotaGuard } from './quota-guard.ts';
 import { type Submitter, submitInTurn, withStoreCost } from './write-cost.ts';
 import { noSpace } from './write-errors.ts';
 
-type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock' | 'random' | 'observer'> & {
-  /** @throws RequestError if the member does not serve requests */
-  readonly serving: () => Replica;
-  readonly engine: () => Engine | null;
-  readonly readStore: <T>(replica: Replica, options: RequestOptions, read: (store: Store) => Promise<T>) => Promise<T>;
-};
-
-/**
- * The commands whose first use raises the data format. Any user may do so with a large transaction, because the
- * administrator has already agreed to it by raising `--max-txn-operations`.
- */
-const RAISING_KINDS: ReadonlySet<Command['kind']> = new Set(['Txn', 'SetLimit', 'Follow', 'Replicate']);
+type WriteAdmissionDependencies = Pick<LifecycleDependencies, 'options' | 'clock' | 'random'> &
+  FormatRaiserDependencies;
 
 const NAMING_TIMEOUT_MS = 500;
 
 export class WriteAdmission {
   readonly quotas: QuotaGuard = new QuotaGuard();
+  readonly formats: FormatRaiser;
   readonly #member: Member;
   readonly #deps: WriteAdmissionDependencies;
   readonly #leaseLimit = new LeaseLimit();
@@ -45,6 +33,7 @@ export class WriteAdmission {
   constructor(member: Member, dependencies: WriteAdmissionDependencies) {
     this.#member = member;
     this.#deps = dependencies;
+    this.formats = new FormatRaiser(member, dependencies);
     const { backendQuotaBytes } = dependencies.options.limits;
     this.#backendQuota =
       backendQuotaBytes === null
@@ -71,17 +60,10 @@ export class WriteAdmission {
     const releaseQuotas = store?.usage.prefixes.length ? await this.#reserveQuotas(store, command, options) : null;
     try {
       // Raising the data format prevents a rollback, so it comes after the checks.
-      const required = RAISING_KINDS.has(command.kind) ? firstFormatOf(command) : 0;
-      if (required > Math.max(FORMAT, serving().state.clusterFormat)) {
-        const refusal = await this.raiseFormatFor(command, required, options);
-        if (refusal !== null) return refusal;
-      }
-      const preferred = options.preferredFormat;
-      if (preferred !== undefined && preferred.format > serving().state.clusterFormat) {
-        const refusal = await this.raiseFormatFor(command, preferred.format, options).catch(asUnsupported);
-        // Only the log knows whether an idempotency key already has a result.
-        if (refusal !== null && refusal !== 'Unsupported' && options.idempotency === undefined) return refusal;
-        if (refusal !== null) options = { ...options, scanCost: preferred.scanCostWithout ?? 0 };
+      if (this.formats.shouldRaise(command, options)) {
+        const outcome = await this.formats.raiseForWrite(command, options);
+        if (outcome.kind === 'Failed') return outcome;
+        options = outcome.options;
       }
       return await this.#submitInTurn(command, options);
     } catch (error) {
@@ -104,34 +86,6 @@ export class WriteAdmission {
         this.#fullMembers = null;
       });
     return this.#fullMembers;
-  }
-
-  /**
-   * Raises the cluster's data format for a command. That prevents a rollback, so the command must be one that the store
-   * would accept now. Every request that raises the format does so here.
-   *
-   * @returns the command's rejection, or null once the cluster has the format
-   * @throws RequestError `invalid_request` if a member does not support the format
-   */
-  async raiseFormatFor(command: Command, format: number, options: ProposalOptions): Promise<Failed | null> {
-    const replica = this.#deps.serving();
-    await replica.reads.barrier(options);
-    if (putsLongKey(command)) await this.#assertIndexesFit();
-    const refusal = await this.#deps.readStore(replica, options, (store) =>
-      store.predictRefusal(command, format, options),
-    );
-    if (this.#deps.serving().state.clusterFormat >= format) return null;
-    if (refusal !== null) return refusal;
-    await this.#member.raiseFormat(format, options);
-    const cause = options.prescan === undefined ? command.kind : `${command.kind} with a long scan`;
-    const user = options.user ?? null;
-    this.#deps.observer.log('info', 'data_format_raised', {
-      format,
-      cause,
-      request: options.request?.method ?? null,
-      user,
-    });
-    return null;
   }
 
   /** @returns null if the write needs no long scan */
@@ -186,9 +140,4 @@ export class WriteAdmission {
   #assertIndexesFit(): Promise<void> {
     return assertIndexesFit(this.#deps.engine(), this.#member.admission.memory.limitBytes);
   }
-}
-
-function asUnsupported(error: unknown): 'Unsupported' {
-  if (error instanceof RequestError && error.code === 'invalid_request') return 'Unsupported';
-  throw error;
 }
