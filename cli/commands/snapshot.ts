@@ -1,18 +1,16 @@
 /** `quorate snapshot` */
 
-import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, open, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
-import type { SnapshotOptions } from '../../client/index.ts';
-import { syncFile } from '../../node/process/sync-file.ts';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
 import { flagAlias } from '../flag-alias.ts';
+import { createSnapshotFile, saveToFile, saveToOutput, writeChunk } from '../snapshot/save.ts';
 import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { formatBytes, renderTable } from '../terminal/table.ts';
@@ -270,35 +268,35 @@ export function parseInitialCluster(text: string): { name: string; peerAddress: 
 
 async function save(file: string, options: SaveOptions): Promise<void> {
   if (file === '-') return print(options);
-  if (existsSync(file))
-    throw new UserError(`${file} already exists, and snapshots are never overwritten: choose another name`);
-  const client = await connect(options);
   const progress = new Progress();
-  const sizeBytes = await createAtomically(file, async (unfinished) => {
-    const output = await open(unfinished, 'wx', 0o600);
-    let savedBytes = 0;
-    try {
-      // Request the snapshot only once the file is open. An unread response would keep the process alive.
-      const { chunks } = await client.snapshot(wantedOf(options));
-      for await (const chunk of chunks) {
-        await output.write(chunk);
-        savedBytes += chunk.length;
-        progress.show(`saved ${formatBytes(savedBytes)}`);
-      }
-      await syncFile(output);
-    } finally {
-      await output.close();
-    }
-    if (options.format === 'etcd') await verifyEtcdSnapshot(unfinished);
-    else await verifyNativeSnapshot(unfinished);
-    return savedBytes;
-  });
+  const { sizeBytes } = await (options.format === 'etcd' ? saveEtcdToFile : saveToFile)(
+    file,
+    () => requestSnapshot(options),
+    (savedBytes) => progress.show(`saved ${formatBytes(savedBytes)}`),
+  );
   progress.done(`saved ${formatBytes(sizeBytes)} to ${file}`);
   if (options.json) printJson({ file, size_bytes: sizeBytes });
 }
 
-function wantedOf({ serializable, format }: SaveOptions): SnapshotOptions {
-  return { consistency: serializable ? 'serializable' : 'linearizable', format };
+function saveEtcdToFile(
+  ...[file, received, onProgress]: Parameters<typeof saveToFile>
+): Promise<{ sizeBytes: number }> {
+  return createSnapshotFile(file, async (write, unfinished) => {
+    let sizeBytes = 0;
+    for await (const chunk of await received()) {
+      await write(chunk);
+      sizeBytes += chunk.length;
+      onProgress(sizeBytes);
+    }
+    await verifyEtcdSnapshot(unfinished);
+    return { sizeBytes };
+  });
+}
+
+async function requestSnapshot(options: SaveOptions): Promise<AsyncIterable<Uint8Array>> {
+  const client = await connect(options);
+  const consistency = options.serializable ? 'serializable' : 'linearizable';
+  return (await client.snapshot({ consistency, format: options.format })).chunks;
 }
 
 /** Writes the snapshot to standard output. Only the exit code tells the reader whether it is complete. */
@@ -307,11 +305,11 @@ async function print(options: SaveOptions): Promise<void> {
     throw new UserError('--json cannot be used with -, because the snapshot is written to standard output', 2);
   if (process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect it to a file or a pipe', 2);
-  const client = await connect(options);
   // When the reader closes the pipe, the process exits with the current exit code (see end-process.ts). Keep that code
   // at 1 until everything is written, so that a truncated snapshot does not count as success.
   process.exitCode = 1;
-  const { chunks } = await client.snapshot(wantedOf(options));
-  for await (const chunk of chunks) if (!process.stdout.write(chunk)) await once(process.stdout, 'drain');
+  const chunks = await requestSnapshot(options);
+  if (options.format === 'etcd') for await (const chunk of chunks) await writeChunk(process.stdout, chunk);
+  else await saveToOutput(process.stdout, chunks, () => {});
   process.exitCode = 0;
 }

@@ -1,5 +1,6 @@
 /** `kubectl quorate snapshot` */
 import type { Command } from 'commander';
+import { saveToFile, saveToOutput } from '../../cli/snapshot/save.ts';
 import { Progress, printJson } from '../../cli/terminal/output.ts';
 import { formatBytes } from '../../cli/terminal/table.ts';
 import { UserError } from '../../node/text/user-error.ts';
@@ -7,7 +8,6 @@ import { withClient } from '../access/client.ts';
 import { openKubernetes } from '../access/kubernetes.ts';
 import { chooseCluster } from '../clusters.ts';
 import type { CommonOptions } from '../common-options.ts';
-import { saveToFile, saveToOutput } from '../snapshot/save.ts';
 
 export function define(command: Command): void {
   const save = command
