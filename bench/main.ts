@@ -11,7 +11,6 @@ import { cleanUpOnExit } from './clean-up-on-exit.ts';
 import { compareWithEtcd } from './etcd/measure.ts';
 import { measureFailovers } from './failover.ts';
 import { findMissingPrograms, measureFaults, parseFaults } from './faults/measure.ts';
-import { fill } from './fill.ts';
 import { measureIdle } from './idle.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
@@ -82,12 +81,6 @@ program
   .description("measure the CPU time that each of the store's caches saves")
   .option('--rounds <n>', 'rounds with and without each cache', parsePositive, 7)
   .action(({ rounds }: { rounds: number }) => measureCaches(rounds));
-
-program
-  .command('fill')
-  .description('measure resident memory after a bulk load')
-  .option('--keys <n>', 'keys to write', parsePositive, 1_000_000)
-  .action(({ keys }: { keys: number }) => fill(keys));
 
 program
   .command('backup')
