@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -13,16 +13,20 @@ export type NodeFiles = { readonly program: string; readonly license: string };
 
 /** @param directory where to download Node if it is not installed */
 export function nodeFor(platform: string, directory: string): NodeFiles {
-  const name = `node-${platform}`;
-  const own = path.join(root, 'node_modules', name);
-  const home = existsSync(path.join(own, 'bin/node')) ? own : download(name, directory);
-  return { program: path.join(home, 'bin/node'), license: path.join(home, 'LICENSE') };
+  const own = path.join(root, 'node_modules', `node-${platform}`);
+  return existsSync(path.join(own, 'bin/node')) ? locateFiles(own) : downloadNode(platform, directory);
 }
 
-/** Downloads a package and verifies it against the hash in package-lock.json, as `npm ci` does. */
-function download(name: string, directory: string): string {
+export function readPinnedNode(platform: string): { readonly version: string; readonly integrity: string } {
   const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
-  const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity: string };
+  return lock.packages[`node_modules/node-${platform}`];
+}
+
+/** Downloads the package and verifies it against the hash in package-lock.json, as `npm ci` does. */
+export function downloadNode(platform: string, directory: string): NodeFiles {
+  const name = `node-${platform}`;
+  const { version, integrity } = readPinnedNode(platform);
+  mkdirSync(directory, { recursive: true });
   // A script of `npm pack --dry-run --silent` inherits those settings.
   const options = ['--dry-run=false', '--loglevel=error', '--prefer-offline', '--pack-destination', directory];
   execFileSync('npm', ['pack', `${name}@${version}`, ...options], { cwd: root, stdio: 'pipe' });
@@ -36,5 +40,9 @@ function download(name: string, directory: string): string {
     );
   const home = mkdtempSync(path.join(directory, `${name}-`));
   execFileSync('tar', ['-xzf', archive, '-C', home, '--strip-components=1']);
-  return home;
+  return locateFiles(home);
+}
+
+function locateFiles(home: string): NodeFiles {
+  return { program: path.join(home, 'bin/node'), license: path.join(home, 'LICENSE') };
 }
