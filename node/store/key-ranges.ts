@@ -1,4 +1,5 @@
 import { includes, isEmpty, isOpenEnded, keyAfter } from './key-range.ts';
+import { partitionPoint } from './partition-point.ts';
 import type { Keys } from './types.ts';
 
 /** The keys in [from, to). A null `to` means unbounded. */
@@ -63,15 +64,7 @@ export class KeyRanges {
 
   /** The index of the first span that contains this key or later keys. */
   #firstNotBefore(key: Buffer): number {
-    let low = 0;
-    let high = this.#spans.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const { to } = this.#spans[middle]!;
-      if (to !== null && to.compare(key) <= 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#spans, ({ to }) => to !== null && to.compare(key) <= 0);
   }
 }
 

@@ -7,6 +7,7 @@
  * full, the least recently read segment is evicted.
  */
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../layout/row-values.ts';
+import { partitionPoint } from '../partition-point.ts';
 import { isInSpan, type TextSpan } from './text-span.ts';
 
 type Segment = TextSpan & {
@@ -143,15 +144,8 @@ export class RangeCache {
 
   /** The index of the first segment that starts after the key. Null sorts after all keys. */
   #firstAfter(keyText: string | null): number {
-    let low = 0;
-    let high = this.#segments.length;
-    if (keyText === null) return high;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#segments[middle]!.from <= keyText) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    if (keyText === null) return this.#segments.length;
+    return partitionPoint(this.#segments, ({ from }) => from <= keyText);
   }
 
   #add(segment: Segment): void {
@@ -250,14 +244,7 @@ function packVersions(versions: readonly Version[]): Version[] {
 }
 
 function firstAtOrAfter(keys: readonly string[], keyText: string): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (keys[middle]! < keyText) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(keys, (key) => key < keyText);
 }
 
 /** The approximate memory use of a segment. Empty segments count too, because their number is unbounded. */

@@ -6,6 +6,7 @@
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { isEmpty, isOpenEnded } from '../key-range.ts';
+import { partitionPoint } from '../partition-point.ts';
 import type { Keys } from '../types.ts';
 
 /** The keys from `from` up to the start of the next block. */
@@ -76,14 +77,7 @@ export function wholeBlocks(
 
 /** The index of the block that contains the key. */
 export function blockAt(blocks: readonly Pick<KeyBlock, 'from'>[], keyText: string): number {
-  let low = 0;
-  let high = blocks.length;
-  while (high - low > 1) {
-    const middle = (low + high) >>> 1;
-    if (blocks[middle]!.from <= keyText) low = middle;
-    else high = middle;
-  }
-  return low;
+  return Math.max(0, partitionPoint(blocks, ({ from }) => from <= keyText) - 1);
 }
 
 /** The index of the first block that starts at or after `text`, or the number of blocks if there is none. */

@@ -1,5 +1,6 @@
 /** Finds items by key range. It sorts them only when a range is requested, which most batches never do. */
 import { includes } from '../key-range.ts';
+import { partitionPoint } from '../partition-point.ts';
 import type { Keys } from '../types.ts';
 
 type Keyed = { readonly key: Buffer };
@@ -36,11 +37,5 @@ export class KeyIndex<T extends Keyed> {
 
 /** The position of the first item whose key is not below `key`; the length if there is none. */
 export function firstAtOrAfter(sorted: readonly Keyed[], key: Buffer): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (sorted[middle]!.key.compare(key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(sorted, (item) => item.key.compare(key) < 0);
 }

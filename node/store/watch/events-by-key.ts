@@ -4,6 +4,7 @@
  * much as a sort.
  */
 import type { AppliedEvent } from '../applied-batch.ts';
+import { partitionPoint } from '../partition-point.ts';
 import { type Bounds, isWithin } from './watch-index.ts';
 
 /** Sorting a few thousand events takes about as many comparisons as this many scans. */
@@ -48,13 +49,6 @@ export class EventsByKey {
 
   /** How many of the sorted events have a lower key. */
   #rankOf(keyText: string): number {
-    let low = 0;
-    let high = this.#sorted.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#events[this.#sorted[middle]!]!.keyText < keyText) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#sorted, (at) => this.#events[at]!.keyText < keyText);
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { AppliedEvent } from '../applied-batch.ts';
 import type { Position } from '../layout/row-values.ts';
+import { partitionPoint } from '../partition-point.ts';
 import { EventsByKey } from './events-by-key.ts';
 import type { Bounds } from './watch-index.ts';
 
@@ -80,14 +81,8 @@ function hold(generation: Generation, buffer: ArrayBufferLike): void {
 
 /** The index of the first event at or after this position. */
 function placeOf({ revision, sub }: Position, events: readonly AppliedEvent[]): number {
-  let low = 0;
-  let high = events.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const { event } = events[middle]!;
-    const isBefore = event.item.modRevision < revision || (event.item.modRevision === revision && event.sub < sub);
-    if (isBefore) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(
+    events,
+    ({ event }) => event.item.modRevision < revision || (event.item.modRevision === revision && event.sub < sub),
+  );
 }
