@@ -372,6 +372,17 @@ test('a repair does not retry a failed template on the only voter while it serve
   assert.match(status.conditions!.find(({ type }) => type === 'Stalled')!.message, /change spec\.restartedAt/);
 });
 
+test('with one or two serving voters, only an edit repeats a failed repair', () => {
+  const rollout = { failedRepair: { failures: 1, retryAt: ago(9000), message: 'exec format error' } };
+  for (const voters of [1, 2]) {
+    const halted = { voters, slots: [expired, expired], rollout, observed: { configuration: null } };
+    const { step, plan } = reconcile(halted);
+    assert.equal(step, 'Wait');
+    assert.match(plan.blockers.join(), /exec format error.*change spec\.restartedAt/);
+    assert.match(reconcile({ ...halted, set: { restartedAt: ago(0) } }).step, /^RepairStarted db-0/);
+  }
+});
+
 test('Degraded names the rejected pod of a test, a trial or a repair', () => {
   const warning = 'pods "db-2" is forbidden: maximum memory usage per Container is 1Gi';
   const refused = { 2: { pod: null, report: null, warning } };

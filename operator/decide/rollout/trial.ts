@@ -10,8 +10,8 @@ import type { Rollout } from '../../api/status.ts';
 import { consequence, firstOf, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
 import { presumeVoters, toleratesRestart } from '../view/connectivity.ts';
-import { describeFailure } from '../view/failed-template.ts';
-import { awaitsTrialPod, holdsChosenTemplate, isNeeded, needsRepair } from '../view/held-template.ts';
+import { describeFailure, failedTemplateAdvice } from '../view/failed-template.ts';
+import { awaitsTrialPod, holdsChosenTemplate, isNeeded, isRepairAnOutage, needsRepair } from '../view/held-template.ts';
 import { isOnLostNode, runnableSinceMs } from '../view/lost-members.ts';
 import { findDiskFailure } from '../view/mount-failure.ts';
 import { currentRollout, findFallback, isServing, remainingReadyMs, runsCandidate } from '../view/proven-template.ts';
@@ -141,7 +141,10 @@ function beginRepair(view: ClusterView, rollout: Rollout): Outcome {
   const names = view.instances.flatMap((one) =>
     (isResuming && one.isWanted) || needsRepair(view, one) ? [one.name] : [],
   );
-  if (names.length === 0) return skip;
+  if (names.length === 0) {
+    const awaitsEdit = failedRepair !== undefined && view.instances.some((one) => isRepairAnOutage(view, one));
+    return awaitsEdit ? note(failedTemplateAdvice(view, failedRepair)) : skip;
+  }
   const isAhead = (time: string | undefined): boolean => time !== undefined && Date.parse(time) > view.nowMs;
   // Another attempt would withdraw an offered recovery while the user considers it.
   if (failedRepair !== undefined && (isAhead(failedRepair.retryAt) || view.status.quorumRecovery?.step === 'Offered'))

@@ -41,7 +41,7 @@ export function describeFailure({ observed }: ClusterView, instance: Instance): 
   return { hash: observed.templateHashes.Voters, reason: reasonOf(instance), message: explainFailure(instance) };
 }
 
-export function failedTemplateAdvice(view: ClusterView, { message }: FailedTemplate): string {
+export function failedTemplateAdvice(view: ClusterView, { message }: Pick<FailedTemplate, 'message'>): string {
   const retryAt = toleratesRestart(view) ? currentRollout(view)?.retryAt : undefined;
   const retry = retryAt === undefined ? 'change spec.restartedAt to try it again' : `wait for the retry at ${retryAt}`;
   return `the pod template has failed (${message}): revert or fix the spec, or ${retry}`;

@@ -46,13 +46,18 @@ export function needsRepair(view: ClusterView, instance: Instance): boolean {
   if (findDiskFailure(instance) !== null || fileRestoreBlocker(view, instance) !== null) return false;
   const delay = diagnoseStart(view, instance);
   if (delay === null || (pod?.isReady === true && !hasCertificateError(instance))) return false;
-  const hasTemplateFailed = currentRollout(view)?.retryAt !== undefined;
-  // With one or two voters, every retry on a serving voter would be an outage.
-  if (hasTemplateFailed && pod?.isReady === true && set === 'Voters' && !toleratesRestart(view)) return false;
+  const { retryAt, failedRepair } = currentRollout(view) ?? {};
+  if ((retryAt ?? failedRepair) !== undefined && isRepairAnOutage(view, instance)) return false;
   // A restart cancels an image pull, which a template that has already failed does not justify.
-  if (delay.kind === 'Loading' && hasTemplateFailed) return isOverdue(view, instance);
+  if (delay.kind === 'Loading' && retryAt !== undefined) return isOverdue(view, instance);
   const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
   return isCutOff(view, instance) || delay.elapsedMs >= timeoutMs;
+}
+
+/** Whether one of at most two voters serves behind a certificate error. Only an edit repeats its repair. */
+export function isRepairAnOutage(view: ClusterView, instance: Instance): boolean {
+  const { pod, set } = instance;
+  return set === 'Voters' && pod?.isReady === true && hasCertificateError(instance) && !toleratesRestart(view);
 }
 
 /** False for a pod that is about to be removed, and for an additional one that lacks capacity. */
