@@ -266,6 +266,8 @@ export type ApiStatus = {
   disk_size_bytes?: number;
   /** True while free space is below the low-water mark and writes that grow the store are rejected. */
   no_space?: boolean;
+  /** Present if the data directory was deleted. The member still runs, but loses its data when it stops. */
+  data_directory_deleted?: true;
   /**
    * The IDs of members whose keys differ from those of a quorum. The ID 0 means that no quorum agrees. The cluster
    * rejects writes while this list is not empty.

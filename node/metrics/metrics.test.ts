@@ -48,6 +48,7 @@ const status: MemberStatus = {
   logBytes: 2048,
   quota: null,
   isSpaceLow: false,
+  isDirectoryDeleted: false,
   membership: {
     configIndex: 9,
     lastMemberId: 2,

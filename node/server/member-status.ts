@@ -57,6 +57,7 @@ export type RunningStatus = OwnStatus & {
   } | null;
   /** Whether writes that grow the store are rejected because the disk is almost full. */
   readonly isSpaceLow: boolean;
+  readonly isDirectoryDeleted: boolean;
   /** Null before the first snapshot has arrived. */
   readonly store: StoreStatus | null;
   /** The membership that this member has applied, or null if it has none yet. */

@@ -87,6 +87,7 @@ function runningStatus(replica: Replica, options: MemberOptions) {
     lastIndex: raft.lastIndex,
     lastTerm: raft.lastTerm,
     isSpaceLow: replica.space.isLow,
+    isDirectoryDeleted: replica.space.isDirectoryDeleted,
     store: store === null ? null : storeStatus(store),
     membership: membership === null ? null : showWithUrls(membership, replica, options),
     isQuorumCritical: membership !== null && isQuorumCritical(membership, replica.id, isAlive),

@@ -46,6 +46,7 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     db_size_bytes: status.databaseBytes,
     log_size_bytes: status.logBytes,
     no_space: status.isSpaceLow,
+    ...(status.isDirectoryDeleted && { data_directory_deleted: true }),
   };
   if (store !== null) {
     json.cluster_format = store.format;

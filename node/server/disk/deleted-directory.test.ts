@@ -10,6 +10,13 @@ async function setUp(t: TestContext) {
   return { member, deleteDirectory };
 }
 
+test('a member without its directory reports that in its status', async (t) => {
+  const { member, deleteDirectory } = await setUp(t);
+  assert.partialDeepStrictEqual(await member.status(), { isDirectoryDeleted: false });
+  deleteDirectory();
+  assert.partialDeepStrictEqual(await member.status(), { isDirectoryDeleted: true });
+});
+
 test('a member without its directory refuses to defragment', async (t) => {
   const { member, deleteDirectory } = await setUp(t);
   deleteDirectory();

@@ -6,7 +6,7 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { labels } from '../../api/names.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
-import { bootstrapRecordOf, type ClusterView, type Instance } from '../view/cluster-view.ts';
+import { bootstrapRecordOf, type ClusterView, type Instance, isDirectoryDeleted } from '../view/cluster-view.ts';
 import {
   certificateAdvice,
   hasCertificateError,
@@ -42,6 +42,7 @@ export function assess(view: ClusterView, instance: Instance, member: ApiMember)
     };
   }
   if (status === null) return assessUnresponsive(view, instance, member);
+  if (isDirectoryDeleted(instance)) return { kind: 'Replace', why: 'its data directory was deleted' };
   switch (status.reason) {
     case 'Damaged':
     case 'NotAMember':

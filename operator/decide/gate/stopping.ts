@@ -5,7 +5,7 @@ import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quor
 import { hasCertificateError, isCutOff, presumeVoters } from '../view/connectivity.ts';
 import { failedTemplateAdvice, findHeldFailure } from '../view/failed-template.ts';
 import { awaitsTrialPod } from '../view/held-template.ts';
-import { endangeredData, holdsVoterData, terminatingVolumeAdvice } from '../view/last-copy.ts';
+import { endangeredData, holdsVoterData, lastCopyAdvice, losesDataWithPod } from '../view/last-copy.ts';
 import { findFallback } from '../view/proven-template.ts';
 import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
 
@@ -14,10 +14,10 @@ export function stopRefusal(view: ClusterView, instance: Instance): string | nul
   return blocker === null ? null : `${instance.name} is not restarted yet: ${blocker}`;
 }
 
-/** A terminating volume disappears with its pod, so the other voters must be able to replace the member. */
+/** If the data disappears with the pod, the other voters must be able to replace the member. */
 function dataBlocker(view: ClusterView, instance: Instance): string | null {
-  if (instance.volume?.isTerminating !== true || !holdsVoterData(view, instance)) return null;
-  return hasQuorumWithout(view, instance) ? null : terminatingVolumeAdvice([instance]);
+  if (!losesDataWithPod(instance) || !holdsVoterData(view, instance)) return null;
+  return hasQuorumWithout(view, instance) ? null : lastCopyAdvice([instance]);
 }
 
 function memberBlocker(view: ClusterView, instance: Instance): string | null {

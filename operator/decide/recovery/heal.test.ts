@@ -13,7 +13,9 @@ import {
   volumeOf,
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
+import { stopRefusal } from '../gate/stopping.ts';
 import { viewOf } from '../view/cluster-view.ts';
+import { endangeredData } from '../view/last-copy.ts';
 
 const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_000).toISOString();
 
@@ -227,4 +229,34 @@ test('a member keeps its volume while the storage driver is down or lacks its Se
       replaced(losing({ pod, warning: `MountVolume.SetUp failed for volume "pvc-1" : ${cause}` }, 60)),
       null,
     );
+});
+
+/** Three running members, of which these have lost their data directory. */
+function withoutDirectory(ordinals: readonly number[], status: RaftClusterStatus = {}): Observed {
+  const slots = ledSlots().map((slot): Slot => {
+    if (!ordinals.includes(slot.ordinal) || slot.report?.kind !== 'Answered') return slot;
+    return {
+      ...slot,
+      pod: podOf(slot.ordinal, { isReady: false }),
+      report: { kind: 'Answered', status: { ...slot.report.status, data_directory_deleted: true } },
+    };
+  });
+  return settledOf({}, status, { slots });
+}
+
+test('a member that runs without its data directory is replaced', () => {
+  const actAfterRecording = (ordinal: number) => {
+    const { action } = decide(viewOf(withoutDirectory([ordinal])));
+    assert.ok(action?.kind === 'Record');
+    return decide(viewOf(withoutDirectory([ordinal], action.status))).action;
+  };
+  assert.partialDeepStrictEqual(actAfterRecording(2), { kind: 'RemoveMember', name: 'db-2' });
+  assert.equal(actAfterRecording(0)?.kind, 'TransferLeader');
+});
+
+test('a member without its data directory keeps running while the quorum depends on it', () => {
+  assert.match(whyNot(withoutDirectory([1, 2])), /db-1 is not replaced/);
+  const view = viewOf(withoutDirectory([1, 2]));
+  assert.match(stopRefusal(view, view.instances[1]!) ?? '', /save a snapshot/);
+  assert.match(endangeredData(view) ?? '', /db-1 and db-2.*save a snapshot/);
 });

@@ -5,6 +5,7 @@
 
 import { assess } from '../gate/replacement.ts';
 import { removeMember } from '../membership/remove-member.ts';
+import { transferLeadership } from '../membership/transfer-leadership.ts';
 import { action, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type ConfiguredView, instanceNamed, ref } from '../view/cluster-view.ts';
 
@@ -23,7 +24,9 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
     // An interrupted replacement must not block scaling and other replacements.
     if (instance?.isWanted === true && assess(view, instance, member).kind !== 'Replace')
       return finish(view, 'ReplacementCanceled', `${name} is not replaced after all: it may recover with its volume`);
-    return removeMember(view, member, `member ${member.id} is being replaced`);
+    const reason = `member ${member.id} is being replaced`;
+    const { leader } = view;
+    return removeMember(view, member, reason, leader?.name === name ? transferLeadership(view, leader, reason) : null);
   }
   return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
 };

@@ -43,8 +43,8 @@ export type Instance = {
   /** Whether the pod was created from an older template. A terminating pod does not count as outdated. */
   readonly isOutdated: boolean;
   /**
-   * Whether the member is serving, knows a leader, and has caught up. The last check is skipped if the leader does not
-   * respond.
+   * Whether the member has its data directory, is serving, knows a leader, and has caught up. The last check is skipped
+   * if the leader does not respond.
    */
   readonly isThere: boolean;
   /** Whether the member's data differs from the majority's. It still votes, but must not be a source of data. */
@@ -103,7 +103,8 @@ export function viewOf(observed: Observed): ClusterView {
   const instances = slots.map((slot): Instance => {
     const member = configuration?.members.find(({ name }) => name === slot.name) ?? null;
     const isMember = member !== null && member.incarnation === slot.incarnation;
-    const isThere = isMember && serves(slot.status) && keepsUp(member.id, reportOfLeader(leader), spec);
+    const isThere =
+      isMember && !isDirectoryDeleted(slot) && serves(slot.status) && keepsUp(member.id, reportOfLeader(leader), spec);
     const differs = observed.comparison.kind === 'Differs' && observed.comparison.members.includes(slot.name);
     return {
       ...slot,
@@ -153,6 +154,11 @@ export function healthyVotersExcept(view: ClusterView, name: string | null): num
     (instance) =>
       instance.isHealthy && instance.member?.role === 'Voter' && instance.name !== name && instance.pod !== null,
   ).length;
+}
+
+/** Such a member runs on its open files, and loses its data when it stops. */
+export function isDirectoryDeleted({ reported }: Pick<Instance, 'reported'>): boolean {
+  return reported?.data_directory_deleted === true;
 }
 
 export function holds(configuration: ApiCluster, incarnation: string): boolean {

@@ -1,10 +1,10 @@
 /**
- * Finds data that only terminating volumes hold. Kubernetes keeps a deleted claim while its pod runs, so the deletion is
- * harmless until the pod stops.
+ * Finds data that is lost when its pod stops. Until then, Kubernetes keeps a deleted claim, and a member keeps the open
+ * files of a deleted data directory.
  */
 import { isImportPending } from '../../api/etcd-import.ts';
 import { listed, verb } from '../../api/sentence.ts';
-import { type ClusterView, type Instance, quorumOf } from './cluster-view.ts';
+import { type ClusterView, type Instance, isDirectoryDeleted, quorumOf } from './cluster-view.ts';
 
 /** Whether the volume holds a voter's data. Without a quorum the voters are unknown, so any member's data counts. */
 export function holdsVoterData(
@@ -19,23 +19,34 @@ export function holdsVoterData(
   return isInitial || isImportPending(cluster) || (reported?.cluster_id ?? volume.clusterId) === status.clusterID;
 }
 
+export function losesDataWithPod(instance: Instance): boolean {
+  return instance.volume?.isTerminating === true || isDirectoryDeleted(instance);
+}
+
 /** Whether the voter has usable data that outlasts its pod. */
 export function hasLastingCopy(view: ClusterView, instance: Instance): boolean {
   const isUsable = !instance.differs && instance.reported?.reason !== 'Damaged';
-  return isUsable && holdsVoterData(view, instance) && instance.volume?.isTerminating === false;
+  return isUsable && holdsVoterData(view, instance) && !losesDataWithPod(instance);
 }
 
 /** Describes the danger if no quorum could return after all pods have stopped; otherwise null. */
 export function endangeredData(view: ClusterView): string | null {
   const copies = view.instances.filter((instance) => holdsVoterData(view, instance));
   const lasting = copies.filter((instance) => hasLastingCopy(view, instance));
-  const heldByPod = copies.filter(({ volume, pod }) => volume!.isTerminating && pod?.deletionDueMs === null);
+  const heldByPod = copies.filter((instance) => losesDataWithPod(instance) && instance.pod?.deletionDueMs === null);
   const recorded = view.status.members?.filter(({ role }) => role === 'Leader' || role === 'Follower') ?? [];
   const voters = view.voters.length || Math.max(copies.length, recorded.length);
-  return heldByPod.length === 0 || lasting.length >= quorumOf(voters) ? null : terminatingVolumeAdvice(heldByPod);
+  return heldByPod.length === 0 || lasting.length >= quorumOf(voters) ? null : lastCopyAdvice(heldByPod);
 }
 
-export function terminatingVolumeAdvice(instances: readonly Instance[]): string {
+export function lastCopyAdvice(instances: readonly Instance[]): string {
+  const names = instances.filter(isDirectoryDeleted).map(({ name }) => name);
+  if (names.length > 0) {
+    return (
+      `the cluster depends on ${listed(names)}, whose data ${verb(names, 'directory was', 'directories were')} ` +
+      'deleted: restart no pod, stop all writers, save a snapshot, and restore it'
+    );
+  }
   const volumes = instances.map(({ volume }) => volume!.name);
   return (
     `the cluster depends on ${verb(volumes, 'volume', 'volumes')} ${listed(volumes)}, which ` +
