@@ -69,11 +69,12 @@ export function watchTemplate(world: World): void {
 }
 
 /** While the spec's template is known to fail, a member may restart only with the proven one, or for a first trial. */
-function mayRestart({ seenFailing, sets, status }: World, name: string): boolean {
+function mayRestart({ seenFailing, sets, status }: World, name: string, before: Outlook): boolean {
   if (seenFailing === undefined) return true;
   const { template, proven } = sets[parsePodName(CLUSTER, name)!.set]!;
   if (proven === undefined || neverStarts(proven)) return false;
-  return template === proven || (seenFailing.allowsTrial && status.rollout?.trial?.member === name);
+  const areVotersServing = before.voters.every((voter) => before.serving.includes(voter));
+  return template === proven || (seenFailing.allowsTrial && areVotersServing && status.rollout?.trial?.member === name);
 }
 
 /** The invariants that an action has violated, given the world after it. */
@@ -81,7 +82,9 @@ export function consequencesOf({ kind }: Action, before: Outlook, world: World):
   // The user has agreed to lose data, or the action only selects the cluster.
   if (world.isDeleting || isRecovering(world) || kind === 'Record') return [];
   const after = outlookOf(world);
-  const isTemplateFailed = before.serving.some((name) => !after.serving.includes(name) && !mayRestart(world, name));
+  const isTemplateFailed = before.serving.some(
+    (name) => !after.serving.includes(name) && !mayRestart(world, name, before),
+  );
   return harmDone(before, after, { isHibernating: world.spec.replicas === 0, isTemplateFailed });
 }
 

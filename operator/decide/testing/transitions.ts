@@ -107,11 +107,12 @@ function letTimeoutExpire(name: string): (world: World) => void {
 }
 
 /** The model's clock is frozen, so the hourly replacement limit expires only through this move. */
-export function replacementExpiryMoves({ status: { replacements = [] } }: World): Move[] {
+export function replacementExpiryMoves({ spec, status: { replacements = [] } }: World): Move[] {
   const expire = (w: World): void => {
     w.status.replacements = replacements.map(({ name }) => ({ name, at: LONG_AGO }));
   };
-  return replacements.some(({ at }) => at !== LONG_AGO) ? [{ name: 'wait for an hour', apply: expire }] : [];
+  const isLimited = replacements.filter(({ at }) => at !== LONG_AGO).length >= spec.healing.maxReplacementsPerHour;
+  return isLimited ? [{ name: 'wait for an hour', apply: expire }] : [];
 }
 
 /** The ends of faults: a node returns, or the webhook is fixed, and its containers finish. */

@@ -2,13 +2,12 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { annotations, volumeName } from '../../../operator/api/names.ts';
 import { harmDone, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
-import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-kind.ts';
-import { templateHash } from '../../../operator/resources/pod-template.ts';
-import { BROKEN } from './images.ts';
+import { BROKEN, CRASHING } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import { isTooLarge, type Nodes } from './nodes.ts';
-import type { Fields, Live, ObjectStore } from './object-store.ts';
-import { memberContainerOf } from './policies.ts';
+import type { Live, ObjectStore } from './object-store.ts';
+import { podImage } from './pods.ts';
+import { RetryChecker } from './retry-checker.ts';
 import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
 type SetSpec = { replicas: number; ordinals?: { start?: number }; template: Pick<Live, 'metadata'> };
@@ -20,12 +19,10 @@ export class Consequences {
   readonly #nodes: Nodes;
   /** The hash of the voters' template, if it never starts and the operator has reported one of its pods. */
   #failedTemplate: string | null = null;
-  /** The hash of a template that failed after the operator restarted a member with it, and that the spec still has. */
-  #failedTrial: string | null = null;
-  /** The members that the operator has stopped, and that have not served since. */
-  readonly #restarting = new Set<string>();
+  readonly #retries: RetryChecker;
 
-  constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes) {
+  constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes, nowMs: () => number) {
+    this.#retries = new RetryChecker(store, nowMs);
     this.#cluster = cluster;
     this.#store = store;
     this.#members = members;
@@ -67,42 +64,25 @@ export class Consequences {
       this.#watchTemplate();
       const isHibernating = this.#cluster.spec()['replicas'] === 0;
       const after = this.outlook();
-      for (const name of before.serving) {
-        if (after.serving.includes(name) || isHibernating) this.#restarting.delete(name);
-        else this.#restarting.add(name);
-      }
-      const isTemplateFailed = this.#failedTemplate !== null || this.#isRetryUnsafe(before);
-      return harmDone(before, after, { isHibernating, isTemplateFailed });
+      return [
+        ...harmDone(before, after, { isHibernating, isTemplateFailed: this.#failedTemplate !== null }),
+        ...(isHibernating ? [] : this.#retries.check(before, after)),
+      ];
     };
-  }
-
-  /** A failed template may be tried again only if the quorum can spare a voter, and the member can be restored. */
-  #isRetryUnsafe({ voters }: Outlook): boolean {
-    if (this.#failedTrial === null || this.#failedTrial !== this.#templateHash(NAME)) return false;
-    const saved = this.#store.get('StatefulSet', NAMESPACE, NAME)?.metadata.annotations?.[annotations.provenTemplate];
-    return voters.length <= 2 || saved === undefined;
   }
 
   #watchTemplate(): void {
     const { members } = this.#cluster.status();
     const hash = this.#templateHash(NAME);
     if (members === undefined || hash !== this.#failedTemplate) this.#failedTemplate = null;
-    for (const { name, reason } of members ?? []) {
+    const failing = (members ?? []).flatMap(({ name, reason }) => {
       const pod = this.#store.get('Pod', NAMESPACE, name);
-      if (pod === null) continue;
-      const isBroken = memberContainerOf(pod['spec'] as Fields).image.endsWith(BROKEN);
-      if (!(isBroken && reason === 'ImagePullBackOff') && !(isTooLarge(pod) && reason === 'Unschedulable')) continue;
-      const failing = pod.metadata.annotations?.[annotations.templateHash] ?? null;
-      if (failing === hash) this.#failedTemplate = hash;
-      if (this.#restarting.has(name)) this.#failedTrial = failing;
-    }
-    if (this.#failedTrial !== null && (members === undefined || this.#failedTrial !== this.#wantedHash()))
-      this.#failedTrial = null;
-  }
-
-  #wantedHash(): string {
-    const cluster = readCluster(this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)!);
-    return templateHash(cluster, { image: cluster.spec.image ?? cluster.status.image ?? '' }, 'Voters');
+      return pod !== null && reason !== undefined && reason === predictFailure(pod) ? [pod] : [];
+    });
+    if (failing.some(({ metadata }) => metadata.annotations?.[annotations.templateHash] === hash))
+      this.#failedTemplate = hash;
+    if (members === undefined) this.#retries.forgetFailures();
+    else this.#retries.recordFailures(failing);
   }
 
   #templateHash(set: string): string | null {
@@ -120,4 +100,11 @@ export class Consequences {
     const index = Number(name.slice(name.lastIndexOf('-') + 1)) - (set?.ordinals?.start ?? 0);
     return set === undefined || (index >= 0 && index < set.replicas);
   }
+}
+
+/** The reason for which the pod's template keeps it from running; null if the template can run. */
+function predictFailure(pod: Live): string | null {
+  if (isTooLarge(pod)) return 'Unschedulable';
+  if (podImage(pod).endsWith(BROKEN)) return 'ImagePullBackOff';
+  return podImage(pod).endsWith(CRASHING) ? 'CrashLoopBackOff' : null;
 }

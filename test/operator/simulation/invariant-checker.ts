@@ -87,6 +87,7 @@ export class InvariantChecker {
     // An initial member that never accepted the bootstrap record holds no data.
     if (claim === null || directory === undefined || directory.grant === null) return;
     if (directory.isDamaged || directory.incarnation !== replacing.incarnation) return;
+    // A quorum recovery moves a directory to a new cluster, although the former cluster's record still lists it.
     const { members = [] } = this.#members.rafts.get(directory.grant.clusterId) ?? {};
     const isMember = members.some(({ incarnation }) => incarnation === directory.incarnation);
     if (isMember && (this.#nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
@@ -186,8 +187,8 @@ export class InvariantChecker {
     const pods = this.#store.list('Pod').filter(({ metadata }) => voters.includes(metadata.name));
     const byNode = Map.groupBy(pods, nodeOf);
     const running = this.#store.list('Node').filter(({ metadata }) => this.#nodes.isUp(metadata.name)).length;
-    // Of four voters on three nodes, two must share one. Of two nodes, one is always critical.
-    if (byNode.size === running || running <= 2) return null;
+    // Of four voters on three nodes, two must share one.
+    if (byNode.size === running) return null;
     for (const [node, there] of byNode) {
       if (voters.length - there.length <= voters.length / 2)
         return `in the steady state, quorum depends on node ${node}`;

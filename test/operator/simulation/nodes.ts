@@ -8,7 +8,7 @@ import { findClaim, isMemberPod, memberPods, podSpec } from './pods.ts';
 const ZONES = 3;
 /** How long a disk stays attached to a node that disappeared without unmounting it, as in Kubernetes. */
 const FORCED_DETACH_MS = 360_000;
-/** The label of nodes that appear only `LATE_POOL_MS` after a pod first asks for them. */
+/** Every node has this label, but pods that select it are scheduled only `LATE_POOL_MS` after the first one asks. */
 export const LATE_POOL = { pool: 'late' };
 const LATE_POOL_MS = 720_000;
 /** How long a Node object must be missing before its pods are deleted, as in Kubernetes. */
@@ -192,7 +192,7 @@ export class Nodes {
       return;
     }
     if (this.#store.get('Node', '', name) === null) {
-      const metadata = { name, labels: { [hostname]: name, [zone]: zoneName(name) } };
+      const metadata = { name, labels: { [hostname]: name, [zone]: zoneName(name), ...LATE_POOL } };
       this.#store.create({ apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: {} });
     }
     const isTainted = fault === 'OutOfService' || fault === 'TaintedAlive';

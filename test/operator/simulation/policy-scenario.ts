@@ -13,6 +13,7 @@ import type { Fields } from './object-store.ts';
 import { memberPods } from './pods.ts';
 import { MIRROR, memberContainerOf, memoryLimitOf } from './policies.ts';
 import { type Situation, wasTemplateRejected } from './progress/obstacles.ts';
+import { LONGEST_RETRY_MS } from './retry-checker.ts';
 import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
 export type Stage = Situation & {
@@ -72,8 +73,12 @@ export async function upgradeBehindMirror(stage: Stage): Promise<void> {
 }
 
 async function checkInvariants(stage: Stage, afterMs: number): Promise<void> {
-  const { store, policies, settle } = stage;
+  const { store, members, policies, settle } = stage;
   await settle(afterMs);
+  if (wasTemplateRejected(stage) && members.votersOf(members.clusterId()).length > 2) {
+    policies.rejectedTemplates.clear();
+    await settle(LONGEST_RETRY_MS);
+  }
   // Only requests that are rejected again in the steady state count as blocked.
   policies.refusals.clear();
   await settle();
@@ -102,7 +107,7 @@ function checkProgress(stage: Stage, isMemberKilled: boolean): void {
   // The PodDisruptionBudget already counts the voters of a scale-up, so an unfinished scale-up may block all evictions.
   const voters = members.votersOf(id).length;
   const mayEvict = !policies.denies('evictions') && (voters === spec.replicas || voters - 1 > spec.replicas / 2);
-  // A rejected template waits for its next trial, which `mustHaveRecovered` awaits.
+  // A rejection counts only if the retry was rejected too, or if the cluster is too small to retry.
   if (outdated !== undefined && mayEvict && !wasTemplateRejected(stage))
     starved(stage, `the restart of ${outdated.metadata.name}`);
   if (voters !== spec.replicas && canJoin(stage, `${NAME}-${spec.replicas - 1}`)) starved(stage, 'scaling');

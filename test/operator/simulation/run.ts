@@ -216,7 +216,7 @@ class Run {
     this.#decide = decide;
     this.#nodes = new Nodes(this.#store, this.#pick(['Local', 'Zonal', 'Anywhere']), () => START_MS + this.#nowMs);
     this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
-    this.#consequences = new Consequences(this.#cluster, this.#store, this.#members, this.#nodes);
+    this.#consequences = new Consequences(this.#cluster, this.#store, this.#members, this.#nodes, () => this.#nowMs);
     this.#mutated = mutated;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);

@@ -84,6 +84,17 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
     /an edit that cannot run/,
   ],
   [
+    'retries a failed template with a constant delay',
+    'abandonBadEdit',
+    seeing(({ cluster }) => {
+      const { rollout } = cluster.status;
+      return {
+        cluster: { ...cluster, status: { ...cluster.status, rollout: rollout && { ...rollout, failures: 0 } } },
+      };
+    }),
+    /less than \d+ s after the last failure/,
+  ],
+  [
     'waits for a disk that cannot be mounted',
     'endureLastingFaults',
     seeingIn('volume', () => ({ diskName: undefined })),
