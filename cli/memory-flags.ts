@@ -15,6 +15,9 @@ export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
   `--max-old-space-size=${heapMiB(limitMiB * 2 ** 20)}`,
   ...(isMemoryScarce() ? [] : bufferFlags(process.versions.node)),
+  // In a quiet member, V8's memory reducer collects the hidden classes of all short-lived objects, and with them the
+  // optimized code of the request path. That frees little memory, and later requests take more CPU time.
+  ...(isMemoryScarce() ? [] : ['--no-memory-reducer']),
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',

@@ -76,6 +76,11 @@ export class Container implements AsyncDisposable {
     return (await promisify(execFile)('nsenter', [...namespaces, ...this.#enter, ...command])).stdout.trim();
   }
 
+  /** The command line of the process that the container's init process started. */
+  readCommandLine(): readonly string[] {
+    return readFileSync(`/proc/${findChild(this.#initPid()!)}/cmdline`, 'utf8').split('\0');
+  }
+
   /** Signals the container's first process, and returns the exit code. */
   stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<unknown> {
     const pid = this.#initPid();
@@ -91,6 +96,10 @@ export class Container implements AsyncDisposable {
   #initPid(): number | null {
     const { pid, exitCode, signalCode } = this.#process;
     if ((exitCode ?? signalCode) !== null) return null;
-    return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')) || null;
+    return findChild(pid!);
   }
+}
+
+function findChild(pid: number): number | null {
+  return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')) || null;
 }

@@ -11,6 +11,7 @@ import { defaultVariant, type ImageVariant, writeImage } from '../../tools/image
 import { fetchImageParts } from '../../tools/image/image-parts.ts';
 import { hostPlatform } from '../../tools/image/platforms.ts';
 import { runCommand } from '../../tools/run-command.ts';
+import { until } from '../harness/until.ts';
 import { Container, type ContainerSpec, OUTSIDE } from './container.ts';
 import { indexOf, type UnpackedImage, unpackImage } from './unpack-image.ts';
 
@@ -45,6 +46,17 @@ test('the default image has quorate on its PATH and at the old path, but no shel
   assert.equal(await member.exec('node', '/app/cli/main.js', 'get', 'greeting'), 'hello');
   assert.equal(await member.exec('node', '--print', 'process.getuid()'), '65532');
   for (const program of ['/bin/sh', 'etcdctl']) await assert.rejects(member.exec(program), { code: 127 });
+});
+
+test("the default command of both images runs without V8's memory reducer", async () => {
+  for (const image of [minimal, compatible]) {
+    await using member = new Container(image, {});
+    await until('the member to serve', () => member.output.includes('"serving"'), {
+      timeoutMs: 180_000,
+      describeState: async () => member.output,
+    });
+    assert.ok(member.readCommandLine().includes('--no-memory-reducer'));
+  }
 });
 
 describe("in place of etcd's image", () => {
