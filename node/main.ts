@@ -94,6 +94,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
  * both cases, nothing is left running.
  */
 export async function runConfiguredMember(config: Config, hooks: MemberHooks): Promise<number> {
+  // The first detached buffer makes V8 discard all optimized code that uses typed arrays. Trigger that before any load.
+  new ArrayBuffer(1).transfer();
   installDnsFallback();
   const mode = startModeOf(config);
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });

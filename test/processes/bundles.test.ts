@@ -8,6 +8,8 @@ import { after, before, test } from 'node:test';
 import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
 import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { quorateCommand } from '../harness/member-commands.ts';
+import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
 import { installProgram } from '../harness/shipped-program.ts';
 import { until } from '../harness/until.ts';
 
@@ -74,6 +76,18 @@ test('a command in a separate bundle runs, and reports errors without a stack tr
     assert.match(stderr, /none/);
     assert.doesNotMatch(stderr, /^ +at /m);
   }
+});
+
+// In a checkout, Node's type stripper detaches a buffer anyway.
+test('a member detaches a buffer before it serves, so that V8 does not discard code for that under load', async (t) => {
+  const cluster = new ProcessCluster(await makeClusterDirectory(), { logsToFiles: true });
+  t.after(() => cluster.remove());
+  await cluster.bootstrap(1, (spec) =>
+    quorateCommand(spec, { program: main, nodeFlags: ['--trace-protector-invalidation'] }),
+  );
+  const readOutput = (): string => readFileSync(path.join(cluster.directory, 'm1.log'), 'utf8');
+  await until('the member to serve', () => readOutput().includes('"event":"serving"'));
+  assert.match(readOutput(), /ArrayBufferDetaching.*"event":"serving"/s);
 });
 
 test("a member's bundle has one byte per character, and omits the packages that a member rarely uses", () => {
