@@ -134,6 +134,24 @@ test('new and recently changed keys need no lookup, and deferred rows stay withi
   assert.equal(engine.rows.length, 151 + 101, 'no attachment remains');
 });
 
+test('history and evicted rows are flushed to separate files', async ({ mock }) => {
+  const engine = new MemoryEngine();
+  const write = mock.method(engine, 'write');
+  const files: string[][] = [];
+  mock.method(engine, 'flush', async () => {
+    const operations = write.mock.calls.flatMap((call) => call.arguments[0]);
+    files.push(operations.map((each) => (each.kind === 'Put' && each.key[0] === HISTORY ? 'history' : 'other')));
+    write.mock.resetCalls();
+  });
+  const loader = new EventLoader(engine, { ...OPTIONS, maxDeferredBytes: 0 });
+  for (const modRevision of [2, 3]) {
+    const key = Buffer.from(`key${modRevision}`);
+    const item = { key, value: key, createRevision: modRevision, modRevision, version: 1, lease: 0n };
+    await loader.load([{ kind: 'Put', sub: 0, item }]);
+  }
+  assert.deepEqual(files, [['history'], ['other'], ['history'], ['other']]);
+});
+
 function withoutValue(row: Row): Row {
   if (row.key[0] !== HISTORY) return row;
   const event = decodeEvent(positionOfHistory(row.key), row.value);
