@@ -5,6 +5,7 @@
 
 import { Command, InvalidArgumentError } from 'commander';
 import { parsePositive } from '../cli/terminal/values.ts';
+import { compareAllocations, MAX_GROWTH_PERCENT } from './allocations.ts';
 import { measureBackup, measureFollow } from './backup.ts';
 import { measureCaches } from './caches.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';
@@ -41,7 +42,20 @@ program
     parsePositive,
   )
   .option('--only <names>', 'comma-separated name prefixes of the workloads to run', '')
+  .option('--last-release', 'also compare with the last release of Quorate; requires the git history', false)
   .action(compareWithEtcd);
+
+program
+  .command('allocations')
+  .description(
+    `fail if a put or a range allocates over ${MAX_GROWTH_PERCENT}% more than in the last release; requires the git history`,
+  )
+  .action(async () => {
+    for (const regression of await compareAllocations()) {
+      console.error(`error: ${regression}, and the limit is ${MAX_GROWTH_PERCENT}%: find the commit with git bisect`);
+      process.exitCode = 1;
+    }
+  });
 
 program
   .command('failover')

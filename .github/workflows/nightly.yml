@@ -51,6 +51,16 @@ jobs:
       # Some mutants are equivalent to the original code, so no test can kill all of them.
       - run: npm run mutate -- --count 100 --seed "$GITHUB_RUN_NUMBER" --min-percent 70 ${{ matrix.paths }}
 
+  allocations:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - run: npm ci
+      - run: npm run bench -- allocations
+
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -31,6 +31,7 @@ jobs:
           cache: false
       - run: npm ci
       - run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - run: npm run bench -- allocations
       - run: npm run release -- --out /tmp/release --image "$IMAGE"
         env:
           IMAGE: ${{ vars.IMAGE_REPOSITORY || 'quorate' }}

@@ -12,11 +12,10 @@ export class Acknowledged {
   #sequential = 0;
 
   /** @param failures the number of requests with an unknown outcome; etcd's `benchmark` tool does not say which ones */
-  add({ name, fillsKeys, total }: Load, failures: number): void {
-    if (!fillsKeys) return;
-    if (failures > 0)
-      throw new Error(`${failures} of ${total} requests failed in ${name}: the results are not comparable`);
-    this.#sequential = Math.max(this.#sequential, total);
+  add(load: Load, failures: number): void {
+    if (!load.fillsKeys) return;
+    assertComparable(load, failures);
+    this.#sequential = Math.max(this.#sequential, load.total);
   }
 
   addKeys(keys: readonly string[]): void {
@@ -45,6 +44,11 @@ export class Acknowledged {
     }
     return expected.size;
   }
+}
+
+export function assertComparable({ name, total }: Load, failures: number): void {
+  if (failures > 0)
+    throw new Error(`${failures} of ${total} requests failed in ${name}: the results are not comparable`);
 }
 
 /**

@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sequentialKey } from './acknowledged.ts';
-import { ratio } from './comparison.ts';
+import { cell, ratio } from './comparison.ts';
 
 test('the ratio of medians is above 1 if our system is better', () => {
   assert.equal(ratio([1, 30, 20], [10, 10, 500], true), 2);
   assert.equal(ratio([1, 30, 20], [10, 10, 500], false), 0.5);
   assert.equal(ratio([0], [0], false), 1);
+});
+
+test('a cell shows the lowest and highest ratio of a round, if several rounds have one', () => {
+  assert.equal(cell([10, 30, 20], [10, 10, 40], 0, true), '20 / 10 **2.00** (0.50–3.00)');
+  assert.equal(cell([10, 30, 20], [10, 10, 40], 0, false), '20 / 10 **0.50** (0.33–2.00)');
+  assert.equal(cell([20], [10], 0, true), '20 / 10 **2.00**');
+  assert.equal(cell([10, 30, 20], [0, 10, 40], 0, true), '20 / 10 **2.00**');
 });
 
 test('sequential keys are encoded the same way as by benchmark', () => {

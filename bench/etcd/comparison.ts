@@ -5,7 +5,8 @@ import type { Cost } from './run-load.ts';
 /** The results of one system, with one item per round. */
 export type Rounds = {
   readonly costs: ReadonlyMap<string, readonly Cost[]>;
-  readonly gapsMs: readonly number[];
+  /** Single figures by title. Lower is better. */
+  readonly figures: ReadonlyMap<string, readonly number[]>;
 };
 
 /** The ratio of the medians. A value above 1 means that `ours` is better. */
@@ -37,7 +38,7 @@ const columns: readonly Column[] = [
   { title: 'resident MiB', of: (cost) => cost.residentBytes / 2 ** 20, digits: 0, up: false },
 ];
 
-/** The comparison as a Markdown table. Each cell shows our median, their median, and the ratio in bold. */
+/** The comparison as a Markdown table. */
 export function table(ours: Rounds, theirs: Rounds): string {
   const rows: string[][] = [];
   for (const [load, mine] of ours.costs) {
@@ -46,15 +47,14 @@ export function table(ours: Rounds, theirs: Rounds): string {
     rows.push([load, ...cells]);
   }
   const lines = [markdownTable(['workload', ...columns.map(({ title }) => title)], rows)];
-  if (ours.gapsMs.length > 0) {
-    lines.push('', `Write downtime after kill -9 of the leader (ms): ${cell(ours.gapsMs, theirs.gapsMs, 0, false)}`);
-  }
+  for (const [title, mine] of ours.figures)
+    lines.push('', `${title}: ${cell(mine, theirs.figures.get(title)!, 0, false)}`);
   return lines.join('\n');
 }
 
 /**
- * Formats one cell. A dash means that there is nothing to compare: the load has a fixed rate, or the time is too short
- * to measure.
+ * Formats our median, their median, the ratio in bold, and the lowest and highest ratio of a round. A dash means that
+ * there is nothing to compare: the load has a fixed rate, or the time is too short to measure.
  */
 export function cell(
   ours: readonly (number | null)[],
@@ -65,7 +65,13 @@ export function cell(
   if (!areNumbers(ours) || !areNumbers(theirs)) return '–';
   const [mine, other] = [median(ours), median(theirs)];
   const compared = mine > 0 && other > 0 ? ratio(ours, theirs, up).toFixed(2) : '–';
-  return `${mine.toFixed(digits)} / ${other.toFixed(digits)} **${compared}**`;
+  return `${mine.toFixed(digits)} / ${other.toFixed(digits)} **${compared}**${formatSpread(ours, theirs, up)}`;
+}
+
+function formatSpread(ours: readonly number[], theirs: readonly number[], up: boolean): string {
+  if (ours.length < 2 || [...ours, ...theirs].some((value) => value <= 0)) return '';
+  const ratios = ours.map((mine, round) => ratio([mine], [theirs[round]!], up));
+  return ` (${Math.min(...ratios).toFixed(2)}–${Math.max(...ratios).toFixed(2)})`;
 }
 
 function areNumbers(values: readonly (number | null)[]): values is readonly number[] {

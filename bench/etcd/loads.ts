@@ -2,9 +2,10 @@
 
 /**
  * The cluster that a load runs against. The `TLS` cluster has few keys and accepts only TLS connections. An
- * `empty` cluster is started for each load, so that no load pays for the compactions of another.
+ * `empty` cluster is started for each load, so that no load pays for the compactions of another. The `post-pause`
+ * cluster has few keys, serves all rounds, and is quiet before each of them.
  */
-export type Setting = 'few keys' | 'TLS' | 'many keys' | 'empty';
+export type Setting = 'few keys' | 'TLS' | 'many keys' | 'empty' | 'post-pause';
 
 export type Load = {
   readonly name: string;
@@ -32,7 +33,14 @@ export const QUICK_SHARE = 0.1;
 
 export function loadsOf(isQuick: boolean): Load[] {
   const many = { clients: 1000, connections: 100 };
+  const postPause: Load[] = [
+    { ...put(30_000), clients: 64, connections: 16 },
+    { ...put(2_000), clients: 1, connections: 1 },
+    { ...put(30_000), ...many },
+    { ...range('l'), ...many, name: 'range, linearizable', total: 50_000 },
+  ];
   const all: Load[] = [
+    ...postPause.map((each): Load => ({ ...each, name: `post-pause: ${each.name}`, setting: 'post-pause' })),
     {
       ...load('txn-mixed', ['txn-mixed', '', '--key-space-size=1000', '--limit=100', ...SIZES], 20_000),
       clients: 64,

@@ -9,26 +9,35 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { isInstalled } from '../../tools/run-command.ts';
-import { waitUntilIdle } from '../large/members.ts';
+import { residentMiB, waitUntilIdle } from '../large/members.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { describeMachine } from '../report.ts';
-import { Acknowledged, sequentialKey } from './acknowledged.ts';
-import { cell, type Rounds, table } from './comparison.ts';
+import { Acknowledged, assertComparable, sequentialKey } from './acknowledged.ts';
+import { table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
 import { etcd } from './etcd.ts';
 import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
-import { quorate } from './quorate.ts';
+import { alternateWithPauses, PAUSE_MS, type Prepare } from './pause.ts';
+import { quorate, releasedQuorate } from './quorate.ts';
 import { type Cost, runLoad } from './run-load.ts';
 import { threadTable } from './thread-times.ts';
 import { etcdVersion } from './version.ts';
 import { withWatchedKeys } from './watched-keys.ts';
 import { measureWriteGap } from './write-gap.ts';
 
-type Options = { readonly quick: boolean; readonly rounds?: number; readonly only: string };
-type Recorded = { readonly costs: Map<string, Cost[]>; readonly gapsMs: number[]; readonly readGapsMs: number[] };
+const WRITE_GAP = 'Write downtime after kill -9 of the leader (ms)';
+const QUIET_MEMORY = 'Resident memory at the end of a pause (MiB)';
+
+type Options = {
+  readonly quick: boolean;
+  readonly rounds?: number;
+  readonly only: string;
+  readonly lastRelease: boolean;
+};
+type Recorded = { readonly costs: Map<string, Cost[]>; readonly figures: Map<string, number[]> };
 type Session = {
   readonly isQuick: boolean;
   readonly rounds: number;
@@ -56,8 +65,9 @@ export async function compareWithEtcd(options: Options): Promise<void> {
     process.exit(2);
   }
 
+  const baselines = options.lastRelease ? [releasedQuorate, etcd] : [etcd];
   const recorded = new Map<System, Recorded>(
-    [quorate, etcd].map((system) => [system, { costs: new Map(), gapsMs: [], readGapsMs: [] }]),
+    [quorate, ...baselines].map((system) => [system, { costs: new Map(), figures: new Map() }]),
   );
   const session = { isQuick: options.quick, rounds, loads, recorded };
   await alternate(session, async (system, title) => {
@@ -67,27 +77,51 @@ export async function compareWithEtcd(options: Options): Promise<void> {
     }
     for (const load of loads) if (load.setting === 'empty') await runSetting(session, system, [load], title);
   });
+  await compareAfterPauses(session);
   if (isSelected(CONTROL_PLANE)) await compareControlPlanes(session);
   if (isSelected(LARGE_LISTS)) await alternate(session, (system, title) => runLargeLists(session, system, title));
   if (isSelected(AFTER_DELETES)) await alternate(session, (system, title) => runAfterDeletes(session, system, title));
 
-  console.log(
-    `\netcd ${etcdVersion()}, ${describeMachine()}, ${rounds} rounds, medians\n\nQuorate / etcd **ratio**: above 1, Quorate is better\n`,
-  );
-  console.log(table(recorded.get(quorate) as Rounds, recorded.get(etcd) as Rounds));
-  if (isSelected(LARGE_LISTS))
-    console.log(`\n${READ_GAP}: ${cell(recorded.get(quorate)!.readGapsMs, recorded.get(etcd)!.readGapsMs, 0, false)}`);
+  console.log(`\netcd ${etcdVersion()}, ${describeMachine()}, ${rounds} rounds, medians`);
+  for (const baseline of baselines) {
+    console.log(`\nQuorate / ${baseline.name} **ratio** (range of the rounds): above 1, Quorate is better\n`);
+    console.log(table(recorded.get(quorate)!, recorded.get(baseline)!));
+  }
   const threads = threadTable(recorded.get(quorate)!.costs);
   if (threads !== null) console.log(`\nQuorate’s CPU µs/request, by thread type\n\n${threads}`);
 }
 
 /** Runs all rounds in alternating order, so that background activity on the machine favors neither system. */
 async function alternate(session: Session, run: (system: System, title: string) => Promise<void>): Promise<void> {
+  const systems = [...session.recorded.keys()];
   for (let round = 0; round < session.rounds; round++) {
-    for (const system of round % 2 === 0 ? [etcd, quorate] : [quorate, etcd]) {
-      await run(system, `round ${round + 1} of ${session.rounds}, ${system.name}`);
+    for (const system of round % 2 === 0 ? systems.toReversed() : systems) {
+      await run(system, describeRound(session, round, system));
     }
   }
+}
+
+/** Runs all rounds on one cluster per system. `prepare` loads a cluster, and returns the function that measures it. */
+async function alternateOnSameClusters(
+  session: Session,
+  options: StartOptions,
+  prepare: (system: System, cluster: RunningCluster) => Promise<(title: string) => Promise<void>>,
+): Promise<void> {
+  await using clusters = new AsyncDisposableStack();
+  const preparations = [...session.recorded.keys()].map(
+    (system): Prepare =>
+      async () => {
+        const cluster = await system.start(options);
+        clusters.defer(cluster.stop);
+        const measure = await prepare(system, cluster);
+        return (round) => measure(describeRound(session, round, system));
+      },
+  );
+  await alternateWithPauses(preparations, session.rounds, PAUSE_MS * (session.isQuick ? QUICK_SHARE : 1));
+}
+
+function describeRound({ rounds }: Session, round: number, { name }: System): string {
+  return `round ${round + 1} of ${rounds}, ${name}`;
 }
 
 function record(session: Session, system: System, title: string, load: string, cost: Cost): void {
@@ -96,22 +130,38 @@ function record(session: Session, system: System, title: string, load: string, c
   costs.set(load, [...(costs.get(load) ?? []), cost]);
 }
 
+function recordFigure(session: Session, system: System, figure: string, value: number): void {
+  const { figures } = session.recorded.get(system)!;
+  figures.set(figure, [...(figures.get(figure) ?? []), value]);
+}
+
+async function compareAfterPauses(session: Session): Promise<void> {
+  const loads = session.loads.filter(({ setting }) => setting === 'post-pause');
+  if (loads.length === 0) return;
+  await alternateOnSameClusters(session, {}, async (system, cluster) => {
+    console.log(`post-pause: warming up ${system.name}`);
+    await putRangedKey(cluster);
+    for (const load of loads) await runLoad(cluster, load);
+    return async (title) => {
+      recordFigure(session, system, QUIET_MEMORY, residentMiB(cluster.members));
+      for (const load of loads) {
+        const cost = await runLoad(cluster, load);
+        assertComparable(load, cost.failures);
+        record(session, system, title, titleOf(load), cost);
+      }
+    };
+  });
+}
+
 async function compareControlPlanes(session: Session): Promise<void> {
-  const clusters: RunningCluster[] = [];
-  const runners = new Map<System, () => Promise<Cost>>();
-  try {
-    for (const system of [quorate, etcd]) {
-      console.log(`${CONTROL_PLANE}: filling ${system.name}`);
-      const cluster = await system.start({ tls: await makeCertificates() });
-      clusters.push(cluster);
-      runners.set(system, await prepareControlPlane(cluster, session.isQuick ? QUICK_SHARE : 1));
-    }
-    await alternate(session, async (system, title) =>
-      record(session, system, title, CONTROL_PLANE, await runners.get(system)!()),
-    );
-  } finally {
-    for (const cluster of clusters) await cluster.stop();
-  }
+  await alternateOnSameClusters(session, { tls: await makeCertificates() }, async (system, cluster) => {
+    console.log(`${CONTROL_PLANE}: filling ${system.name}`);
+    const measure = await prepareControlPlane(cluster, session.isQuick ? QUICK_SHARE : 1);
+    return async (title) => {
+      recordFigure(session, system, `${QUIET_MEMORY}, ${CONTROL_PLANE}`, residentMiB(cluster.members));
+      record(session, system, title, CONTROL_PLANE, await measure());
+    };
+  });
 }
 
 async function runLargeLists(session: Session, system: System, title: string): Promise<void> {
@@ -119,7 +169,7 @@ async function runLargeLists(session: Session, system: System, title: string): P
   try {
     const { cost, readGapMs } = await measureLargeLists(cluster, session.isQuick ? QUICK_SHARE : 1);
     record(session, system, title, LARGE_LISTS, cost);
-    session.recorded.get(system)!.readGapsMs.push(readGapMs);
+    recordFigure(session, system, READ_GAP, readGapMs);
   } finally {
     await cluster.stop();
   }
@@ -140,9 +190,7 @@ async function runSetting(session: Session, system: System, loads: readonly Load
   const cluster = await system.start(setting === 'TLS' ? { tls: await makeCertificates() } : {});
   try {
     const acknowledged = new Acknowledged();
-    await withClient(await leaderOf(cluster), (client) =>
-      client.put(RANGED_KEY).value(Buffer.alloc(VALUE_BYTES, 'v')).exec(),
-    );
+    await putRangedKey(cluster);
     acknowledged.addKeys([RANGED_KEY]);
     if (setting === 'many keys') await fillWithKeys(session, cluster);
     for (const load of [warmUp(session.isQuick), ...loads]) {
@@ -152,13 +200,19 @@ async function runSetting(session: Session, system: System, loads: readonly Load
     }
     if (setting !== 'few keys') return;
     const gap = await measureWriteGap(cluster);
-    session.recorded.get(system)!.gapsMs.push(gap.gapMs);
+    recordFigure(session, system, WRITE_GAP, gap.gapMs);
     acknowledged.addKeys(gap.acknowledged);
     const checked = await acknowledged.check(cluster);
     console.log(`${title}: write downtime ${Math.round(gap.gapMs)} ms; all ${checked} acknowledged keys are present`);
   } finally {
     await cluster.stop();
   }
+}
+
+async function putRangedKey(cluster: RunningCluster): Promise<void> {
+  await withClient(await leaderOf(cluster), (client) =>
+    client.put(RANGED_KEY).value(Buffer.alloc(VALUE_BYTES, 'v')).exec(),
+  );
 }
 
 /** Writes every key of the key space that `benchmark` uses in the `many keys` setting. */

@@ -29,6 +29,8 @@ export type RunningCluster = {
 export type StartOptions = {
   /** The heap limit of each member, if the system has one. If absent, the system's default applies. */
   readonly heapMiB?: number;
+  /** Additional flags for Node.js, if the system runs on it. */
+  readonly nodeFlags?: readonly string[];
   /** The round-trip time between members. If absent, no delay is added to loopback. */
   readonly roundTripMs?: number;
   /** The certificate that all members present to clients and peers, and its CA. If absent, TLS is disabled. */

@@ -1,16 +1,27 @@
 /** A three-member Quorate cluster with default settings: it syncs every write. */
 import { quorateCommand } from '../../test/harness/member-commands.ts';
 import type { Launch } from '../../test/harness/process-cluster.ts';
-import { shippedProgram } from '../program.ts';
-import type { System } from './member-process.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
+import { lastReleaseProgram, shippedProgram } from '../program.ts';
+import { reportHandovers } from './handovers.ts';
+import type { RunningCluster, StartOptions, System } from './member-process.ts';
 import { startMembers } from './start-members.ts';
 
 export const quorate: System = {
   name: 'Quorate',
-  start: (options = {}) => {
-    const nodeFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];
-    const launch: Launch = (member, initialMembers) =>
-      quorateCommand(member, { program: shippedProgram(), initialMembers, nodeFlags, flags: ['--log-level=error'] });
-    return startMembers({ launch }, options);
-  },
+  start: (options = {}) => startQuorate(shippedProgram(), options),
 };
+
+export const releasedQuorate: System = {
+  name: `release ${lastRelease.version}`,
+  start: async (options = {}) => startQuorate(await lastReleaseProgram(), options),
+};
+
+async function startQuorate(program: string, options: StartOptions): Promise<RunningCluster> {
+  const heapFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];
+  const nodeFlags = [...heapFlags, ...(options.nodeFlags ?? [])];
+  const launch: Launch = (member, initialMembers) =>
+    quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
+  const cluster = await startMembers({ launch }, options);
+  return { ...cluster, stop: () => reportHandovers(cluster).finally(cluster.stop) };
+}

@@ -5,10 +5,17 @@ import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/** Compiles the program into an empty directory, and returns the path of its entry point. */
-export function installProgram(directory: string): string {
+/** A release's tree has no development dependencies, so every tree uses the bundler of this one. */
+const SHARE_BUNDLER = `
+  import { registerHooks } from 'node:module';
+  const bundler = ${JSON.stringify(import.meta.resolve('esbuild'))};
+  registerHooks({ resolve: (name, context, next) => next(name === 'esbuild' ? bundler : name, context) });`;
+
+/** Compiles a tree's program into an empty directory, and returns the path of its entry point. */
+export function installProgram(directory: string, tree: string = root): string {
   const dist = path.join(directory, 'dist');
-  execFileSync(process.execPath, [path.join(root, 'tools/package/compile.ts'), dist], { stdio: 'inherit' });
-  symlinkSync(path.join(root, 'node_modules'), path.join(directory, 'node_modules'));
+  const hook = `--import=data:text/javascript,${encodeURIComponent(SHARE_BUNDLER)}`;
+  execFileSync(process.execPath, [hook, path.join(tree, 'tools/package/compile.ts'), dist], { stdio: 'inherit' });
+  symlinkSync(path.join(tree, 'node_modules'), path.join(directory, 'node_modules'));
   return path.join(dist, 'cli/main.js');
 }

@@ -22,8 +22,8 @@ const WRITES_PER_LIST = 10_000;
 const WARM_UP_MS = 10_000;
 
 /**
- * Fills the store, and returns a function that measures one minute of load. All rounds use the same store, because
- * filling it takes longer than a round.
+ * Fills the store, warms the members up, and returns a function that measures one minute of load. All rounds use the
+ * same store, because filling it takes longer than a round.
  *
  * @param scale the fraction of the full number of objects and of the full duration
  */
@@ -34,20 +34,22 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
   await withEtcdClient(cluster.members[0]!, async (client) =>
     client.compact((await client.range('any')).header.revision),
   );
-  await waitUntilIdle(cluster);
   const random = randomFrom(1);
-  return () =>
+  const underLoad = <T>(observe: (servers: ApiServers, stopLoad: () => void) => Promise<T>): Promise<T> =>
     withClients(cluster.members, async (clients) => {
       warmPageCache(cluster);
       const servers = new ApiServers(clients);
       await servers.start();
       const done = new AbortController();
-      const [cost] = await Promise.all([
-        measure(cluster, servers, scale, () => done.abort()),
+      const [result] = await Promise.all([
+        observe(servers, () => done.abort()),
         write(servers, objects, random, done.signal),
       ]);
-      return cost;
+      return result;
     });
+  await underLoad((_, stopLoad) => sleep(WARM_UP_MS * scale).then(stopLoad));
+  await waitUntilIdle(cluster);
+  return () => underLoad((servers, stopLoad) => measure(cluster, servers, scale, stopLoad));
 }
 
 /** The kernel may have evicted this cluster's files during the other system's round. */
@@ -64,7 +66,6 @@ async function measure(
   scale: number,
   stopLoad: () => void,
 ): Promise<Cost> {
-  await sleep(WARM_UP_MS * scale);
   const readCpu = await startCpuMeter(cluster);
   servers.resetLatencies();
   const startedMs = performance.now();

@@ -1,0 +1,99 @@
+/**
+ * `npm run bench -- allocations`: compares the bytes that members allocate on V8's heap per request with the last
+ * release. Unlike a duration, this count varies little between runs. It includes background work, such as
+ * heartbeats, which distorts it on an overloaded machine.
+ */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { until } from '../test/harness/until.ts';
+import type { EtcdClient } from './client/etcd-client.ts';
+import { cell, median } from './etcd/comparison.ts';
+import { VALUE_BYTES } from './etcd/loads.ts';
+import type { RunningCluster, System } from './etcd/member-process.ts';
+import { quorate, releasedQuorate } from './etcd/quorate.ts';
+import { withClients } from './large/members.ts';
+import { markdownTable } from './markdown-table.ts';
+
+export const MAX_GROWTH_PERCENT = 10;
+const ROUNDS = 3;
+/** A multiple of the cluster size, so that the leader gets the same share in both clusters. */
+const REQUESTS_PER_ROUND = 300;
+const VALUE = Buffer.alloc(VALUE_BYTES, 'v');
+
+type Send = (client: EtcdClient, key: string) => Promise<unknown>;
+type Clusters = readonly [ours: RunningCluster, released: RunningCluster];
+
+/** The ranges read the keys that the puts wrote. */
+const requests: Readonly<Record<string, Send>> = {
+  put: (client, key) => client.put(key, VALUE),
+  range: (client, key) => client.range(key),
+};
+
+/** Prints the comparison, and returns a message for each request that allocates too much. */
+export async function compareAllocations(): Promise<readonly string[]> {
+  await using resources = new AsyncDisposableStack();
+  const directory = mkdtempSync(join(tmpdir(), 'allocations-'));
+  const start = async (system: System): Promise<RunningCluster> => {
+    // Optimized code avoids some allocations, and the time at which V8 optimizes a function varies.
+    const cluster = await system.start({ nodeFlags: ['--max-opt=1', reporterFlag(directory)] });
+    resources.defer(cluster.stop);
+    return cluster;
+  };
+  const clusters: Clusters = [await start(quorate), await start(releasedQuorate)];
+
+  const rows: string[][] = [];
+  const regressions: string[] = [];
+  for (const [name, send] of Object.entries(requests)) {
+    await measureRound(clusters, directory, send, 'warm-up');
+    const rounds: number[][] = [];
+    while (rounds.length < ROUNDS) rounds.push(await measureRound(clusters, directory, send, `round-${rounds.length}`));
+    const [ours, released] = [rounds.map((bytes) => bytes[0]!), rounds.map((bytes) => bytes[1]!)];
+    rows.push([name, cell(ours, released, 0, false)]);
+    const growthPercent = 100 * (median(ours) / median(released) - 1);
+    if (growthPercent <= MAX_GROWTH_PERCENT) continue;
+    regressions.push(`a ${name} allocates ${growthPercent.toFixed(1)}% more than in ${releasedQuorate.name}`);
+  }
+  console.log(`This tree / ${releasedQuorate.name} **ratio** (range of the rounds): above 1, this tree is better\n`);
+  console.log(markdownTable(['request', 'bytes allocated by all members'], rows));
+  return regressions;
+}
+
+/**
+ * Returns each cluster's bytes per request. The clusters get one request at a time in lockstep, so that neither forms
+ * larger batches or sends more heartbeats than the other.
+ */
+async function measureRound(clusters: Clusters, directory: string, send: Send, prefix: string): Promise<number[]> {
+  const readAll = (): Promise<number[]> =>
+    Promise.all(clusters.map((cluster) => readAllocatedBytes(cluster, directory)));
+  const before = await readAll();
+  await withClients(clusters[0].members, (ours) =>
+    withClients(clusters[1].members, async (released) => {
+      for (let n = 0; n < REQUESTS_PER_ROUND; n++) {
+        await Promise.all([ours, released].map((clients) => send(clients[n % clients.length]!, `${prefix}/${n}`)));
+      }
+    }),
+  );
+  return (await readAll()).map((bytes, n) => (bytes - before[n]!) / REQUESTS_PER_ROUND);
+}
+
+/** Makes a member of any release write its total to a file when it receives SIGUSR2. */
+function reporterFlag(directory: string): string {
+  const reporter = `
+    import { writeFileSync } from 'node:fs';
+    import { getHeapStatistics } from 'node:v8';
+    const file = ${JSON.stringify(directory)} + '/' + process.pid;
+    process.on('SIGUSR2', () => writeFileSync(file, getHeapStatistics().total_allocated_bytes.toString()));`;
+  return `--import=data:text/javascript,${encodeURIComponent(reporter)}`;
+}
+
+async function readAllocatedBytes({ members }: RunningCluster, directory: string): Promise<number> {
+  const totals = members.map((member) => {
+    const file = join(directory, String(member.process().pid));
+    rmSync(file, { force: true });
+    member.process().kill('SIGUSR2');
+    const read = (): number | false => existsSync(file) && (Number(readFileSync(file, 'utf8')) || false);
+    return until(`${member.endpoint} to report its allocations`, read);
+  });
+  return (await Promise.all(totals)).reduce((sum, bytes) => sum + bytes);
+}
