@@ -118,7 +118,7 @@ export function untilCluster(
     timeoutMs,
     async () => {
       const object = await readCluster(cluster);
-      return check(object) ? object : null;
+      return (await check(object)) ? object : null;
     },
     () => describe(cluster),
   );
@@ -156,6 +156,31 @@ export function leaderOf(cluster: RaftClusterUnderTest): Promise<string> {
 
 export function podsOf({ kubectl, name }: RaftClusterUnderTest): Promise<readonly KubeJson[]> {
   return kubectl.list('pods', `quorate.dev/cluster=${name}`);
+}
+
+/** The result changes when a pod is replaced or starts to terminate. */
+export async function podUids(cluster: RaftClusterUnderTest): Promise<readonly string[]> {
+  return (await podsOf(cluster)).map(({ metadata }) => `${metadata.uid} ${metadata.deletionTimestamp}`);
+}
+
+export async function claimUids({ kubectl }: RaftClusterUnderTest): Promise<readonly string[]> {
+  return (await kubectl.list('pvc')).map(({ metadata }) => metadata.uid);
+}
+
+/** Evicts a pod as a drain does, retrying while the budget refuses. Resolves when the pod is gone. */
+export async function evict(cluster: RaftClusterUnderTest, pod: string): Promise<void> {
+  const { kubectl } = cluster;
+  const path = `/api/v1/namespaces/${kubectl.namespace}/pods/${pod}/eviction`;
+  const eviction = JSON.stringify({ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod } });
+  const { uid } = (await kubectl.get('pod', pod))!.metadata;
+  await eventually(
+    `the budget to allow the eviction of ${pod}`,
+    180_000,
+    () => kubectl.run(['create', '--raw', path, '-f', '-'], eviction),
+    () => describe(cluster),
+    5_000,
+  );
+  await eventually(`${pod} to stop`, 120_000, async () => (await kubectl.get('pod', pod))?.metadata.uid !== uid);
 }
 
 /** The operator's blockers come first, because the run summary shows only the first lines of a failure. */

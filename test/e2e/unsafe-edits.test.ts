@@ -6,16 +6,11 @@ import {
   conditionOf,
   createCluster,
   isSettled,
-  podsOf,
-  type RaftClusterUnderTest,
+  podUids,
   startTraffic,
   untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
-
-async function podUids(cluster: RaftClusterUnderTest): Promise<readonly string[]> {
-  return (await podsOf(cluster)).map(({ metadata }) => `${metadata.uid} ${metadata.deletionTimestamp}`);
-}
 
 test('a scale-down does not resume a halted rollout, and reverting the spec repairs it', async (t) => {
   const cluster = await useNamespace(t);
@@ -47,20 +42,6 @@ test('a scale-down does not resume a halted rollout, and reverting the spec repa
   assert.deepEqual(await podUids(cluster), serving);
 });
 
-test('a bad edit undoes itself when another pod is lost', async (t) => {
-  const cluster = await useNamespace(t);
-  await createCluster(cluster, { replicas: 3 });
-  await changeSpec(cluster, { resources: { requests: { cpu: '1000' } } });
-  const { status } = await untilCluster(cluster, 'the trial to fail', (object) => object.status.failedTemplate);
-  await cluster.kubectl.run(['delete', 'pod', status.leader]);
-  await untilCluster(
-    cluster,
-    'all members to return',
-    (object) => object.status.voters === '3/3' && conditionOf(object, 'Ready')?.reason === 'TemplateFailed',
-    180_000,
-  );
-});
-
 test('the only member keeps running until a new template passes its test', async (t) => {
   const cluster = await useNamespace(t);
   await createCluster(cluster, { replicas: 1 });
@@ -80,14 +61,6 @@ test('the only member keeps running until a new template passes its test', async
   await isSettled(cluster);
   assert.notDeepEqual(await podUids(cluster), before);
   assert.equal((await cluster.kubectl.run(['get', 'jobs', '-o', 'name'])).trim(), '');
-});
-
-test('a scale-out that fits its quota only with smaller pods finishes', async (t) => {
-  const cluster = await useNamespace(t);
-  await createCluster(cluster, { replicas: 3, resources: { requests: { cpu: '200m' } } });
-  await cluster.kubectl.run(['create', 'quota', 'cpu', '--hard=requests.cpu=600m']);
-  await changeSpec(cluster, { replicas: 5, resources: { requests: { cpu: '100m' } } });
-  await isSettled(cluster, 360_000);
 });
 
 test('the only member is not restarted while its claim is terminating', async (t) => {

@@ -1,0 +1,56 @@
+/** Tests that additional pods that lack capacity block neither a rollout nor a drain. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  changeSpec,
+  createCluster,
+  evict,
+  isConditionTrue,
+  isSettled,
+  podUids,
+  startTraffic,
+  untilCluster,
+  useNamespace,
+} from './raft-cluster.ts';
+
+test('a scale-out that lacks nodes allows an eviction, and does not fail a new template', async (t) => {
+  const cluster = await useNamespace(t);
+  await createCluster(cluster, {
+    replicas: 3,
+    scheduling: { defaults: 'Required' },
+    updateStrategy: { minReadySeconds: 1 },
+  });
+  const traffic = await startTraffic(cluster);
+  await changeSpec(cluster, { replicas: 5 });
+  await untilCluster(cluster, 'a pod to lack a node', ({ status }) => /anti-affinity/.test(JSON.stringify(status)));
+  await evict(cluster, 'db-1');
+  await untilCluster(
+    cluster,
+    'the evicted member to return',
+    async () => isConditionTrue((await cluster.kubectl.get('pod', 'db-1'))!, 'Ready'),
+    240_000,
+  );
+
+  const before = await podUids(cluster);
+  await changeSpec(cluster, { config: { logLevel: 'warn' } });
+  await untilCluster(cluster, 'the rollout to start', ({ status }) => status.rollout?.trial?.member);
+  await changeSpec(cluster, { replicas: 3 });
+  const { status } = await isSettled(cluster, 360_000);
+  assert.equal(status.failedTemplate, undefined);
+  assert.deepEqual(
+    (await podUids(cluster)).filter((uid) => before.includes(uid)),
+    [],
+  );
+  await traffic.verify();
+});
+
+test('a scale-out that fits its quota only with smaller pods finishes', async (t) => {
+  const cluster = await useNamespace(t);
+  await createCluster(cluster, { replicas: 3, resources: { requests: { cpu: '200m' } } });
+  const traffic = await startTraffic(cluster);
+  // The traffic requests 500m, which leaves 600m for the members.
+  await cluster.kubectl.run(['create', 'quota', 'cpu', '--hard=requests.cpu=1100m']);
+  await changeSpec(cluster, { replicas: 5, resources: { requests: { cpu: '100m' } } });
+  await isSettled(cluster, 360_000);
+  await traffic.verify();
+});
