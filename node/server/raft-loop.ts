@@ -241,7 +241,7 @@ export class RaftLoop implements ComponentEvents {
       lastAppliedMs: writes.lastAppliedMs,
     });
     leadership.tick();
-    if (space.isLow) this.#reportLowSpace();
+    if (space.shouldReportLow) this.#reportLowSpace();
     space.tick();
     this.components.scrubber.tick();
     this.components.forks.tick();

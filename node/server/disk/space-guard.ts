@@ -10,6 +10,7 @@ import type { Observer } from '../observer.ts';
 const MEASURE_EVERY_MS = 500;
 /** A report expires unless it is repeated within this time, because the member is then down or has free space again. */
 const REPORT_VALID_MS = 2000;
+const MEASUREMENT_VALID_MS = 5000;
 
 /** On a network file system, a file can be missing for a moment while it is replaced. */
 const MISSES_UNTIL_DELETED = 2;
@@ -38,6 +39,7 @@ export class SpaceGuard {
   #loggedError = '';
   #isMeasuring = false;
   #lastMeasuredMs = Number.NEGATIVE_INFINITY;
+  #validUntilMs = 0;
 
   constructor(dependencies: SpaceGuardDependencies) {
     this.#deps = dependencies;
@@ -46,6 +48,11 @@ export class SpaceGuard {
   /** Whether this member's own disk is low on space. */
   get isLow(): boolean {
     return this.#isLow;
+  }
+
+  /** A disk that hangs or fails could never withdraw its report, so it would block a healthy quorum forever. */
+  get shouldReportLow(): boolean {
+    return this.#isLow && this.#deps.clock.nowMs() < this.#validUntilMs;
   }
 
   /** Stays true, because files that are copied back are not the ones that this process has open. */
@@ -123,6 +130,7 @@ export class SpaceGuard {
   #measured(freeBytes: number): void {
     const { lowBytes, resumeBytes, observer } = this.#deps;
     this.#isMeasuring = false;
+    this.#validUntilMs = this.#deps.clock.nowMs() + MEASUREMENT_VALID_MS;
     this.#missCount = 0;
     this.#loggedError = '';
     void this.#deps.reserveSpace(freeBytes);
