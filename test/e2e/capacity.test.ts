@@ -5,7 +5,6 @@ import {
   changeSpec,
   createCluster,
   evict,
-  isConditionTrue,
   isSettled,
   podUids,
   startTraffic,
@@ -17,23 +16,19 @@ test('a scale-out that lacks nodes allows an eviction, and does not fail a new t
   const cluster = await useNamespace(t);
   await createCluster(cluster, {
     replicas: 3,
+    healing: { notReadyAfterSeconds: 30 },
     scheduling: { defaults: 'Required' },
     updateStrategy: { minReadySeconds: 1 },
   });
   const traffic = await startTraffic(cluster);
   await changeSpec(cluster, { replicas: 5 });
   await untilCluster(cluster, 'a pod to lack a node', ({ status }) => /anti-affinity/.test(JSON.stringify(status)));
-  await evict(cluster, 'db-1');
-  await untilCluster(
-    cluster,
-    'the evicted member to return',
-    async () => isConditionTrue((await cluster.kubectl.get('pod', 'db-1'))!, 'Ready'),
-    240_000,
-  );
 
   const before = await podUids(cluster);
   await changeSpec(cluster, { config: { logLevel: 'warn' } });
   await untilCluster(cluster, 'the rollout to start', ({ status }) => status.rollout?.trial?.member);
+  // An additional pod may take the evicted member's node. The scale-down then frees it after the healing timeout.
+  await evict(cluster, 'db-0');
   await changeSpec(cluster, { replicas: 3 });
   const { status } = await isSettled(cluster, 360_000);
   assert.equal(status.failedTemplate, undefined);
