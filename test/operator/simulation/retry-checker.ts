@@ -17,8 +17,8 @@ type Failure = { readonly set: SetName; readonly hash: string; readonly atMs: nu
 export class RetryChecker {
   readonly #store: ObjectStore;
   readonly #nowMs: () => number;
-  /** The members that the operator has stopped, and that have neither served nor failed since. */
-  readonly #restarting = new Set<string>();
+  /** For each member that the operator has stopped, the spec's template at that time, until it serves or fails. */
+  readonly #restarting = new Map<string, string>();
   /** The failed restarts with the spec's template. */
   #failures: readonly Failure[] = [];
 
@@ -30,12 +30,13 @@ export class RetryChecker {
   /** @param failing the pods that their template keeps from running */
   recordFailures(failing: readonly Live[]): void {
     const added = failing
-      .filter(({ metadata }) => this.#restarting.delete(metadata.name))
+      .filter(({ metadata }) => this.#restarting.get(metadata.name) === metadata.annotations![annotations.templateHash])
       .map(({ metadata }) => ({
         set: parsePodName(NAME, metadata.name)!.set,
         hash: metadata.annotations![annotations.templateHash]!,
         atMs: this.#nowMs(),
       }));
+    for (const { metadata } of failing) this.#restarting.delete(metadata.name);
     this.#failures = [...this.#failures, ...added].filter(({ set, hash }) => hash === this.#wantedHash(set));
   }
 
@@ -48,7 +49,7 @@ export class RetryChecker {
   check(before: Outlook, after: Outlook): string[] {
     for (const name of after.serving) this.#restarting.delete(name);
     const stopped = before.serving.filter((name) => after.members.includes(name) && !after.serving.includes(name));
-    for (const name of stopped) this.#restarting.add(name);
+    for (const name of stopped) this.#restarting.set(name, this.#wantedHash(parsePodName(NAME, name)!.set));
     return stopped.flatMap((name) => {
       const problem = this.#findProblem(parsePodName(NAME, name)!.set, before);
       return problem === null ? [] : [`${name} is restarted with a template that is known to fail, ${problem}`];
