@@ -23,5 +23,12 @@ async function startQuorate(program: string, options: StartOptions): Promise<Run
   const launch: Launch = (member, initialMembers) =>
     quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
   const cluster = await startMembers({ launch }, options);
-  return { ...cluster, stop: () => reportHandovers(cluster).finally(cluster.stop) };
+  const stop = async (): Promise<void> => {
+    try {
+      await reportHandovers(cluster);
+    } finally {
+      await cluster.stop();
+    }
+  };
+  return { ...cluster, stop };
 }

@@ -132,7 +132,7 @@ export class ReloadingTls {
     // dial an IP address send no server name.
     const listeners = server.listeners('connection');
     server.removeAllListeners('connection');
-    server.on('connection', async (socket: Socket) => {
+    const accept = async (socket: Socket): Promise<void> => {
       // Until the listeners run, nothing else handles errors.
       socket.on('error', () => socket.destroy());
       await this.refresh();
@@ -142,7 +142,8 @@ export class ReloadingTls {
         server.setSecureContext({ ...applied.material, ...this.#options });
       }
       for (const listener of listeners) listener.call(server, socket);
-    });
+    };
+    server.on('connection', (socket: Socket) => void accept(socket));
   }
 
   /** Applies the policy to the server's clients. Call it after adding the 'secureConnection' listeners. */
@@ -184,7 +185,7 @@ export class ReloadingTls {
       const certificate = verifiedCertificate(socket, 'serverAuth', policy, cas);
       return certificate instanceof Error ? certificate.message : dialedHostProblem(certificate, host);
     };
-    const socket = connect({ ...options, ...this.#serverCheck() }, async () => {
+    const verifyPeer = async (): Promise<void> => {
       // The caller handles only errors so far.
       const failOnEnd = () =>
         socket.destroy(Object.assign(new Error('the peer closed the connection'), { code: 'ECONNRESET' }));
@@ -195,7 +196,8 @@ export class ReloadingTls {
       const problem = findProblem();
       if (problem === null) connected();
       else socket.destroy(new Error(problem));
-    });
+    };
+    const socket = connect({ ...options, ...this.#serverCheck() }, () => void verifyPeer());
     return socket;
   }
 
