@@ -60,6 +60,14 @@ test('a name or address held by another data directory is rejected unless replac
   });
 });
 
+test('replace first removes a member that has another name and address', () => {
+  const decide = (...others: ApiMember[]) =>
+    nextJoinStep(newMember, clusterOf(member(1), ...others), 9, { replace: 2 });
+  assert.deepEqual(decide(member(2)), { kind: 'Remove', id: 2 });
+  assert.deepEqual(decide(member(2), member(3, 'Learner', '')), { kind: 'Remove', id: 2 });
+  assert.deepEqual(decide(), { kind: 'Add' });
+});
+
 test('members of other clusters, removed members and damaged members cannot join', () => {
   for (const [status, message] of [
     [{ ...joined, cluster_id: 'bbbbbbbbbbbbbbbb' }, /belongs to cluster b+/],

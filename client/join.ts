@@ -13,7 +13,7 @@ import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 import { waitMs } from './wait.ts';
 
 export type JoinOptions = {
-  /** The ID of a member that has lost its data. It is removed, and the new member takes over its name and address. */
+  /** The ID of a member that has lost its data. It is removed first, so its name and address can be reused. */
   readonly replace?: number | undefined;
   /** Whether the member stays a learner, which serves reads but does not vote. */
   readonly asLearner?: boolean | undefined;
@@ -150,7 +150,10 @@ export function nextJoinStep(
   const holder = cluster.members.find((member) => member.name === name || member.peer_address === peer_address);
   // The incarnation is the random ID of a member's data directory. If it is empty, the member was added by address only
   // (etcd's MemberAdd) and has not started yet. The `Add` step then gives that member's ID to the new process.
-  if (holder === undefined || holder.incarnation === '') return { kind: 'Add' };
+  if (holder === undefined || holder.incarnation === '') {
+    const lost = cluster.members.find((member) => member.id === options.replace && member !== holder);
+    return lost === undefined ? { kind: 'Add' } : { kind: 'Remove', id: lost.id };
+  }
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;
   return refuse(
