@@ -10,6 +10,12 @@ test('keeps flags that are already set', () => {
   assert.deepEqual(missingFlags(flags, ['--max-old-space-size=4000'], Number.POSITIVE_INFINITY), flags.slice(0, 1));
 });
 
+test('recognizes a flag that is negated or spelled with underscores', () => {
+  assert.deepEqual(missingFlags(flags, ['--max_semi_space_size=16', '--max_old_space_size=200'], 600), []);
+  assert.deepEqual(missingFlags(flags, ['--max_old_space_size=512'], 600), flags);
+  assert.deepEqual(missingFlags(['--no-memory-reducer'], ['--memory-reducer'], 600), []);
+});
+
 test('passes the external memory flag only to a Node.js version that is known to have it', () => {
   const flag = '--external-memory-accounted-in-global-limit';
   assert.ok(bufferFlags('26.15.0').includes(flag));

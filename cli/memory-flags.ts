@@ -102,6 +102,10 @@ export function missingFlags(flags: readonly string[], given: readonly string[],
   );
 }
 
+/** V8 accepts underscores for dashes, and `--no-NAME` sets the same option as `--NAME`. */
 function nameOf(flag: string): string {
-  return flag.replace(/=.*/, '');
+  return flag
+    .replace(/=.*/, '')
+    .replaceAll('_', '-')
+    .replace(/^--no-/, '--');
 }
