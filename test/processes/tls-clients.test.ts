@@ -29,10 +29,9 @@ const CLIENTS: Record<string, (target: Target) => Promise<unknown>> = {
   'the client library': ({ url, pem }) => tlsFetch(pem)(url),
   'the client library with renewable files': ({ url, pem }) => tlsFetch(() => pem)(url),
   'a member that dials a peer': ({ port, files }) =>
-    once(
-      new ReloadingTls(files, () => {}).connect({ host, port }, () => {}),
-      'secureConnect',
-    ),
+    new Promise<void>((resolve, reject) => {
+      new ReloadingTls(files, () => {}).connect({ host, port }, resolve).on('error', reject);
+    }),
   'a member that reads a status': ({ url, files }) =>
     statusOverHttp(() => new ReloadingTls(files, () => {}).requestOptions())(url, 60_000),
   'the gRPC client of a standby': ({ url, pem }) => GrpcConnection.open(url, pem, { detectsSilence: false }),
