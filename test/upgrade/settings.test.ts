@@ -58,11 +58,12 @@ for (const release of releasesUnderTest) {
   });
 }
 
-/** Adds the fields that releases had at the top level, and that are now nested. */
+/** Adds the fields that releases had at the top level, and that are now nested or renamed. */
 function inReleasedShape(config: Config): object {
   const { listeners, autoCompaction } = config;
   return {
     ...config,
+    formation: config.bootstrapMode,
     listenClient: listeners.client[0]?.at,
     listenPeer: listeners.peer[0]?.at,
     historyRetentionMs: autoCompaction.kind === 'Periodic' ? autoCompaction.retentionMs : 0,
