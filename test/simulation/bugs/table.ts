@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 14,
+    lastFoundBy: 3,
   },
   {
     name: 'counts a learner',
@@ -343,7 +343,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 28,
+    lastFoundBy: 36,
   },
   {
     name: 'does not time existing leases after an election',
@@ -388,7 +388,7 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 5,
+    lastFoundBy: 61,
   },
   {
     name: 'keeps serving after a recovery has replaced its cluster',
