@@ -895,8 +895,8 @@ class Run {
 function withOtherContainer(kind: string, written: Fields): Fields {
   const template = (written as { spec?: { template?: { spec?: { containers?: Fields[] } } } }).spec?.template;
   const [member, ...others] = template?.spec?.containers ?? [];
-  if (kind !== 'StatefulSet' || member === undefined) return written;
-  const env = [...(member['env'] as Fields[]), { name: 'INJECTED', value: 'yes' }];
+  if (!['StatefulSet', 'Job'].includes(kind) || member === undefined) return written;
+  const env = [...((member['env'] ?? []) as Fields[]), { name: 'INJECTED', value: 'yes' }];
   const containers = [{ ...member, env, resources: { requests: { cpu: '777m' } } }, ...others];
   const spec = { ...template, spec: { ...template?.spec, containers } };
   return { ...written, spec: { ...(written['spec'] as Fields), template: spec } };
