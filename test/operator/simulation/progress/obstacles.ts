@@ -124,7 +124,16 @@ function lacksCapacity({ store, members, spec, wantedTemplate, nodes, policies }
   // The anti-affinity of running pods applies until they restart, which requires room for the current voters.
   const voters = members.votersOf(members.clusterId()).map(({ name }) => name);
   const isCrowded = memberPods(store).some((pod) => nodeOf(pod) !== '' && !nodes.canPlace(voters, pod));
-  return isCrowded || !fits('Voters', replicas) || !fits('Readers', readReplicas);
+  // A scale-in never goes below `replicas` voters, so a missing ordinal must join before a surplus one leaves.
+  const missing = Array.from({ length: replicas }, (_, ordinal) => `${NAME}-${ordinal}`).find(
+    (name) => !voters.includes(name),
+  );
+  const needsSpareNode =
+    missing !== undefined &&
+    voters.length === replicas &&
+    voters.every((name) => members.isServing(name)) &&
+    !nodes.canPlace([...voters, missing], template);
+  return isCrowded || needsSpareNode || !fits('Voters', replicas) || !fits('Readers', readReplicas);
 }
 
 function hasUnusableTemplate({ store, members, wantedTemplate }: Situation): boolean {
