@@ -9,7 +9,7 @@ import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, S
 import { type ClusterView, type ConfiguredView, endOfMembers, type Instance } from '../view/cluster-view.ts';
 import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
-import { canBeUpdated, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
+import { canBeUpdated, isInRollout, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { currentRollout, findFallback, findProvenTemplate, remainingReadyMs } from '../view/proven-template.ts';
 import { isOverdue } from '../view/start-delay.ts';
@@ -37,7 +37,7 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   const getsFailedTemplate = ({ set }: Instance): boolean =>
     failed !== undefined && findProvenTemplate(view, set) === null;
   const outdated = view.instances.filter(
-    (one) => one.isWanted && !getsFailedTemplate(one) && (needsTrial(one) || needsRestart(view, one)),
+    (one) => isInRollout(view, one) && !getsFailedTemplate(one) && (needsTrial(one) || needsRestart(view, one)),
   );
   if (outdated.length === 0 && failed !== undefined) return note(failedTemplateAdvice(view, failed));
   if (outdated.length === 0) {
@@ -52,13 +52,13 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
     return externalBlocker(`spec.updateStrategy.type is Manual: to update the outdated pods, delete pod ${names}`);
   }
   // During a scale-down, only pods that the scale-down may be waiting for restart.
-  const isScalingDown = view.instances.some(({ isWanted, member }) => !isWanted && member !== null);
+  const isScalingDown = view.instances.some((one) => one.member !== null && !isInRollout(view, one));
   const next = outdated
     .filter((one) => !isScalingDown || one.member === null || (!one.isHealthy && isStuck(view, one)))
     .sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0];
   if (next === undefined) return consequence('the rollout is waiting for the scale-down to finish');
   // A stuck pod never settles, so waiting for it would keep a corrected spec from repairing it.
-  const awaited = view.instances.filter((one) => one.isWanted && !isStuck(view, one));
+  const awaited = view.instances.filter((one) => isInRollout(view, one) && !isStuck(view, one));
   const unsettled = firstOf(awaited.map((instance) => settled(view, instance)));
   if (unsettled.kind !== 'Skip') return unsettled;
   if (rollout !== null && needsTrial(next)) return restart(view, next, OUTDATED, beginTrial(view, rollout, next));

@@ -11,7 +11,14 @@ import { consequence, firstOf, note, type Outcome, type Rule, record, SOON_MS, s
 import { type ClusterView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
 import { presumeVoters, toleratesRestart } from '../view/connectivity.ts';
 import { describeFailure, failedTemplateAdvice } from '../view/failed-template.ts';
-import { awaitsTrialPod, holdsChosenTemplate, isNeeded, isRepairAnOutage, needsRepair } from '../view/held-template.ts';
+import {
+  awaitsTrialPod,
+  holdsChosenTemplate,
+  isInRollout,
+  isNeeded,
+  isRepairAnOutage,
+  needsRepair,
+} from '../view/held-template.ts';
 import { isOnLostNode, runnableSinceMs } from '../view/lost-members.ts';
 import { findDiskFailure } from '../view/mount-failure.ts';
 import { currentRollout, findFallback, isServing, remainingReadyMs, runsCandidate } from '../view/proven-template.ts';
@@ -66,7 +73,8 @@ function judgeMember(view: ClusterView, rollout: Rollout, name: string, isStoppi
   const isTried = hasPod || subject.pod === null;
   const delay = isTried ? diagnoseStart(view, subject) : null;
   const down = findOtherVoterDown(view, subject);
-  const obstacle = isStopping || !subject.isWanted ? `${name} is stopping` : down && `${down.name} is unavailable`;
+  const obstacle =
+    isStopping || !isInRollout(view, subject) ? `${name} is stopping` : down && `${down.name} is unavailable`;
   if (isTried && (isOverdue(view, subject, rollout.failures) || (obstacle !== undefined && delay?.kind === 'Error')))
     return fail(view, rollout, subject);
   if (obstacle !== undefined) return interrupt(view, rollout, obstacle);

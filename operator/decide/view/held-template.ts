@@ -67,6 +67,21 @@ export function isNeeded(view: ClusterView, { pod, volume, member, isWanted, war
   return isWanted && !(member === null && hasNoCapacity && toleratesRestart(view));
 }
 
+/**
+ * Whether a rollout updates the member. A surplus voter cannot leave before a missing one has joined. If that one lacks
+ * capacity, only the rollout may make room for it.
+ */
+export function isInRollout(view: ClusterView, { isWanted, member }: Instance): boolean {
+  if (isWanted) return true;
+  const awaitsCapacity = (one: Instance): boolean =>
+    one.isWanted && one.member === null && one.pod !== null && lacksCapacity(one.pod);
+  return (
+    member?.role === 'Voter' &&
+    view.voters.length <= view.target.Voters &&
+    instancesOf(view, 'Voters').some(awaitsCapacity)
+  );
+}
+
 /** Whether the StatefulSet controller would create the next pod from the chosen template. */
 export function holdsChosenTemplate(view: ClusterView, set: SetName): boolean {
   const live = view.sets[set];
