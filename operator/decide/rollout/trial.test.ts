@@ -353,6 +353,11 @@ test('a repair stops no serving member while its first pod is starting or failin
   assert.equal(repairFive({ 0: down(0, 'now', 30, crashing) }).step, 'RepairFailed db');
 });
 
+test('a failed repair of serving members continues the delays of the failed trials', () => {
+  const { status } = repairFive({ 0: down(0, 'now', 30, crashing) }, { rollout: { failures: 3, retryAt: ago(60) } });
+  assert.partialDeepStrictEqual(status.rollout, { failures: 4, retryAt: ago(-480) });
+});
+
 test('a member that fails with every template does not keep a repair from the others', () => {
   const failedRepair = { failures: 1, retryAt: ago(0), message: 'EIO' };
   const dead = { 0: down(0, 'old', 400, crashing) };

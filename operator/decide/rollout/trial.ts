@@ -9,7 +9,7 @@ import { isImagePullFailure } from '../../api/image-pull.ts';
 import type { Rollout } from '../../api/status.ts';
 import { consequence, firstOf, note, type Outcome, type Rule, record, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
-import { presumeVoters, toleratesRestart } from '../view/connectivity.ts';
+import { hasCertificateError, presumeVoters, toleratesRestart } from '../view/connectivity.ts';
 import { describeFailure, failedTemplateAdvice } from '../view/failed-template.ts';
 import {
   awaitsTrialPod,
@@ -99,11 +99,15 @@ function interrupt({ cluster }: ClusterView, { trial: _, ...rollout }: Rollout, 
   return record({ rollout }, 'Normal', 'TrialInterrupted', message, cluster.metadata.name);
 }
 
-function fail(view: ClusterView, { trial: _, failures = 0, ...rest }: Rollout, instance: Instance): Outcome {
+function fail(view: ClusterView, { trial: _, ...rest }: Rollout, instance: Instance): Outcome {
   const failedTemplate = describeFailure(view, instance);
-  const rollout = { ...rest, failures: failures + 1, retryAt: isoTime(view.nowMs + retryDelayMs(failures)) };
+  const rollout = countFailure(view, rest);
   const message = `The new pod template has failed on ${instance.name}: ${failedTemplate.message}`;
   return record({ rollout, failedTemplate }, 'Warning', 'TrialFailed', message, instance.name);
+}
+
+function countFailure({ nowMs }: ClusterView, { failures = 0, ...rest }: Rollout): Rollout {
+  return { ...rest, failures: failures + 1, retryAt: isoTime(nowMs + retryDelayMs(failures)) };
 }
 
 function retryDelayMs(earlierFailures: number): number {
@@ -202,8 +206,10 @@ function judgeRepair(view: ClusterView, { trial: _, failedRepair, ...rollout }: 
   // Every new pod restarts the healing timer, which must be able to expire between two repairs.
   const healingMs = configuration === null && failures < 2 ? 0 : 2000 * spec.healing.notReadyAfterSeconds;
   const failure = { failures: failures + 1, retryAt: isoTime(nowMs + retryDelayMs(failures) + healingMs), message };
+  // Behind a certificate error, a repair stops serving members, so it continues the delays of the failed trials.
+  const isRetry = rollout.retryAt !== undefined && instances.some(hasCertificateError);
   return record(
-    { rollout: { ...rollout, failedRepair: failure } },
+    { rollout: { ...(isRetry ? countFailure(view, rollout) : rollout), failedRepair: failure } },
     'Warning',
     'RepairFailed',
     `The new pod template did not repair the members: ${message}`,
