@@ -23,7 +23,7 @@ export const replaceBrokenPods: Rule = (view) => {
  */
 function orderRestarts(view: ClusterView): readonly Instance[] {
   if (currentRollout(view)?.failedRepair === undefined) return view.instances;
-  const rank = ({ pod }: Instance): number => (pod?.isReady === true ? 0 : 1);
+  const rank = (one: Instance): number => (one.pod?.isReady === true || hasCertificateError(one) ? 0 : 1);
   return view.instances.toSorted((a, b) => rank(a) - rank(b));
 }
 

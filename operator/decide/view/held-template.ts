@@ -27,7 +27,8 @@ export function awaitsTrialPod(view: ClusterView, instance: Instance): boolean {
   if (trial.repairing?.includes(instance.name) !== true) return false;
   const isBetweenPods = instance.pod?.deletionDueMs !== null && !isOnLostNode(instance);
   if (isBetweenPods) return isNeeded(view, instance);
-  const mayServe = instance.pod?.isReady === true || (instance.status?.leader ?? 0) !== 0;
+  const mayServe =
+    instance.pod?.isReady === true || (instance.status?.leader ?? 0) !== 0 || hasCertificateError(instance);
   return needsRepair(view, instance) && !(mayServe && isCandidateInDoubt(view));
 }
 

@@ -11,10 +11,21 @@ import { replayCommand } from '../../simulation/replay-command.ts';
  * of an earlier RaftCluster, and one in which a paused operator resumes writing while another reconciles. In seed 73,
  * a StatefulSet loses its label and cannot be written. Seed 114 orphans a test Job, 217 repairs serving voters with a
  * broken image, and in 330 an initial member misses its snapshot. In 179, a scale-in needs a rollout to make room.
+ * In 271, a failing repair of one of two voters leaves the other unready.
  */
-const seeds = [...Array.from({ length: 60 }, (_, at) => at + 1), 73, 114, 179, 217, 330, 1106, 2443, 3951, 5465].map(
-  String,
-);
+const seeds = [
+  ...Array.from({ length: 60 }, (_, at) => at + 1),
+  73,
+  114,
+  179,
+  217,
+  271,
+  330,
+  1106,
+  2443,
+  3951,
+  5465,
+].map(String);
 
 test(`${seeds.length} runs with stale caches, killed and paused operators, and faults violate no invariant`, async () => {
   const outcomes = await runBatch({ subject: 'Operator', seeds, root: resolve(import.meta.dirname, '../../..') });
