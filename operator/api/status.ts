@@ -129,6 +129,7 @@ const rollout = z.object({
         .optional()
         .describe('The healthy member that restarts. Absent in a repair, which restarts the members that are down.'),
       repairing: z.array(z.string()).optional().describe('The members that get the new pod template in a repair.'),
+      isOutage: z.boolean().optional().describe('True if the repair restarts one of at most two serving voters.'),
       since: time.describe('Time when the trial started (RFC 3339).'),
     })
     .optional()
@@ -144,6 +145,10 @@ const rollout = z.object({
       failures: z.int().min(0).describe('Number of repairs that have failed in a row.'),
       retryAt: time.describe('Earliest time of the next repair (RFC 3339).'),
       message: z.string().describe('Why the last repair failed.'),
+      wasOutage: z
+        .boolean()
+        .optional()
+        .describe('True if a failed repair interrupted the service. Serving voters then wait for an edit.'),
     })
     .optional()
     .describe('Present if the template did not help members that were already down.'),

@@ -2054,6 +2054,9 @@ spec:
                           type: array
                           items:
                             type: string
+                        isOutage:
+                          description: True if the repair restarts one of at most two serving voters.
+                          type: boolean
                         since:
                           description: Time when the trial started (RFC 3339).
                           type: string
@@ -2084,6 +2087,9 @@ spec:
                         message:
                           description: Why the last repair failed.
                           type: string
+                        wasOutage:
+                          description: True if a failed repair interrupted the service. Serving voters then wait for an edit.
+                          type: boolean
                 target:
                   description: The size that the operator is scaling to. A spec change takes effect at the next safe point.
                   required:

@@ -378,9 +378,17 @@ test('a repair does not retry a failed template on the only voter while it serve
 });
 
 test('with one or two serving voters, only an edit repeats a failed repair', () => {
-  const rollout = { failedRepair: { failures: 1, retryAt: ago(9000), message: 'exec format error' } };
   for (const voters of [1, 2]) {
-    const halted = { voters, slots: [expired, expired], rollout, observed: { configuration: null } };
+    const serving = { voters, slots: [expired, expired], observed: { configuration: null } };
+    const failRepair = (slots: Partial<Slot>[]): Situation => {
+      const rollout = reconcile({ ...serving, slots }).status.rollout!;
+      const exits = down(0, 'now', 30, { exitMessage: 'exec format error' });
+      const { failedRepair } = reconcile({ ...serving, rollout, slots: [exits, expired] }).status.rollout!;
+      return { ...serving, rollout: { failedRepair: { ...failedRepair!, retryAt: ago(0) } } };
+    };
+    const wereDown = failRepair([down(0, 'old', 400, crashing), down(1, 'old', 400, crashing)]);
+    assert.match(reconcile(wereDown).step, /^RepairStarted db-0/);
+    const halted = failRepair(serving.slots);
     const { step, plan } = reconcile(halted);
     assert.equal(step, 'Wait');
     assert.match(plan.blockers.join(), /exec format error.*change spec\.restartedAt/);

@@ -154,7 +154,7 @@ function beginRepair(view: ClusterView, rollout: Rollout): Outcome {
     (isResuming && one.isWanted) || needsRepair(view, one) ? [one.name] : [],
   );
   if (names.length === 0) {
-    const awaitsEdit = failedRepair !== undefined && view.instances.some((one) => isRepairAnOutage(view, one));
+    const awaitsEdit = failedRepair?.wasOutage === true && view.instances.some((one) => isRepairAnOutage(view, one));
     return awaitsEdit ? note(failedTemplateAdvice(view, failedRepair)) : skip;
   }
   const isAhead = (time: string | undefined): boolean => time !== undefined && Date.parse(time) > view.nowMs;
@@ -172,7 +172,8 @@ function extendRepair(view: ClusterView, rollout: Rollout, repairing: readonly s
 
 /** The status lists the members, because a missing pod does not show whether its member was healthy. */
 function recordRepair(view: ClusterView, rollout: Rollout, repairing: string[]): Outcome {
-  const trial = { repairing, since: isoTime(view.nowMs) };
+  const isOutage = rollout.trial?.isOutage ?? view.instances.some((one) => isRepairAnOutage(view, one));
+  const trial = { repairing, since: isoTime(view.nowMs), ...(isOutage && { isOutage }) };
   const names = repairing.join(', ');
   return record(
     { rollout: { ...rollout, trial } },
@@ -183,7 +184,7 @@ function recordRepair(view: ClusterView, rollout: Rollout, repairing: string[]):
   );
 }
 
-function judgeRepair(view: ClusterView, { trial: _, failedRepair, ...rollout }: Rollout, sinceMs: number): Outcome {
+function judgeRepair(view: ClusterView, { trial, failedRepair, ...rollout }: Rollout, sinceMs: number): Outcome {
   const { instances, configuration, nowMs, spec } = view;
   const { name } = view.cluster.metadata;
   const failures = failedRepair?.failures ?? 0;
@@ -205,7 +206,13 @@ function judgeRepair(view: ClusterView, { trial: _, failedRepair, ...rollout }: 
   const message = delayed[0] === undefined ? 'too few voters are healthy' : describeFailure(view, delayed[0]).message;
   // Every new pod restarts the healing timer, which must be able to expire between two repairs.
   const healingMs = configuration === null && failures < 2 ? 0 : 2000 * spec.healing.notReadyAfterSeconds;
-  const failure = { failures: failures + 1, retryAt: isoTime(nowMs + retryDelayMs(failures) + healingMs), message };
+  const wasOutage = trial?.isOutage ?? failedRepair?.wasOutage;
+  const failure = {
+    failures: failures + 1,
+    retryAt: isoTime(nowMs + retryDelayMs(failures) + healingMs),
+    message,
+    ...(wasOutage && { wasOutage }),
+  };
   // Behind a certificate error, a repair stops serving members, so it continues the delays of the failed trials.
   const isRetry = rollout.retryAt !== undefined && instances.some(hasCertificateError);
   return record(

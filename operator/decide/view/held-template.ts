@@ -48,7 +48,7 @@ export function needsRepair(view: ClusterView, instance: Instance): boolean {
   const delay = diagnoseStart(view, instance);
   if (delay === null || (pod?.isReady === true && !hasCertificateError(instance))) return false;
   const { retryAt, failedRepair } = currentRollout(view) ?? {};
-  if ((retryAt ?? failedRepair) !== undefined && isRepairAnOutage(view, instance)) return false;
+  if ((retryAt !== undefined || failedRepair?.wasOutage === true) && isRepairAnOutage(view, instance)) return false;
   // A restart cancels an image pull, which a template that has already failed does not justify.
   if (delay.kind === 'Loading' && retryAt !== undefined) return isOverdue(view, instance);
   const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
