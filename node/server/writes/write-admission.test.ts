@@ -97,7 +97,7 @@ test('every member names the member whose disk is nearly full', async (t) => {
   const members = machines.map(({ member }) => member);
   const leader = members.find(({ replica }) => replica!.leader.isSelf)!;
   const full = members.find((member) => member !== leader)!.replica!;
-  t.mock.getter(full.space, 'isLow', () => true);
+  t.mock.getter(full.space, 'shouldReportLow', () => true);
   await until(() => leader.replica!.space.isGrowthRefused);
   const message = new RegExp(`^the disk of member m${full.id} is nearly full`);
   for (const member of members)
