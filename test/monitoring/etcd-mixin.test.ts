@@ -135,8 +135,11 @@ test('quorum loss fires etcdNoLeader, and writes count as failed', async () => {
   await firing('etcdInsufficientMembers', 'job="etcd"');
   const failed = async () => Number(/^etcd_server_proposals_failed_total (\d+)$/m.exec(await scrape(survivor))?.[1]);
   const failedBefore = await failed();
-  assert.equal(await put(survivor), 503);
-  assert.equal(await failed(), failedBefore + 1);
+  const statuses = await Promise.all(Array.from({ length: 20 }, () => put(survivor)));
+  assert.deepEqual(new Set(statuses), new Set([503]));
+  // If the survivor was the leader, a few of its own proposals may time out with the puts.
+  const increase = (await failed()) - failedBefore;
+  assert.ok(increase >= statuses.length && increase < 2 * statuses.length, `${increase} proposals failed`);
   await firing('etcdHighNumberOfFailedGRPCRequests', 'grpc_method="Put"');
 });
 

@@ -80,7 +80,7 @@ export class WritePath {
     return this.#own.count;
   }
 
-  /** The number of writes from this member's clients that were pending and then failed. */
+  /** The number of pending writes that failed, including those that this member proposed for itself. */
   get failedCount(): number {
     return this.#own.failedCount;
   }
