@@ -4,6 +4,7 @@
  */
 import type { AppliedBatch } from '../applied-batch.ts';
 import { keyAfter } from '../key-range.ts';
+import { partitionPoint } from '../partition-point.ts';
 import { firstPage } from '../sources/row-source.ts';
 import type { ReadView } from '../store-view.ts';
 import type { PrefixLimit } from '../types.ts';
@@ -34,13 +35,7 @@ export class PrefixUsage {
 
   /** The prefix with a quota that contains the key. */
   prefixOf(keyText: string): CountedPrefix | null {
-    let [first, end] = [0, this.#prefixes.length];
-    while (first < end) {
-      const middle = (first + end) >> 1;
-      if (this.#prefixes[middle]!.span.from <= keyText) first = middle + 1;
-      else end = middle;
-    }
-    const nearest = this.#prefixes[first - 1];
+    const nearest = this.#prefixes[partitionPoint(this.#prefixes, ({ span }) => span.from <= keyText) - 1];
     return nearest !== undefined && keyText.startsWith(nearest.span.from) ? nearest : null;
   }
 

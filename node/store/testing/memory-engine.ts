@@ -3,6 +3,7 @@
  * A snapshot passes its list to the engine's read methods, so a test that replaces one of them sees every read.
  */
 import type { Engine, EngineOperation, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
+import { partitionPoint } from '../partition-point.ts';
 import { pagesByScans } from './pages-by-scans.ts';
 
 export class MemoryEngine implements Engine {
@@ -129,14 +130,7 @@ function scanIn(rows: readonly Row[], range: KeyRange, options: ScanOptions): Ro
 }
 
 function firstAtOrAfter(rows: readonly Row[], key: Uint8Array): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (rows[middle]!.key.compare(key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(rows, (row) => row.key.compare(key) < 0);
 }
 
 function isWithin(key: Buffer, { from, to }: KeyRange): boolean {
