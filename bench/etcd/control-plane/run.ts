@@ -35,9 +35,10 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
     client.compact((await client.range('any')).header.revision),
   );
   const random = randomFrom(1);
-  const underLoad = <T>(observe: (servers: ApiServers, stopLoad: () => void) => Promise<T>): Promise<T> =>
-    withClients(cluster.members, async (clients) => {
-      warmPageCache(cluster);
+  const underLoad = <T>(observe: (servers: ApiServers, stopLoad: () => void) => Promise<T>): Promise<T> => {
+    // This blocks the process for longer than a member waits for the handshake of a new connection.
+    warmPageCache(cluster);
+    return withClients(cluster.members, async (clients) => {
       const servers = new ApiServers(clients);
       await servers.start();
       const done = new AbortController();
@@ -47,6 +48,7 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
       ]);
       return result;
     });
+  };
   await underLoad((_, stopLoad) => sleep(WARM_UP_MS * scale).then(stopLoad));
   await waitUntilIdle(cluster);
   return () => underLoad((servers, stopLoad) => measure(cluster, servers, scale, stopLoad));
