@@ -65,11 +65,13 @@ export function outsideViews(cluster: string, reports: ReadonlyMap<string, Membe
     .map(({ id, name, role }) => {
       const peer = peers.find((one) => one.id === id);
       const silentMs = peer?.last_contact_ms ?? Number.POSITIVE_INFINITY;
+      // A new leader knows no position until the member responds.
+      const isLagUnknown = peer === undefined || (peer.match === 0 && peer.state === 'Probe');
       return {
         name,
         role,
         term: null,
-        lag: peer === undefined ? null : Math.max(0, lastIndex - peer.match),
+        lag: isLagUnknown ? null : Math.max(0, lastIndex - peer.match),
         version: null,
         node: null,
         state: silentMs < UNREACHABLE_AFTER_MS ? 'outside' : 'outside, and away',

@@ -161,6 +161,20 @@ test('members that the operator does not manage are listed with their lag, as do
   assert.match(tableOf({ ...status, peers: [{ ...peerOf(8), last_contact_ms: null }] }), /^eu .* outside, and away$/m);
 });
 
+test('the lag of an external member is unknown until the leader has reached it', () => {
+  const members = [memberOf(0), memberOf(7, { name: 'eu', role: 'Learner' })];
+  const cases = [
+    ['Probe', 0, null],
+    ['Probe', 8990, 10],
+    ['Snapshot', 0, 9000],
+  ] as const;
+  for (const [state, match, lag] of cases) {
+    const status = reportedStatusOf(0, { last_index: 9000, members, peers: [{ ...peerOf(8), state, match }] });
+    const reports = new Map([['db-0', { kind: 'Answered', status } as const]]);
+    assert.equal(outsideViews('db', reports)[0]?.lag, lag, `${state} at ${match}`);
+  }
+});
+
 test('durations use the format of kubectl', () => {
   assert.deepEqual([5_000, 119_000, 120_000, 7_200_000, 200_000_000].map(formatAge), ['5s', '119s', '2m', '2h', '2d']);
   assert.deepEqual(['90s', '10m', '1h30m', '0.5s'].map(parseSeconds), [90, 600, 5400, 1]);
