@@ -20,7 +20,6 @@ import { installOperator } from './operator.ts';
 import { forwardPort } from './port-forward.ts';
 import {
   changeSpec,
-  isConditionTrue,
   isSettled,
   manifest,
   memberStatus,
@@ -83,11 +82,9 @@ for (const release of releasesUnderTest) {
     await eventually('both clusters to have the new image', 300_000, async () => {
       // A single list gives a consistent view of all clusters.
       const states = (await first.kubectl.list('raftclusters')).filter(({ metadata }) => metadata.name !== pinned.name);
-      const rolling = states.filter(
-        (object) =>
-          object.status.image === image &&
-          !(isConditionTrue(object, 'MembersUpToDate') && isConditionTrue(object, 'Ready')),
-      );
+      // The next cluster may start once all members have been ready with the image. Ready turns true later, after
+      // minReadySeconds, and an election can turn it false again.
+      const rolling = states.filter(({ status }) => status.image === image && status.lastGoodImage !== image);
       assert.ok(rolling.length <= 1, 'a cluster takes the new image before the one that has it is well again');
       return states.every(({ status }) => status.image === image && status.plan?.action === 'Steady');
     });
