@@ -42,6 +42,12 @@ test('scheduled and on-demand backups are verified, and failures are reported wi
 
   const s3 = { bucket: 'mine', credentialsSecretName: 'typo' };
   await changeSpec(cluster, { backup: { destination: { volume: null, s3 } } });
+  // The operator watches each kind separately, so it could otherwise start this backup with the previous destination.
+  await untilCluster(
+    cluster,
+    'the new spec',
+    ({ metadata, status }) => status.observedGeneration === metadata.generation,
+  );
   await request(cluster, 'misspelt');
   const stuck = await untilBackup(cluster, 'misspelt', 'Running', /secret "typo" not found/);
   assert.equal(stuck.status!.id, undefined);

@@ -91,7 +91,9 @@ export class Traffic {
   async verify(): Promise<void> {
     // If the drill has failed, its pod has exited and cannot be signaled. Report the drill's reason instead.
     await this.#news();
-    await this.#kubectl.run(['exec', this.#pod, '--', 'node', '-e', 'process.kill(1, "SIGTERM")']);
+    const signaled = this.#kubectl.run(['exec', this.#pod, '--', 'node', '-e', 'process.kill(1, "SIGTERM")']);
+    // The exit of process 1 may also kill the command that sent the signal.
+    await signaled.catch((error: unknown) => assert.match(String(error), /exit code 137/));
     // Deleting the pod during the drill's cleanup would leave the lock that blocks the next drill.
     await eventually('the end of the traffic', 120_000, async () => {
       await this.#news();
