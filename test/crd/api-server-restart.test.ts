@@ -154,6 +154,8 @@ test('the cache lists again when its watch fails on compacted history', async ()
     await etcd('compaction', { revision: header.revision, physical: true });
     await controlPlane.startApiServer();
     await until('the kind RaftCluster', () => isServed(api, raftClusterKind));
+    // The API server rejects watches with 429 until its watch cache is ready. Only a list with a selector waits for that.
+    await api.list(raftClusterKind, { labelSelector: 'any' }, { resourceVersion: '0' });
     responder.resolve();
     await until('the cache', async () => (cache.get(namespace, 'eight') === null ? null : true));
     assert.deepEqual(codes, ['listed', 'Unreachable', 'Gone', 'listed']);
