@@ -10,13 +10,12 @@ const bin = (name: string): string => join(import.meta.dirname, '../../bin', nam
 test('a server certificate from a private CA is accepted if the system trusts that CA', async () => {
   await using server = await startTrustedServer();
   const { env, url, kubeconfig } = server;
-  const version = await new Program(bin('quorate.cjs'), ['version', `--endpoints=${url}`, '--timeout=10s'], { env })
-    .ended;
+  // The default timeout of one second includes loading the CAs and the TLS handshake.
+  const args = ['version', `--endpoints=${url}`, '--timeout=10s'];
+  const version = await new Program(bin('quorate.cjs'), args, { env }).ended;
   assert.match(version.stdout, /^member +1\.2\.3$/m);
   const status = await new Program(bin('kubectl-quorate.cjs'), ['status', `--kubeconfig=${kubeconfig}`], { env }).ended;
   assert.match(status.stderr, /no RaftCluster found in namespace default/);
-  const refused = await new Program(bin('quorate.cjs'), ['version', `--endpoints=${url}`], {
-    env: { ...env, NODE_USE_SYSTEM_CA: '0' },
-  }).ended;
+  const refused = await new Program(bin('quorate.cjs'), args, { env: { ...env, NODE_USE_SYSTEM_CA: '0' } }).ended;
   assert.match(refused.stdout, /^member +unknown: .*certificate/m);
 });
