@@ -27,14 +27,14 @@ test('a watch fails with a retryable error when the member loses its leader', as
 
 test('a member without a leader sends heartbeats but no progress events', async (t) => {
   const { url, member, put } = await startTestApi(t, { limits });
-  const events = await readEvents(t, `${url}/v1/watch?key=a`);
-  await events.next();
   const position = member.position.bind(member);
   member.position = () => ({ ...position(), leader: 0 });
+  const events = await readEvents(t, `${url}/v1/watch?key=a`);
+  await events.next();
   await put('/v1/kv/b', 'elsewhere');
   for (const before = events.comments(); events.comments() < before + 3; ) await setImmediate();
-  member.position = position;
   await put('/v1/kv/c', 'elsewhere');
+  member.position = position;
   assert.deepEqual(await nextOf(events, 'progress'), { revision: 3 });
 });
 
