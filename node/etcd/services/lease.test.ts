@@ -11,6 +11,7 @@ const keepAlive = ['etcdserverpb.LeaseKeepAliveRequest', 'etcdserverpb.LeaseKeep
 
 test('a lease can be granted, inspected, listed and revoked', async (t) => {
   const etcd = await startTestEtcd(t);
+  etcd.member.machine.stopClock();
   const { call } = etcd;
   const granted = await grant(etcd, { ID: 7n, TTL: 60n });
   assert.deepEqual([granted['ID'], granted['TTL'], granted['header'].revision], [7n, 60n, 1n]);
@@ -27,6 +28,7 @@ test('a lease can be granted, inspected, listed and revoked', async (t) => {
 
 test('the server chooses a missing lease ID and rejects invalid grants', async (t) => {
   const etcd = await startTestEtcd(t);
+  etcd.member.machine.stopClock();
   const { ID } = await grant(etcd, { TTL: -5n });
   assert.ok(ID > 0n);
   await assert.rejects(grant(etcd, { ID, TTL: 10n }), { message: '9 etcdserver: lease already exists' });

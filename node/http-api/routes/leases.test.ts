@@ -4,7 +4,8 @@ import type { ApiLeaseResponse } from '../../../client/types.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 test('a lease can be granted, listed, renewed, inspected and revoked', async (t) => {
-  const { request, post, put } = await startTestApi(t);
+  const { request, post, put, member } = await startTestApi(t);
+  member.machine.stopClock();
   const granted = (await (await post('/v1/leases', { id: '42', ttl_seconds: 60 })).json()) as ApiLeaseResponse;
   assert.deepEqual(granted, { id: '42', ttl_seconds: 60, revision: 1 });
   await put('/v1/kv/text?lease=42', '');

@@ -18,6 +18,7 @@ for (const [cluster, tokenKey, passwordHash, isRestored, isReplaced] of [
 ] as const) {
   test(`a cluster that ${cluster} ${isReplaced ? 'replaces its key once' : 'keeps its tokens'}`, async (t) => {
     const member = await startTestMember(t);
+    member.machine.stopClock();
     for (const change of [
       { kind: 'AddUser', name: 'root', passwordHash },
       { kind: 'GrantRole', name: 'root', role: 'root' },

@@ -35,6 +35,7 @@ export class TestMachine {
   readonly #disk = new MemoryDisk();
   readonly #engines = new Map<string, MemoryEngine>();
   #member: LocalMember | null = null;
+  #stoppedAtMs: number | null = null;
 
   constructor(id: number, network: MemoryNetwork, { thresholds = {}, budgetBytes = 8_000_000 }: TestMemberOptions) {
     this.id = id;
@@ -65,8 +66,14 @@ export class TestMachine {
     return { id: this.id, name, peerAddress, incarnation: String(this.id).repeat(32) };
   }
 
+  /** Stops the monotonic clock, so that no lease or call expires while the process stalls. Timers still fire. */
+  stopClock(): void {
+    // A whole number keeps the differences between times exact.
+    this.#stoppedAtMs = Math.ceil(systemClock.nowMs());
+  }
+
   async start(): Promise<void> {
-    const clock: Clock = { ...systemClock, nowMs: () => systemClock.nowMs() + this.aheadMs };
+    const clock: Clock = { ...systemClock, nowMs: () => (this.#stoppedAtMs ?? systemClock.nowMs()) + this.aheadMs };
     this.#member = await LocalMember.start({
       options: this.#options,
       openDirectory: () => this.#openDirectory(),

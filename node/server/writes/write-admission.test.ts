@@ -99,6 +99,8 @@ test('every member names the member whose disk is nearly full', async (t) => {
   const full = members.find((member) => member !== leader)!.replica!;
   t.mock.getter(full.space, 'shouldReportLow', () => true);
   await until(() => leader.replica!.space.isGrowthRefused);
+  // The report expires, and a follower waits only briefly for the names.
+  for (const machine of machines) machine.stopClock();
   const message = new RegExp(`^the disk of member m${full.id} is nearly full`);
   for (const member of members)
     await assert.rejects(member.propose(put('k', 'v'), OPTIONS), { code: 'no_space', message });
