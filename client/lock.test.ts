@@ -106,7 +106,7 @@ test('losing the lock aborts the signal of the job and rejects withLock', async 
     'job',
     async (signal, { key }) => {
       await client.revokeLease(key.split('/')[1]!);
-      await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+      await until(() => signal.aborted);
       return 'the job took no notice';
     },
     { ttlSeconds: 1 },

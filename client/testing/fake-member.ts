@@ -1,6 +1,7 @@
 /** An HTTP server with scripted responses that records the requests it receives. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { type ApiErrorCode, apiHeaders } from '../types.ts';
 
 export type Asked = {
@@ -94,8 +95,5 @@ export function eventStream(
 
 /** An address with no listener. */
 export async function deadEndpoint(): Promise<string> {
-  const member = await FakeMember.start(hangUp);
-  const { url } = member;
-  await member[Symbol.asyncDispose]();
-  return url;
+  return `http://127.0.0.1:${await freePorts(1)}`;
 }
