@@ -17,9 +17,11 @@ export function monitorLongestDelay(
 ): () => number {
   intervalsNs.enable();
   let previousMaxNs = 0;
-  setInterval(() => {
+  const endPeriod = (): void => {
     previousMaxNs = intervalsNs.max;
     intervalsNs.reset();
-  }, PERIOD_MS).unref();
+  };
+  // After a stall, this timer may fire before the sampler's, and an immediate reset would discard the stall.
+  setInterval(() => setImmediate(endPeriod), PERIOD_MS).unref();
   return () => Math.max(0, Math.max(previousMaxNs, intervalsNs.max) / 1e6 - EVENT_LOOP_SAMPLE_MS) / 1000;
 }
