@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Code } from './grpc/status.ts';
 import { allMethods } from './methods.ts';
+import { enableAuth } from './testing/enable-auth.ts';
 import type { Message } from './testing/grpc-client.ts';
 import { contextOf, startTestEtcd } from './testing/start-test-etcd.ts';
 
@@ -39,7 +40,7 @@ const served: readonly (readonly [path: string, type: string, own: Message, more
   ],
 ];
 
-test('a learner serves only local reads', async (t) => {
+test('a learner serves only local reads outside the Auth service', async (t) => {
   const { client, member, faults } = await startTestEtcd(t);
   member.isLearner = true;
   const codeOf = async (path: string, type: string, request: Message): Promise<readonly [number, string]> => {
@@ -60,9 +61,28 @@ test('a learner serves only local reads', async (t) => {
     if (more !== undefined) assert.deepEqual(await codeOf(path, type, more), refused, path);
   }
   const names = new Set(served.map(([path]) => path));
-  const others = Object.keys(allMethods(contextOf(member))).filter((path) => !names.has(path.slice(1)));
-  assert.ok(others.length > 30);
+  const others = Object.keys(allMethods(contextOf(member))).filter(
+    (path) => !names.has(path.slice(1)) && !path.includes('.Auth/'),
+  );
+  assert.ok(others.length > 20);
   // An empty message is valid for every type.
   for (const path of others) assert.deepEqual(await codeOf(path.slice(1), 'etcdserverpb.Status', {}), refused, path);
   assert.deepEqual(faults, []);
+});
+
+test('users log in and are managed through a learner', async (t) => {
+  const etcd = await enableAuth(t);
+  etcd.member.isLearner = true;
+  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
+  const grant = { user: 'app', role: 'root' };
+  const attempt = await etcd.as(
+    await etcd.tokenOf('app', 'p'),
+    'Auth/UserGrantRole',
+    'AuthUserGrantRoleRequest',
+    grant,
+  );
+  assert.equal(attempt.code, Code.PermissionDenied);
+  await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', grant);
+  const read = await etcd.as(await etcd.tokenOf('app', 'p'), 'KV/Range', 'RangeRequest', { key, serializable: true });
+  assert.equal(read.code, Code.Ok);
 });

@@ -31,6 +31,8 @@ export function allMethods(etcd: EtcdContext): Methods {
   };
   for (const path of administrative) methods[path] = guarded(methods[path]!, etcd);
   for (const [path, method] of Object.entries(methods)) {
+    // Learners serve the whole HTTP API, whose clients log in and manage users through this service.
+    if (path.startsWith('/etcdserverpb.Auth/')) continue;
     if (!servedByLearners.has(path)) methods[path] = ofVoters(method, etcd);
   }
   return methods;
