@@ -111,9 +111,10 @@ const incidents: readonly Incident[] = [
   },
   {
     name: 'a restart, which replays the log',
-    run: async (cluster, { leader, follower, term }) => {
-      await cluster.kill(follower);
-      cluster.restart(follower);
+    run: async (cluster, { leader, other, term }) => {
+      // Each restart can count as a leader change. A third restart of `follower` could therefore fire LeaderChurn.
+      await cluster.kill(other);
+      cluster.restart(other);
       await cluster.settled();
       const panels = {
         ...votersUp(3),
@@ -151,6 +152,7 @@ const incidents: readonly Incident[] = [
   {
     name: 'a stalled follower',
     run: async (cluster, { leader, follower, term }) => {
+      // A member can miss a stall that spans the end of a 30-second measuring period. This one has just restarted.
       follower.process.kill('SIGSTOP');
       await sleep(STALL_MS);
       follower.process.kill('SIGCONT');
@@ -240,12 +242,13 @@ describe('the dashboard and the alerts show', () => {
   }
 });
 
-/** Restarts the members that are down. */
+/** Restarts the members that are down, and prefers one of them as `follower`. */
 async function recover(cluster: LocalCluster): Promise<Roles> {
-  for (const member of cluster.members) if (member.process.signalCode !== null) cluster.restart(member);
+  const down = cluster.members.filter(({ process }) => process.signalCode !== null);
+  for (const member of down) cluster.restart(member);
   await cluster.settled();
   const leader = await cluster.leader();
-  const [follower, other] = cluster.members.filter((member) => member !== leader);
+  const [follower, other] = [...new Set([...down, ...cluster.members])].filter((member) => member !== leader);
   return { leader, follower: follower!, other: other!, term: (await cluster.reportedStatusOf(leader)).term! };
 }
 
