@@ -10,7 +10,8 @@ test('a member whose data was deleted turns unready and rejects writes, but serv
   t.after(() => cluster.remove());
   const { url, directory } = cluster.members[0]!;
   await cluster.client().put('key', 'Only-in-memory');
-  for (const name of await readdir(directory)) await rm(join(directory, name), { recursive: true });
+  // The member may rename a temporary file after it has been listed.
+  for (const name of await readdir(directory)) await rm(join(directory, name), { recursive: true, force: true });
   await until('the member is unready', async () => (await fetch(`${url}/readyz`)).status === 503);
   for (const method of ['PUT', 'DELETE']) {
     const response = await fetch(`${url}/v1/kv/key`, { method });

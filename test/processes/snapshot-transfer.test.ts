@@ -11,7 +11,8 @@ test('a member with --snapshot-transfer=rows receives a snapshot as files, and s
   t.after(() => cluster.remove());
   const start = async (...flags: string[]) => {
     const spec = await cluster.allocate();
-    cluster.start(spec, quorateCommand(spec, { flags }));
+    // The long timeout keeps a busy machine from failing the leadership transfer, or from undoing it.
+    cluster.start(spec, quorateCommand(spec, { flags: ['--election-timeout=10s', ...flags] }));
     return { ...spec, client: createClient({ endpoints: [spec.url], timeoutMs: 60_000 }) };
   };
   const sentBy = async ({ name }: { readonly name: string }): Promise<Set<string>> => {

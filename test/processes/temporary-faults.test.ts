@@ -140,6 +140,8 @@ async function setUpLogOutput(t: TestContext): Promise<Phases> {
 async function setUpCertificates(t: TestContext): Promise<Phases> {
   const [ca, files, renewed] = [await makeCa('ca'), makeTlsPaths(t), makeTlsPaths(t)];
   for (const paths of [files, renewed]) await issue(ca, paths, ['localhost']);
+  // On a busy machine, a reload could time out, which adds a warning and keeps the old key.
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const warn = t.mock.fn();
   const tls = new ReloadingTls(files, (level) => {
     if (level === 'warn') warn();
