@@ -152,7 +152,6 @@ const incidents: readonly Incident[] = [
   {
     name: 'a stalled follower',
     run: async (cluster, { leader, follower, term }) => {
-      // A member can miss a stall that spans the end of a 30-second measuring period. This one has just restarted.
       follower.process.kill('SIGSTOP');
       await sleep(STALL_MS);
       follower.process.kill('SIGCONT');
