@@ -75,14 +75,19 @@ test('a cluster loses no write when kubeadm replaces one member with its backup'
   await etcdctl(upgraded.url, 'put', 'key', 'after the backup');
   await upgraded.stop();
   await replaceMemberWithCopy(upgraded);
-  const { process: child } = upgraded.spawn('quorate');
+  upgraded.spawn('quorate');
   // Only a leader that counted the lost entry can notice the rollback.
+  const isParked = async (): Promise<boolean> => (await upgraded.log()).includes('"reason":"Damaged"');
   const hasCaughtUp = async (): Promise<boolean> => (await fetch(`${upgraded.url}/health`)).ok;
-  await until('the member to exit or catch up', async () => child.exitCode !== null || hasCaughtUp(), {
+  await until('the member to park or catch up', async () => (await isParked()) || hasCaughtUp(), {
     retryOnError: true,
     describeState: () => upgraded.log(),
   });
-  if (child.exitCode === null) assert.equal(await valueOn(upgraded), 'after the backup\n');
-  else assert.match(await upgraded.log(), /To replace this member/);
+  if (await isParked()) {
+    assert.match(await upgraded.log(), /If a disk was rolled back, remove this member/);
+    assert.equal(await hasCaughtUp(), false);
+  } else {
+    assert.equal(await valueOn(upgraded), 'after the backup\n');
+  }
   assert.equal(await valueOn(other), 'after the backup\n');
 });
