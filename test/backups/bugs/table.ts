@@ -36,7 +36,7 @@ export const bugs: readonly Bug[] = [
     replace: 'return true;',
     finds: /never existed/,
     seeds: 300,
-    lastFoundBy: 64,
+    lastFoundBy: 7,
   },
   {
     name: 'prune themselves',
@@ -45,7 +45,7 @@ export const bugs: readonly Bug[] = [
     replace: 'true',
     finds: /reported backup .* does not exist/,
     seeds: 300,
-    lastFoundBy: 9,
+    lastFoundBy: 35,
   },
   {
     name: 'take a lagging member for a fork',
@@ -54,7 +54,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (true) return',
     finds: /without a fork/,
     seeds: 300,
-    lastFoundBy: 3,
+    lastFoundBy: 29,
   },
   {
     name: 'take the highest timeline for the live one',
@@ -63,7 +63,7 @@ export const bugs: readonly Bug[] = [
     replace: '0',
     finds: /not the live one/,
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 36,
   },
   {
     name: 'find a timeline only by its start record',
