@@ -46,6 +46,12 @@ export class ConsentRequired extends FollowError {
   }
 }
 
+/**
+ * The source refused a fence, because it has already lifted one with the same or a higher attempt number. Either another
+ * switchover overtook this one, or a rollback of the standby's volumes reset its session numbers.
+ */
+export class FenceOutdated extends FollowError {}
+
 /** Whether the cluster definitely did not apply the request. After any other error, it may have. */
 export function isRefusal(error: unknown): boolean {
   return error instanceof QuorateError && !isInDoubt(error) && !isTransientError(error);

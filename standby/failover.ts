@@ -6,7 +6,7 @@ import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
 import type { Clock } from './clock.ts';
 import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
-import { FollowError, isTransient } from './error.ts';
+import { FenceOutdated, FollowError, isTransient } from './error.ts';
 import { etcdFence, quorateFence } from './fence.ts';
 import type { Source, SourceConnection } from './source.ts';
 
@@ -122,6 +122,12 @@ async function fenceWhenBack(
         connection.close();
       }
     } catch (error) {
+      // A retry cannot succeed, because the promotion has fixed the attempt number.
+      if (error instanceof FenceOutdated) {
+        throw new FollowError(
+          `${error.message}. The standby was probably rolled back to a time before an aborted switchover. Both clusters now accept writes: stop the former source yourself`,
+        );
+      }
       if (!isTransient(error)) throw error;
       // A mistyped address looks like a lost source, and would leave the real one accepting writes.
       if (!hasReported) onMessage(`the source is not fenced yet; check its address: ${(error as Error).message}`);

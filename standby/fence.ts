@@ -3,7 +3,7 @@
  * carries the number of its switchover attempt, so that an aborted attempt cannot lift the fence of a later one.
  */
 import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
-import { FollowError, isRefusal } from './error.ts';
+import { FenceOutdated, FollowError, isRefusal } from './error.ts';
 import type { Source, SourceConnection } from './source.ts';
 
 export type Fence = {
@@ -58,7 +58,9 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
       } catch (error) {
         if (!isRefusal(error)) throw error;
         raised = 'No';
-        throw new FollowError(`the source refused to stop writes: ${(error as Error).message}`);
+        const message = `the source refused to stop writes: ${(error as Error).message}`;
+        // All refusals of a fence have the same error code.
+        throw message.includes('has already been lifted') ? new FenceOutdated(message) : new FollowError(message);
       }
     },
     async lift() {

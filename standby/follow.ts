@@ -13,6 +13,7 @@ import { copy } from './copy.ts';
 import {
   ConsentRequired,
   explainLockout,
+  FenceOutdated,
   FollowError,
   HistoriesDiffer,
   isRefusal,
@@ -275,6 +276,8 @@ class Follower {
 /** Returns null to give up. A switchover does not wait for an administrator, because one is watching it. */
 function chooseRetryDelayMs(error: unknown, mode: FollowOptions['mode']): number | null {
   if (isTransient(error) || isSessionOver(error)) return RETRY_MS;
+  // Each new session has a higher attempt number, so the source eventually accepts the fence.
+  if (error instanceof FenceOutdated) return RETRY_MS;
   if (mode !== 'Follow') return null;
   if (error instanceof ConsentRequired) return CONSENT_POLL_MS;
   return isShortage(error) ? SHORTAGE_RETRY_MS : null;

@@ -282,3 +282,50 @@ for (const when of ['before', 'during']) {
       assert.equal(b.store.lease(7n)?.ttlSeconds, 600);
     }));
 }
+
+test('a standby applies a delete that etcd compacts between the copy and the start of the watch', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands, world } = scene;
+    await scene.put(a, 'deleted', 'kept');
+    commands.follow(a, b, 'Follow');
+    await scene.until(() => b.store.revision === a.store.revision);
+    await a.apply(del('deleted'));
+    await a.apply({ kind: 'Compact', revision: a.store.revision });
+    await scene.put(a, 'later');
+    await scene.until(() => followedToJson(b.store).replication?.synced?.revision === a.store.revision);
+    assert.deepEqual(keysOf(b), ['kept', 'later']);
+    assert.match(world.trace.join('\n'), /following from revision 3\n.*has compacted revision 3; retrying/);
+  }));
+
+/** Leaves the source with a lifted fence whose attempt number is several sessions ahead of the standby. */
+async function rollBackStandbyAfterAbortedSwitchovers(scene: Scene): Promise<void> {
+  const { a, b, commands } = scene;
+  await scene.put(a, 'base');
+  await scene.sync(a, b);
+  const volumes = await b.backUp();
+  for (const name of ['first', 'second', 'third']) {
+    const run = commands.follow(a, b, 'Switch');
+    const syncTime = () => followedToJson(b.store).replication?.synced?.time;
+    const before = syncTime();
+    await scene.until(() => syncTime() !== before);
+    await a.apply({ kind: 'ChangeAuth', change: { kind: 'AddRole', name } });
+    assert.match(await scene.errorOf(run), /users or roles changed during the switchover/);
+  }
+  await b.restart(volumes);
+}
+
+test('a switchover completes after the standby was rolled back to before aborted switchovers', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await rollBackStandbyAfterAbortedSwitchovers(scene);
+    assert.equal(await scene.errorOf(commands.follow(a, b, 'Switch')), 'none');
+    assert.deepEqual([a.isWritable, b.isWritable], [false, true]);
+  }));
+
+test('a failover to a rolled-back standby reports that it cannot fence the source', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await rollBackStandbyAfterAbortedSwitchovers(scene);
+    assert.match(await scene.errorOf(commands.failOver(a, b, false)), /rolled back.*stop the former source yourself/);
+    assert.equal(b.state, 'Promoted');
+  }));
