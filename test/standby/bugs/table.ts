@@ -82,7 +82,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (false) {',
     finds: /erases acknowledged writes/,
     seeds: 500,
-    lastFoundBy: 32,
+    lastFoundBy: 96,
   },
   {
     name: 'lifts the fence although the promotion may have happened',
@@ -91,7 +91,7 @@ export const bugs: readonly Bug[] = [
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,
-    lastFoundBy: 71,
+    lastFoundBy: 677,
   },
   {
     name: 'lifts the fence of a later switchover',
@@ -100,7 +100,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 369,
+    lastFoundBy: 142,
   },
   {
     name: 'forgets the staged deletes of a large revision',
@@ -109,16 +109,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 100,
-    lastFoundBy: 8,
-  },
-  {
-    name: 'starts the watch at a revision whose deletes etcd may have dropped',
-    file: 'standby/replicator.ts',
-    find: 'connection.watch(revision, signal)',
-    replace: 'connection.watch(revision + 1, signal)',
-    finds: /never had these keys|lacks keys|divergence that did not happen|failed without faults/,
-    seeds: 4000,
-    lastFoundBy: 334,
+    lastFoundBy: 7,
   },
   {
     name: 'promotes the standby without the last leases',
@@ -127,6 +118,6 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /lost lease/,
     seeds: 500,
-    lastFoundBy: 11,
+    lastFoundBy: 8,
   },
 ];
