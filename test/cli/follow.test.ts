@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { foundingRecord } from '../../client/bootstrap.ts';
+import { createClient } from '../../client/index.ts';
 import { operation } from '../../client/transaction.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
@@ -91,7 +92,9 @@ test('a delete of 110,000 keys reaches the standby as one revision', async (t) =
     LocalCluster.form(1),
   ]);
   t.after(() => Promise.all([source.remove(), standby.remove()]));
-  const [theirs, ours] = [source.client(), standby.client()];
+  const theirs = source.client();
+  // Counting the deleted keys can outlast a default attempt on a busy machine, and each retry would start over.
+  const ours = createClient({ endpoints: [standby.members[0]!.url], timeoutMs: 60_000, attemptTimeoutMs: 60_000 });
   for (let first = 0; first < KEYS; first += KEYS_PER_TXN) {
     const keys = Array.from({ length: KEYS_PER_TXN }, (_, n) => `many/${first + n}`);
     await theirs.txn({ then: keys.map((key) => operation.put(key, '')) });
