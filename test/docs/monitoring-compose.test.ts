@@ -46,7 +46,9 @@ test('Prometheus loads the alerts and scrapes all members', async () => {
 
   const prometheus = running.adopt(await Prometheus.startWith(config), (started) => started.stop());
   const { expr } = panelQueries('members', '1m').find(({ panel }) => panel === 'Voters up')!;
-  const { metric } = await until('three voters', async () => (await prometheus.query(`(${expr}) == 1`))[0] ?? null);
+  const { metric } = await until('three voters', async () =>
+    (await prometheus.query(expr)).find(({ metric }) => metric['running'] === '3'),
+  );
   assert.deepEqual(metric, {
     namespace: 'compose',
     quorate_dev_cluster: 'demo',
