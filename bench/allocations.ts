@@ -20,6 +20,12 @@ const ROUNDS = 3;
 /** A multiple of the cluster size, so that the leader gets the same share in both clusters. */
 const REQUESTS_PER_ROUND = 300;
 const VALUE = Buffer.alloc(VALUE_BYTES, 'v');
+const STABLE_COUNT_FLAGS: readonly string[] = [
+  // Optimized code avoids some allocations, and the time at which V8 optimizes a function varies.
+  '--max-opt=1',
+  // V8's total also counts the unused part of each linear allocation buffer, which adds up to a third.
+  '--no-inline-new',
+];
 
 type Send = (client: EtcdClient, key: string) => Promise<unknown>;
 type Clusters = readonly [ours: RunningCluster, released: RunningCluster];
@@ -35,8 +41,7 @@ export async function compareAllocations(): Promise<readonly string[]> {
   await using resources = new AsyncDisposableStack();
   const directory = mkdtempSync(join(tmpdir(), 'allocations-'));
   const start = async (system: System): Promise<RunningCluster> => {
-    // Optimized code avoids some allocations, and the time at which V8 optimizes a function varies.
-    const cluster = await system.start({ nodeFlags: ['--max-opt=1', reporterFlag(directory)] });
+    const cluster = await system.start({ nodeFlags: [...STABLE_COUNT_FLAGS, reporterFlag(directory)] });
     resources.defer(cluster.stop);
     return cluster;
   };
