@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { bufferFlags, givenLimitBytes, missingFlags, operatorNodeFlags } from './memory-flags.ts';
+import { bufferFlags, givenLimitBytes, missingFlags, operatorNodeFlags, readMissingFlags } from './memory-flags.ts';
 
 const flags = ['--max-semi-space-size=4', '--max-old-space-size=300'];
 
@@ -37,14 +37,23 @@ test('checks the last of several heap limits, which is the one that V8 uses', ()
 
 test('V8 accepts the flags that are added to --max-heap-size', () => {
   for (const [given, expectedMiB] of [
-    ['--max-heap-size=400', 400],
-    ['--max-heap-size=4096', 300],
+    [['--max-heap-size=400'], 400],
+    [['--max-heap-size=4096'], 300],
+    [['--max-heap-size=300', '--max-old-space-size=4096'], 302],
   ] as const) {
-    const all = [given, ...missingFlags(flags, [given], 600)];
+    const all = [...given, ...missingFlags(flags, given, 600)];
     assert.deepEqual(missingFlags(flags, all, 600), []);
     const bytes = execFileSync(process.execPath, [...all, '--print', 'v8.getHeapStatistics().heap_size_limit']);
     assert.equal(Math.round(Number(bytes) / 2 ** 20), expectedMiB);
   }
+});
+
+test('a heap limit on the command line overrides that in NODE_OPTIONS', (t) => {
+  const [small, large] = ['--max-old-space-size=16', `--max-old-space-size=${2 ** 30}`];
+  const environment = t.mock.property(process, 'env', { NODE_OPTIONS: small });
+  assert.deepEqual(readMissingFlags(flags.slice(1), [large]), flags.slice(1));
+  environment.mock.mockImplementation({ NODE_OPTIONS: large });
+  assert.deepEqual(readMissingFlags(flags.slice(1), [small]), []);
 });
 
 test('--memory-limit is found in either spelling, and overrides its variable', () => {

@@ -85,14 +85,14 @@ export function givenLimitBytes(args: readonly string[], env: NodeJS.ProcessEnv)
 export function applyMemoryFlags(command: string | undefined): void {
   const isMember = command === 'node' || command === 'etcd';
   const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags(limitMiB) : [];
-  const missing = flagsToAdd(flags, process.execArgv);
+  const missing = readMissingFlags(flags, process.execArgv);
   if (missing.length === 0 || process.execve === undefined) return;
   const args = [process.execPath, ...process.execArgv, ...missing, ...process.argv.slice(1)];
   process.execve(process.execPath, args, { ...process.env, ...memberEnvironment });
 }
 
-/** The flags that a process lacks if it has this environment and `execArgv`. */
-export function flagsToAdd(flags: readonly string[], execArgv: readonly string[]): readonly string[] {
+/** The flags that a process lacks if it has this process's NODE_OPTIONS and `execArgv`. */
+export function readMissingFlags(flags: readonly string[], execArgv: readonly string[]): readonly string[] {
   return missingFlags(flags, [...(process.env['NODE_OPTIONS'] ?? '').split(' '), ...execArgv], limitMiB);
 }
 
@@ -109,18 +109,22 @@ const HEAP_LIMIT_FLAGS: readonly string[] = ['--max-old-space-size', '--max-heap
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
   const isTooMuch = (flag: string): boolean =>
     HEAP_LIMIT_FLAGS.includes(nameOf(flag)) && Number(flag.split('=')[1]) > MAX_HEAP_SHARE * limitMiB;
-  const hasTotalLimit = given.some((one) => nameOf(one) === '--max-heap-size');
-  return (hasTotalLimit ? withTotalLimit(flags) : flags).filter((flag) => {
+  return adaptToTotalLimit(flags, given.map(nameOf)).filter((flag) => {
     const last = given.findLast((one) => nameOf(one) === nameOf(flag));
     return last === undefined || (last !== flag && isTooMuch(last));
   });
 }
 
 /** V8 aborts if it gets the sizes of both generations in addition to the size of the whole heap. */
-function withTotalLimit(flags: readonly string[]): readonly string[] {
-  return flags
-    .filter((flag) => nameOf(flag) !== '--max-semi-space-size')
-    .map((flag) => flag.replace('--max-old-space-size', '--max-heap-size'));
+function adaptToTotalLimit(flags: readonly string[], givenNames: readonly string[]): readonly string[] {
+  if (!givenNames.includes('--max-heap-size')) return flags;
+  return flags.flatMap((flag) => {
+    if (nameOf(flag) === '--max-semi-space-size') return [];
+    if (nameOf(flag) !== '--max-old-space-size') return [flag];
+    const total = flag.replace('--max-old-space-size', '--max-heap-size');
+    // An old generation may exceed the whole heap's limit, so a given one is checked too.
+    return givenNames.includes('--max-old-space-size') ? [total, flag] : [total];
+  });
 }
 
 /** V8 accepts underscores for dashes, and `--no-NAME` sets the same option as `--NAME`. */

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, renameSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { backoffMs } from '../../node/runtime/backoff.ts';
-import { flagsToAdd, memberEnvironment, memberNodeFlags } from '../memory-flags.ts';
+import { memberEnvironment, memberNodeFlags, readMissingFlags } from '../memory-flags.ts';
 import { endOfFile } from './end-of-file.ts';
 import { exitReasonIn } from './exit-reason.ts';
 import { HOST, type PlannedMember } from './plan.ts';
@@ -56,7 +56,7 @@ export class MemberProcess {
       'listen-peer': `${HOST}:${peerPort}`,
     };
     const args = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`);
-    const child = spawn(process.execPath, [...flagsToAdd(memberNodeFlags, []), MAIN, 'node', ...args], {
+    const child = spawn(process.execPath, [...readMissingFlags(memberNodeFlags, []), MAIN, 'node', ...args], {
       env: { ...process.env, ...memberEnvironment },
       // Use a separate process group, so that Ctrl-C in the terminal does not reach all members at once.
       detached: true,
