@@ -35,16 +35,25 @@ test('checks the last of several heap limits, which is the one that V8 uses', ()
   assert.deepEqual(missingFlags([small], [large, '--max-old-space-size=200'], 600), []);
 });
 
-test('V8 accepts the flags that are added to --max-heap-size', () => {
-  for (const [given, expectedMiB] of [
-    [['--max-heap-size=400'], 400],
-    [['--max-heap-size=4096'], 300],
-    [['--max-heap-size=300', '--max-old-space-size=4096'], 302],
+test('V8 accepts the added flags, and its heap then fits the container', () => {
+  const defaultMiB = 300 + 3 * 4;
+  for (const [options, expectedMiB] of [
+    ['--max-heap-size=400', 400],
+    ['"--max-heap-size=400"', 400],
+    ['--max-heap-size=4096', defaultMiB],
+    ['--max-heap-size=4096 --max-semi-space-size=128', defaultMiB],
+    ['--max-heap-size=300 --max-old-space-size=4096', defaultMiB],
+    ['--max-heap-size=450 --max-old-space-size=250', defaultMiB],
+    ['--max-old-space-size="4096"', defaultMiB],
+    ['--max-old-space-size=0', defaultMiB],
+    ['--max-semi-space-size=256', defaultMiB],
   ] as const) {
-    const all = [...given, ...missingFlags(flags, given, 600)];
-    assert.deepEqual(missingFlags(flags, all, 600), []);
-    const bytes = execFileSync(process.execPath, [...all, '--print', 'v8.getHeapStatistics().heap_size_limit']);
-    assert.equal(Math.round(Number(bytes) / 2 ** 20), expectedMiB);
+    const given = options.split(' ');
+    const added = missingFlags(flags, given, 600);
+    assert.deepEqual(missingFlags(flags, [...given, ...added], 600), [], options);
+    const args = [...added, '--print', 'v8.getHeapStatistics().heap_size_limit'];
+    const bytes = execFileSync(process.execPath, args, { env: { NODE_OPTIONS: options } });
+    assert.equal(Math.round(Number(bytes) / 2 ** 20), expectedMiB, options);
   }
 });
 

@@ -98,39 +98,52 @@ export function readMissingFlags(flags: readonly string[], execArgv: readonly st
 
 /** The largest share of the container's memory that the heap may use. */
 const MAX_HEAP_SHARE = 0.75;
-const HEAP_LIMIT_FLAGS: readonly string[] = ['--max-old-space-size', '--max-heap-size'];
+const TOTAL_SIZE = '--max-heap-size';
+const OLD_SIZE = '--max-old-space-size';
+const SEMI_SIZE = '--max-semi-space-size';
 
 /**
- * Returns the flags that the process lacks. A heap limit that is too large for the container counts as missing, so that
- * it is overridden. Otherwise the kernel would kill the member before V8 collects garbage. This can happen after a
- * vertical autoscaler lowers the pod's memory limit.
+ * Returns the flags that the process lacks. If the given heap sizes are too large for the container, they count as
+ * missing, so that they are overridden. Otherwise the kernel would kill the member before V8 collects garbage. This can
+ * happen after a vertical autoscaler lowers the pod's memory limit.
  * @param given in the order in which V8 reads them. The last value of a flag applies.
  */
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
-  const isTooMuch = (flag: string): boolean =>
-    HEAP_LIMIT_FLAGS.includes(nameOf(flag)) && Number(flag.split('=')[1]) > MAX_HEAP_SHARE * limitMiB;
-  return adaptToTotalLimit(flags, given.map(nameOf)).filter((flag) => {
-    const last = given.findLast((one) => nameOf(one) === nameOf(flag));
-    return last === undefined || (last !== flag && isTooMuch(last));
+  const isTooLarge = estimateHeapMiB(flags, given) > MAX_HEAP_SHARE * limitMiB;
+  const hasTotal = sizeMiB(given, TOTAL_SIZE) > 0;
+  const missing = flags.filter((flag) => {
+    const name = nameOf(flag);
+    if (name !== OLD_SIZE && name !== SEMI_SIZE) return !given.some((one) => nameOf(one) === name);
+    if (isTooLarge) return sizeMiB(given, name) !== sizeMiB(flags, name);
+    // V8 aborts if it gets the sizes of both generations in addition to the total.
+    return !hasTotal && sizeMiB(given, name) === 0;
   });
+  return isTooLarge && hasTotal ? [`${TOTAL_SIZE}=0`, ...missing] : missing;
 }
 
-/** V8 aborts if it gets the sizes of both generations in addition to the size of the whole heap. */
-function adaptToTotalLimit(flags: readonly string[], givenNames: readonly string[]): readonly string[] {
-  if (!givenNames.includes('--max-heap-size')) return flags;
-  return flags.flatMap((flag) => {
-    if (nameOf(flag) === '--max-semi-space-size') return [];
-    if (nameOf(flag) !== '--max-old-space-size') return [flag];
-    const total = flag.replace('--max-old-space-size', '--max-heap-size');
-    // An old generation may exceed the whole heap's limit, so a given one is checked too.
-    return givenNames.includes('--max-old-space-size') ? [total, flag] : [total];
-  });
+/** An upper bound for the heap that the given sizes allow, not counting a young generation of the default size. */
+function estimateHeapMiB(defaults: readonly string[], given: readonly string[]): number {
+  const [totalMiB, oldMiB] = [sizeMiB(given, TOTAL_SIZE), sizeMiB(given, OLD_SIZE)];
+  // The young generation gets the rest of the total, which V8's rounding can double.
+  if (totalMiB > 0) return oldMiB === 0 ? totalMiB : oldMiB + 2 * Math.max(0, totalMiB - oldMiB);
+  const extraYoungMiB = 3 * Math.max(0, sizeMiB(given, SEMI_SIZE) - sizeMiB(defaults, SEMI_SIZE));
+  return (oldMiB || sizeMiB(defaults, OLD_SIZE)) + extraYoungMiB;
 }
 
-/** V8 accepts underscores for dashes, and `--no-NAME` sets the same option as `--NAME`. */
+/** The last value of a size flag. As in V8, 0 means that it is not set. */
+function sizeMiB(flags: readonly string[], name: string): number {
+  const last = flags.findLast((flag) => nameOf(flag) === name);
+  return Number(last?.replaceAll('"', '').split('=')[1]) || 0;
+}
+
+/**
+ * NODE_OPTIONS may contain quotes. V8 accepts one leading dash and underscores for dashes, and `--no-NAME` sets the same
+ * option as `--NAME`.
+ */
 function nameOf(flag: string): string {
   return flag
     .replace(/=.*/, '')
+    .replaceAll('"', '')
     .replaceAll('_', '-')
-    .replace(/^--no-/, '--');
+    .replace(/^--?(?:no-)?/, '--');
 }
