@@ -23,7 +23,7 @@ const VALUE = Buffer.alloc(VALUE_BYTES, 'v');
 const STABLE_COUNT_FLAGS: readonly string[] = [
   // Optimized code avoids some allocations, and the time at which V8 optimizes a function varies.
   '--max-opt=1',
-  // V8's total also counts the unused part of each linear allocation buffer, which adds up to a third.
+  // The unused parts of V8's linear allocation buffers would inflate the total by as much as a third.
   '--no-inline-new',
 ];
 
