@@ -48,6 +48,10 @@ RocksDB's buffers and cache add about 65 MiB to [an idle member's memory](perfor
 | Filter for missing keys | 2 bytes per key, up to 32 MiB |
 | Leases | About 200 bytes each, or 500 on the leader |
 | Garbage that awaits collection | About as much as the live JavaScript heap and its buffers |
+
+A member limits its JavaScript heap to about half of its memory limit. To change that, set \`--max-old-space-size\`, \`--max-semi-space-size\` or \`--max-heap-size\` in \`NODE_OPTIONS\`.
+If your sizes add up to more than three quarters of the memory limit, the member replaces all of them with its defaults. Otherwise, the kernel could kill it before V8 collects garbage.
+The \`memory_limit\` log event reports the resulting limit as \`heap_bytes\`. A RaftCluster does not accept \`NODE_OPTIONS\`, so change its memory limit instead.
 `;
 
 function section(group: string, rows: readonly About[]): string {
