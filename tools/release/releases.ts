@@ -17,6 +17,7 @@ export const releases: readonly Release[] = [
   { version: '0.2.0', commit: 'fb6c97ef29c00255042c3f3b6048f9028e6a033c', newestFormat: 6 },
   { version: '0.3.0', commit: '9341fdb45e8342fee5ad6f80dc81e935852dd589', newestFormat: 7 },
   { version: '0.4.0', commit: 'd2bc18f64a53a594d1d87179e7bf601f6696bea1', newestFormat: 7 },
+  { version: '0.5.0', commit: '97c3d7e3b1a4d6a254f8058c4a25b4a18bfb1b2f', newestFormat: 7 },
 ];
 
 export const lastRelease: Release = releases.at(-1)!;
