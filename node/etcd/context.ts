@@ -135,6 +135,11 @@ export class EtcdContext {
     this.reconfiguration = reconfiguration;
   }
 
+  /** Whether the member runs as `quorate etcd`. */
+  get hasEtcdFlags(): boolean {
+    return this.reconfiguration !== undefined;
+  }
+
   /** The version of etcd's storage schema, which changes only with minor versions. */
   get storageVersion(): string {
     return this.version.replace(/\.\d+$/, '.0');
@@ -183,9 +188,13 @@ export class EtcdContext {
     });
   }
 
-  /** Rejects the call on a learner, which serves only local reads. @throws GrpcError, RequestError */
-  assertNotLearner(): void {
-    if (this.member.position().isLearner) throw etcdError('notForLearner');
+  /**
+   * Rejects the call on a learner of `quorate etcd`, which serves only local reads, as in etcd. A learner of
+   * `quorate node` reports ready, so a load balancer sends it every kind of call.
+   * @throws GrpcError, RequestError
+   */
+  assertServesAllCalls(): void {
+    if (this.member.position().isLearner && this.hasEtcdFlags) throw etcdError('notForLearner');
   }
 
   /**

@@ -1,10 +1,10 @@
-/** Calls every method on a learner, which must reject all except those listed here. */
+/** Calls every method on a learner. With etcd's flags, it must reject all except those listed here. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Code } from './grpc/status.ts';
 import { allMethods } from './methods.ts';
 import { enableAuth } from './testing/enable-auth.ts';
-import type { Message } from './testing/grpc-client.ts';
+import type { GrpcClient, Message } from './testing/grpc-client.ts';
 import { contextOf, startTestEtcd } from './testing/start-test-etcd.ts';
 
 const key = Buffer.from('k');
@@ -40,10 +40,11 @@ const served: readonly (readonly [path: string, type: string, own: Message, more
   ],
 ];
 
-test('a learner serves only local reads outside the Auth service', async (t) => {
-  const { client, member, faults } = await startTestEtcd(t);
-  member.isLearner = true;
-  const codeOf = async (path: string, type: string, request: Message): Promise<readonly [number, string]> => {
+const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
+const refused = [Code.FailedPrecondition, 'etcdserver: rpc not supported for learner'] as const;
+
+function callerOf(client: GrpcClient) {
+  return async (path: string, type: string, request: Message): Promise<readonly [number, string]> => {
     const replies = path.endsWith('/RangeStream') ? `${type}Stream` : type;
     const stream = client.open(`/${path}`, [`${type}Request`, `${replies}Response`]);
     stream.send(request);
@@ -55,7 +56,28 @@ test('a learner serves only local reads outside the Auth service', async (t) => 
     );
     return first.finally(() => stream.http2.close());
   };
-  const refused = [Code.FailedPrecondition, 'etcdserver: rpc not supported for learner'] as const;
+}
+
+test('a learner of quorate node serves writes, linearizable reads, leases and watches', async (t) => {
+  const { client, member, faults } = await startTestEtcd(t);
+  member.isLearner = true;
+  const calls: typeof served = [
+    ...served,
+    ['etcdserverpb.KV/Put', 'etcdserverpb.Put', { key }],
+    ['etcdserverpb.Lease/LeaseGrant', 'etcdserverpb.LeaseGrant', { ID: 7, TTL: 60 }],
+    ['etcdserverpb.Lease/LeaseKeepAlive', 'etcdserverpb.LeaseKeepAlive', { ID: 7 }],
+    ['etcdserverpb.Watch/Watch', 'etcdserverpb.Watch', { create_request: { key } }],
+    ['v3lockpb.Lock/Lock', 'v3lockpb.Lock', { name: key, lease: 7 }],
+  ];
+  for (const [path, type, own, more = own] of calls)
+    assert.deepEqual(await callerOf(client)(path, type, more), [Code.Ok, ''], path);
+  assert.deepEqual(faults, []);
+});
+
+test('a learner of quorate etcd serves only local reads outside the Auth service', async (t) => {
+  const { client, member, faults } = await startTestEtcd(t, { reconfiguration });
+  member.isLearner = true;
+  const codeOf = callerOf(client);
   for (const [path, type, own, more] of served) {
     assert.deepEqual(await codeOf(path, type, own), [Code.Ok, ''], path);
     if (more !== undefined) assert.deepEqual(await codeOf(path, type, more), refused, path);
@@ -70,8 +92,8 @@ test('a learner serves only local reads outside the Auth service', async (t) => 
   assert.deepEqual(faults, []);
 });
 
-test('users log in and are managed through a learner', async (t) => {
-  const etcd = await enableAuth(t);
+test('users log in and are managed through a learner of quorate etcd', async (t) => {
+  const etcd = await enableAuth(t, undefined, {}, { reconfiguration });
   etcd.member.isLearner = true;
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
   const grant = { user: 'app', role: 'root' };

@@ -39,8 +39,8 @@ export function allMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * The methods that a learner serves from local state. The `KV` methods and `MemberList` reject linearizable requests
- * themselves.
+ * The methods that a learner of `quorate etcd` serves from local state. The `KV` methods and `MemberList` reject
+ * linearizable requests themselves.
  */
 const servedByLearners: ReadonlySet<string> = new Set([
   ...['Range', 'RangeStream', 'Txn'].map((name) => `/etcdserverpb.KV/${name}`),
@@ -50,11 +50,11 @@ const servedByLearners: ReadonlySet<string> = new Set([
   ...['v1', 'v1alpha'].map((version) => `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`),
 ]);
 
-/** Wraps a method so that a learner rejects it. The wrapper allocates no extra promise, because it runs for every write. */
+/** Makes such a learner reject a method. The wrapper allocates no extra promise, because it runs for every write. */
 function ofVoters({ kind, run }: Method, etcd: EtcdContext): Method {
   const unlessLearner = (input: never, call: Call, send: Send<Buffer>): Promise<unknown> => {
     try {
-      etcd.assertNotLearner();
+      etcd.assertServesAllCalls();
     } catch (error) {
       return Promise.reject(error as Error);
     }

@@ -49,7 +49,7 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       const address = addressOf(etcd, request.peerURLs);
       await assertHealthy(etcd, null, call);
       if (request.isLearner) await assertBelowMaxLearners(etcd, call);
-      const role = etcd.reconfiguration === undefined || request.isLearner ? {} : ({ addedAsVoter: true } as const);
+      const role = !etcd.hasEtcdFlags || request.isLearner ? {} : ({ addedAsVoter: true } as const);
       const id = await change(etcd, { kind: 'AddUnclaimed', ...address, ...role }, call);
       const response = await listed(etcd, call);
       const added = etcdMemberId(etcd.member.position().membership, id);
@@ -78,7 +78,7 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       listResponse.encode,
       async ({ linearizable }, call) => {
         if (!linearizable) return listedHere(etcd, call);
-        etcd.assertNotLearner();
+        etcd.assertServesAllCalls();
         return listed(etcd, call);
       },
     ),
@@ -86,7 +86,7 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       promoteRequest.decode,
       promoteResponse.encode,
       async ({ ID }, call) => {
-        if (etcd.reconfiguration !== undefined) {
+        if (etcd.hasEtcdFlags) {
           const members = await membersForRoot(etcd, call);
           if (members.some((member) => member.ID === ID && !member.isLearner)) throw etcdError('notLearner');
         }

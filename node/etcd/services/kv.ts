@@ -72,7 +72,7 @@ export function kvMethods(etcd: EtcdContext): Methods {
 async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Promise<Reply<RangeResult>> {
   call.markReadOnly();
   const consistency = request.serializable ? 'serializable' : 'linearizable';
-  if (consistency === 'linearizable') etcd.assertNotLearner();
+  if (consistency === 'linearizable') etcd.assertServesAllCalls();
   const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
   return { header: etcd.header(result.revision), result };
 }
@@ -86,7 +86,7 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
   call.request.hold(decodedTxnBytes(command));
   const isRead = isReadOnly(command);
   const consistency = isRead && isSerializable(request) ? 'serializable' : 'linearizable';
-  if (consistency === 'linearizable') etcd.assertNotLearner();
+  if (consistency === 'linearizable') etcd.assertServesAllCalls();
   if (!isRead)
     return encodeWriteResult(
       await write(etcd, command, 'Txn', call, encodingOptions(call)),

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import type { TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import { SimpleTokens, type Tokens } from '../../server/auth/user-tokens.ts';
-import type { EtcdPolicies } from '../context.ts';
+import type { EtcdOptions, EtcdPolicies } from '../context.ts';
 import type { Message, Outcome } from './grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './start-test-etcd.ts';
 
@@ -25,7 +25,7 @@ export async function enableAuth(
   t: TestContext,
   tokens: Tokens = new SimpleTokens(),
   options: TestApiOptions = {},
-  policies: Partial<EtcdPolicies> = {},
+  policies: Partial<EtcdPolicies & Pick<EtcdOptions, 'reconfiguration'>> = {},
 ): Promise<TestAuth> {
   const etcd = await startTestEtcd(t, policies, { ...options, tokens });
   const { call, client } = etcd;
