@@ -35,7 +35,7 @@ function apply(now: Observed, { desired }: Decision): Observed {
   const setOf = (set: SetName): SetView | null => {
     const live = now.sets[set];
     const choice = desired.templates?.[set];
-    const templateHash = choice?.holdsFallback ? choice.proven.hash : now.templateHashes[set];
+    const templateHash = choice?.holdsProven ? choice.proven.hash : now.templateHashes[set];
     const snapshot = set === 'Voters' ? snapshotIn(now.cluster) : null;
     if (live !== null) {
       const { requiresAuth: _, ...lenient } = live;

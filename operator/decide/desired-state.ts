@@ -9,16 +9,17 @@ import { type ClusterView, endOfData, endOfMembers, pendingVoters, quorumOf, set
 import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
 import { chooseTemplate } from './view/held-template.ts';
 import { endangeredData } from './view/last-copy.ts';
-import { currentRollout, findProvenTemplate } from './view/proven-template.ts';
+import { findProvenTemplate } from './view/proven-template.ts';
+import { computeRevision, readRollout } from './view/rollout-state.ts';
 import { usableSize } from './volumes/foreign-volumes.ts';
 
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;
-  const rollout = currentRollout(view);
+  const isTesting = readRollout(view).history.testingSinceMs !== null && spec.replicas > 0;
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
     templates: chooseTemplates(view),
-    ...(rollout?.testingSince === undefined || spec.replicas === 0 ? {} : { revisionToTest: rollout.revision }),
+    ...(isTesting && { revisionToTest: computeRevision(view) }),
     setReplicas: { Voters: replicasOf(view, 'Voters'), Readers: replicasOf(view, 'Readers') },
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
@@ -41,8 +42,8 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
 function chooseTemplates(view: ClusterView): NonNullable<DesiredState['templates']> {
   const choices = setNames.flatMap((set) => {
     const proven = findProvenTemplate(view, set);
-    const holdsFallback = chooseTemplate(view, set) !== view.observed.templateHashes[set];
-    return proven === null ? [] : [[set, { proven, holdsFallback }] as const];
+    const holdsProven = chooseTemplate(view, set) !== view.observed.templateHashes[set];
+    return proven === null ? [] : [[set, { proven, holdsProven }] as const];
   });
   return Object.fromEntries(choices);
 }

@@ -37,7 +37,7 @@ import { beginUpgrade } from './rollout/begin-upgrade.ts';
 import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
 import { rollingUpdate } from './rollout/rolling-update.ts';
 import { spreadVoters } from './rollout/spread-voters.ts';
-import { judgeTrial } from './rollout/trial.ts';
+import { superviseRollout } from './rollout/supervise-rollout.ts';
 import { type Rule, skippable } from './rule.ts';
 import type { ConfiguredView } from './view/cluster-view.ts';
 import { protectFromPruning } from './volumes/argocd-protection.ts';
@@ -68,7 +68,7 @@ export const rules: readonly Rule[] = [
   skippable(beginUpgrade),
   skippable(markVolumes),
   skippable(stuckPods),
-  skippable(judgeTrial),
+  skippable(superviseRollout),
   quorumRecovery,
   hibernate,
   // A non-participating pod may always be replaced, so reverting the spec repairs a broken rollout.

@@ -36,15 +36,15 @@ export type Plan = {
   readonly blockers: readonly string[];
 };
 
-/** The template to save as proven, and whether the StatefulSet holds it instead of the spec's. */
-export type TemplateChoice = { readonly proven: ProvenTemplate; readonly holdsFallback: boolean };
+/** The template to save as proven, and whether the StatefulSet holds it instead of the new one. */
+export type TemplateChoice = { readonly proven: ProvenTemplate; readonly holdsProven: boolean };
 
 /** The inputs to the child objects other than the spec. */
 export type DesiredState = {
   readonly image: string;
-  /** A StatefulSet without an entry has no proven template, and holds the spec's. */
+  /** A StatefulSet without an entry has no proven template, and holds the new one. */
   readonly templates?: Readonly<Partial<Record<SetName, TemplateChoice>>>;
-  /** Set while a Job should test the spec's template: `status.rollout.revision`. */
+  /** Set while a Job should test the new template: `status.rollout.revision`. */
   readonly revisionToTest?: string;
   /** The initial size of each StatefulSet. Only `ScaleSet` resizes an existing one. */
   readonly setReplicas: Readonly<Record<SetName, number>>;

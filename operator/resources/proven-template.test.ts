@@ -11,23 +11,23 @@ const live = { replicas: 3, start: 0, claimSize: '1Gi', claimOwnerUid: 'uid' };
 const render = (spec: RaftClusterSpecInput) => podTemplate(clusterOf(spec), desired, 'Voters');
 const proven = { hash: templateHash(clusterOf(), desired, 'Voters'), format: 1 };
 
-test('the saved template outlasts a candidate, and its unhashed parts follow the spec', () => {
+test('the saved template outlasts a newTemplate, and its unhashed parts follow the spec', () => {
   const unhashed = { authentication: 'Enabled', storage: { size: '2Gi' } } as const;
   for (const [before, after] of [
     [{}, unhashed],
     [unhashed, {}],
   ] as const) {
     const edit = { ...after, config: { logLevel: 'debug' } } as const;
-    const [cluster, candidate] = [clusterOf(edit), render(edit)];
+    const [cluster, newTemplate] = [clusterOf(edit), render(edit)];
     const trial = renderTemplates(
       cluster,
-      candidate,
+      newTemplate,
       { ...live, template: render(before) },
-      { proven, holdsFallback: false },
+      { proven, holdsProven: false },
     );
-    assert.deepEqual(trial.template, candidate);
-    const stored = { ...live, template: candidate, savedTemplate: readSavedTemplate(trial.annotations)?.template };
-    const restored = renderTemplates(cluster, candidate, stored, { proven, holdsFallback: true });
+    assert.deepEqual(trial.template, newTemplate);
+    const stored = { ...live, template: newTemplate, savedTemplate: readSavedTemplate(trial.annotations)?.template };
+    const restored = renderTemplates(cluster, newTemplate, stored, { proven, holdsProven: true });
     assert.deepEqual(restored, { template: render(after), annotations: trial.annotations });
   }
 });

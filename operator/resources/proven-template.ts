@@ -1,6 +1,6 @@
 /**
  * Renders a StatefulSet's pod template together with the annotation that saves the proven one. One write carries both,
- * so a crash of the operator never leaves a candidate without its fallback.
+ * so a crash of the operator never leaves a new template without the proven one.
  */
 import { annotations, memberContainer } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
@@ -10,12 +10,12 @@ import type { Container } from '../kube/kinds.ts';
 import type { PodTemplate } from './pod-template.ts';
 import type { LiveSet } from './types.ts';
 
-/** Kubernetes allows 256 KiB for all annotations of an object. A larger template is rolled out without a fallback. */
+/** Kubernetes allows 256 KiB for all annotations of an object. A larger template is rolled out without trials. */
 const MAX_SAVED_BYTES = 200 * 1024;
 
 const unhashedVariable = /^QUORATE_(?:ENDPOINTS|CA|CERT|KEY|REQUIRE_AUTH|IMPORT_ETCD|IMPORT_ETCD_PEERS)$/;
 
-/** @param current the spec's template */
+/** @param current the new template */
 export function renderTemplates(
   cluster: RaftCluster,
   current: PodTemplate,
@@ -27,7 +27,7 @@ export function renderTemplates(
       (one) => one?.metadata?.annotations?.[annotations.templateHash] === hash,
     );
   const proven = choice && find(choice.proven.hash);
-  const held = proven !== undefined && choice?.holdsFallback ? withUnhashedParts(cluster, proven, current) : current;
+  const held = proven !== undefined && choice?.holdsProven ? withUnhashedParts(cluster, proven, current) : current;
   const requests = findMember(live?.template)?.env?.filter(isReloaderVariable) ?? [];
   const template = changeMember(held, ({ env = [] }) => ({
     env: [...env, ...requests.filter(({ name }) => !env.some((own) => own.name === name))],

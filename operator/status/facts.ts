@@ -6,7 +6,7 @@ import { type ClosedWindow, closedWindow } from '../decide/rollout/begin-upgrade
 import type { Decision } from '../decide/types.ts';
 import { type ClusterView, quorumOf } from '../decide/view/cluster-view.ts';
 import { failedTemplateOf } from '../decide/view/failed-template.ts';
-import { currentRollout } from '../decide/view/proven-template.ts';
+import { findStoredRollout, type RolloutState, readRollout } from '../decide/view/rollout-state.ts';
 import type { Observed, Slot } from '../observe/types.ts';
 
 export type Facts = {
@@ -27,7 +27,9 @@ export type Facts = {
   readonly voters: Voters;
   /** Names of the pods with an outdated template; pods that are being deleted do not count. */
   readonly outdated: readonly string[];
-  readonly rollout: Rollout | null;
+  readonly rollout: RolloutState;
+  /** Only a `Record` action adds `status.rollout`, because it detects a CRD that lacks the field. */
+  readonly storedRollout: Rollout | null;
   readonly failedTemplate: RaftClusterStatus['failedTemplate'];
   /** The closed maintenance window that delays the upgrade to the operator's image; null if there is none. */
   readonly closedWindow: ClosedWindow | null;
@@ -55,7 +57,6 @@ export function factsOf(
     ...view,
     status: { ...view.status, rollout: previous.rollout, failedTemplate: previous.failedTemplate },
   };
-  const rollout = currentRollout(recorded);
   return {
     view,
     observed,
@@ -67,8 +68,8 @@ export function factsOf(
     wantedSlots: cluster.spec.replicas === 0 ? [] : observed.slots.filter(({ set, ordinal }) => ordinal < size[set]),
     voters: votersOf(view, previous, members),
     outdated: outdatedIn(view, previous),
-    // Only a `Record` action adds the field, because it detects a CRD that lacks it.
-    rollout: rollout === previous.rollout ? rollout : null,
+    rollout: readRollout(recorded),
+    storedRollout: findStoredRollout(recorded),
     failedTemplate: failedTemplateOf(recorded),
     closedWindow: closedWindow(view),
   };

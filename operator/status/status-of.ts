@@ -69,7 +69,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const goodImage = lastGoodImage(facts);
   const volumeSize = smallestVolume(facts);
   const requestedSize = revertibleSize(facts);
-  const { failedTemplate, rollout } = facts;
+  const { failedTemplate, storedRollout: rollout } = facts;
   const { leader: _, failedTemplate: __, rollout: ___, ...kept } = previous;
   return {
     ...kept,

@@ -2,7 +2,7 @@
  * The safety gate. Rules only propose actions, and `decide` passes each one through `checkSafety`. The gate assumes that a
  * stopped pod may never return, and guarantees that the operator:
  * - keeps a healthy quorum, except to restart one of at most two voters;
- * - gives a serving member an unproven template only in a trial, and a failed one only if it can be undone;
+ * - gives a serving member a new template only in a trial, and a failed one only if it can be undone;
  * - lets no volume go whose data the cluster depends on;
  * - replaces a volume only if a new volume can help.
  */

@@ -14,11 +14,11 @@ import {
   isIsolated,
   isolationAdvice,
 } from '../view/connectivity.ts';
-import { failedTemplateAdvice, findHeldFailure } from '../view/failed-template.ts';
+import { failedTemplateAdvice, findDirectFailure, isTemplateRuledOut } from '../view/failed-template.ts';
 import { isKeptFromRunning, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { findDiskFailure, isDiskAtFault } from '../view/mount-failure.ts';
 import { eventsOfSet, fileRestoreBlocker, nodeFencingAdvice, whyUnresponsive } from '../view/pod-diagnosis.ts';
-import { findFallback, isTemplateRuledOut } from '../view/proven-template.ts';
+import { needsTrials, runsProvenTemplate } from '../view/proven-template.ts';
 
 type Verdict =
   | { readonly kind: 'Replace'; readonly why: string }
@@ -130,10 +130,9 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
 function templateDoubt(view: ClusterView, instance: Instance): string | null {
   const { pod, set } = instance;
   if (isTemplateRuledOut(view, instance)) return null;
-  const fallback = findFallback(view, set);
-  if (fallback !== null) {
+  if (needsTrials(view, set)) {
     const hasNoRepair = instance.isOpening || findDiskFailure(instance) !== null;
-    return hasNoRepair && pod?.templateHash === fallback
+    return hasNoRepair && runsProvenTemplate(view, instance)
       ? null
       : 'it must fail with both the new and the proven pod template first';
   }
@@ -143,7 +142,7 @@ function templateDoubt(view: ClusterView, instance: Instance): string | null {
   if (!worksElsewhere)
     return 'no other member is healthy with the same pod template yet: revert the spec or, if its disk has failed, delete its PersistentVolumeClaim and its pod';
   // A new volume comes with a new pod, which would not start.
-  const failed = findHeldFailure(view);
+  const failed = findDirectFailure(view);
   return failed === undefined ? null : failedTemplateAdvice(view, failed);
 }
 

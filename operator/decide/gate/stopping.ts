@@ -3,10 +3,10 @@ import { isLeaving } from '../../api/deletion.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
 import { hasCertificateError, isCutOff, presumeVoters } from '../view/connectivity.ts';
-import { failedTemplateAdvice, findHeldFailure } from '../view/failed-template.ts';
-import { awaitsTrialPod } from '../view/held-template.ts';
+import { failedTemplateAdvice, findDirectFailure } from '../view/failed-template.ts';
+import { awaitsNewTemplate } from '../view/held-template.ts';
 import { endangeredData, holdsVoterData, lastCopyAdvice, losesDataWithPod } from '../view/last-copy.ts';
-import { findFallback } from '../view/proven-template.ts';
+import { findProvenTemplate, needsTrials } from '../view/proven-template.ts';
 import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
 
 export function stopRefusal(view: ClusterView, instance: Instance): string | null {
@@ -34,15 +34,15 @@ function memberBlocker(view: ClusterView, instance: Instance): string | null {
  * member responds is exempt, because its pod may only lack the quorum that this restart restores.
  */
 function crashBlocker(view: ClusterView): string | null {
-  const failed = findHeldFailure(view);
+  const failed = findDirectFailure(view);
   const responds = ({ pod, status }: Instance): boolean => status !== null && pod?.templateHash === failed?.hash;
   return failed === undefined || view.instances.some(responds) ? null : failedTemplateAdvice(view, failed);
 }
 
 function serviceBlocker(view: ClusterView, instance: Instance): string | null {
-  const failed = findHeldFailure(view);
+  const failed = findDirectFailure(view);
   if (failed !== undefined) return failedTemplateAdvice(view, failed);
-  if (getsUnprovenTemplate(view, instance) && !awaitsTrialPod(view, instance))
+  if (mayGetNewTemplate(view, instance) && !awaitsNewTemplate(view, instance))
     return 'its StatefulSet holds an unproven pod template';
   if (instance.status === null && canRestartUnreachable(view, instance)) return unprotectedRestartBlocker(view);
   if (instance.member === null) return 'no quorum confirms the membership';
@@ -55,10 +55,10 @@ function serviceBlocker(view: ClusterView, instance: Instance): string | null {
   return healthy === others ? null : 'the other voter is not healthy';
 }
 
-function getsUnprovenTemplate(view: ClusterView, { set }: Instance): boolean {
-  const fallback = findFallback(view, set);
+function mayGetNewTemplate(view: ClusterView, { set }: Instance): boolean {
+  if (!needsTrials(view, set)) return false;
   const live = view.sets[set];
-  return fallback !== null && (live?.templateHash !== fallback || !live.isObserved);
+  return live?.isObserved !== true || live.templateHash !== findProvenTemplate(view, set)?.hash;
 }
 
 /**

@@ -12,7 +12,8 @@ import {
   isForeign,
   setNames,
 } from '../view/cluster-view.ts';
-import { currentRollout, isServing } from '../view/proven-template.ts';
+import { isServing } from '../view/proven-template.ts';
+import { isDelayed, readRollout } from '../view/rollout-state.ts';
 import { foreignVolumeProblem } from '../volumes/foreign-volumes.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
@@ -41,11 +42,10 @@ function size(view: ClusterView, set: SetName): Outcome {
  * pods would take the capacity that the member needs to return.
  */
 function limitGrowth(view: ClusterView, set: SetName): number {
-  const rollout = currentRollout(view);
-  const isRestoring =
-    Date.parse(rollout?.retryAt ?? '') > view.nowMs &&
-    view.instances.some((one) => one.member !== null && !isServing(one));
-  if (rollout?.trial?.member === undefined && !isRestoring) return view.target[set];
+  const rollout = readRollout(view);
+  const isReverting =
+    isDelayed(view, rollout.history.backoff) && view.instances.some((one) => one.member !== null && !isServing(one));
+  if (rollout.kind !== 'Trial' && !isReverting) return view.target[set];
   return Math.max(
     0,
     ...instancesOf(view, set).map(({ isWanted, pod, ordinal }) => (isWanted && pod?.node != null ? ordinal + 1 : 0)),

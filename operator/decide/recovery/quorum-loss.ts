@@ -19,11 +19,11 @@ import {
 } from '../view/cluster-view.ts';
 import { certificateAdvice, hasCertificateError, isCutOff } from '../view/connectivity.ts';
 import { digest } from '../view/digest.ts';
+import { isTemplateRuledOut } from '../view/failed-template.ts';
 import { holdsVoterData } from '../view/last-copy.ts';
 import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { isDiskAtFault } from '../view/mount-failure.ts';
 import { fileRestoreBlocker, nodeFencingAdvice, problemsOf } from '../view/pod-diagnosis.ts';
-import { isTemplateRuledOut } from '../view/proven-template.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
 import { startMembersWithData } from './start-members-with-data.ts';
 

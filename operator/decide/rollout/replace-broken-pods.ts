@@ -8,12 +8,13 @@ import { type ClusterView, type Instance, isEmpty, ref } from '../view/cluster-v
 import { hasCertificateError, isCutOff } from '../view/connectivity.ts';
 import { canBeUpdated, needsRepair } from '../view/held-template.ts';
 import { fileRestoreBlocker } from '../view/pod-diagnosis.ts';
-import { currentRollout, findProvenTemplate } from '../view/proven-template.ts';
+import { findProvenTemplate } from '../view/proven-template.ts';
+import { readRollout } from '../view/rollout-state.ts';
 import { isOverdue } from '../view/start-delay.ts';
 import { restart } from './restart.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
-  if (view.spec.updateStrategy.type === 'Manual' || currentRollout(view)?.trial?.member !== undefined) return skip;
+  if (view.spec.updateStrategy.type === 'Manual' || readRollout(view).kind === 'Trial') return skip;
   return firstOf(orderRestarts(view).map((instance) => replaceIfBroken(view, instance)));
 };
 
@@ -22,7 +23,7 @@ export const replaceBrokenPods: Rule = (view) => {
  * that fails with every template would end each repair.
  */
 function orderRestarts(view: ClusterView): readonly Instance[] {
-  if (currentRollout(view)?.failedRepair === undefined) return view.instances;
+  if (readRollout(view).history.failedRepair === null) return view.instances;
   const rank = (one: Instance): number => (one.pod?.isReady === true || hasCertificateError(one) ? 0 : 1);
   return view.instances.toSorted((a, b) => rank(a) - rank(b));
 }
@@ -43,10 +44,11 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
 
 function isBroken(view: ClusterView, instance: Instance): boolean {
   const { pod, status, set } = instance;
-  if (currentRollout(view)?.trial !== undefined) return needsRepair(view, instance);
+  if (readRollout(view).kind === 'Repair') return needsRepair(view, instance);
   if (!pod!.isReady) return status === null || status.state === 'Parked' || isCutOff(view, instance);
-  const isUnproven = pod!.templateHash !== (findProvenTemplate(view, set)?.hash ?? pod!.templateHash);
-  return (isUnproven || hasCertificateError(instance)) && isOverdue(view, instance);
+  // The user has reverted an edit whose pod is ready, but does not respond to the operator.
+  const hasAbandonedTemplate = pod!.templateHash !== (findProvenTemplate(view, set)?.hash ?? pod!.templateHash);
+  return (hasAbandonedTemplate || hasCertificateError(instance)) && isOverdue(view, instance);
 }
 
 /**

@@ -6,47 +6,88 @@
  */
 import type { PodView, VolumeView } from '../../observe/types.ts';
 import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
-import { type ClusterView, type ConfiguredView, endOfMembers, type Instance } from '../view/cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  endOfMembers,
+  type Instance,
+  instanceNamed,
+} from '../view/cluster-view.ts';
 import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { canBeUpdated, isInRollout, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
-import { currentRollout, findFallback, findProvenTemplate, remainingReadyMs } from '../view/proven-template.ts';
+import { findProvenTemplate, needsTrials, remainingReadyMs } from '../view/proven-template.ts';
+import { type BetweenAttempts, readRollout, type StateOf } from '../view/rollout-state.ts';
 import { isOverdue } from '../view/start-delay.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
-import { beginTrial, isTrialDue } from './begin-trial.ts';
+import { isRetryDue, prepareTrial } from './prepare-trial.ts';
 import { restart } from './restart.ts';
 
 const OUTDATED = 'the pod template is outdated';
+const RESIZED = 'the volume was expanded, and resizing its file system requires a restart';
 const RESIZE_TIMEOUT_MS = 300_000;
 
 export const rollingUpdate: Rule<ConfiguredView> = (view) => {
-  const rollout = currentRollout(view);
-  if (rollout?.trial !== undefined) {
-    const subject = view.instances.find(({ name }) => name === rollout.trial?.member);
-    if (subject?.isOutdated !== true) return skip;
-    return canBeUpdated(view, subject)
-      ? restart(view, subject, OUTDATED)
-      : consequence('the rollout is waiting for the update of the StatefulSet');
+  const state = readRollout(view);
+  switch (state.kind) {
+    case 'Repair':
+      return skip;
+    case 'Trial':
+      return restartSubject(view, state);
+    case 'Backoff':
+      return isRetryDue(view, state.history) ? advance(view, state) : awaitRetry(view, state);
+    case 'Idle':
+    case 'Pending':
+    case 'Testing':
+      return advance(view, state);
   }
-  const failed = rollout === null || isTrialDue(view, rollout) ? undefined : failedTemplateOf(view);
-  const needsTrial = (one: Instance): boolean =>
-    failed === undefined && one.isOutdated && one.isHealthy && findFallback(view, one.set) !== null;
-  // One StatefulSet may lack a fallback, and then holds the template that has failed in the other.
-  const getsFailedTemplate = ({ set }: Instance): boolean =>
-    failed !== undefined && findProvenTemplate(view, set) === null;
+};
+
+function restartSubject(view: ClusterView, { member }: StateOf<'Trial'>): Outcome {
+  const subject = instanceNamed(view, member);
+  if (subject?.isOutdated !== true) return skip;
+  return canBeUpdated(view, subject)
+    ? restart(view, subject, OUTDATED)
+    : consequence('the rollout is waiting for the update of the StatefulSet');
+}
+
+function advance(view: ClusterView, state: StateOf<'Idle'> | BetweenAttempts): Outcome {
   const outdated = view.instances.filter(
-    (one) => isInRollout(view, one) && !getsFailedTemplate(one) && (needsTrial(one) || needsRestart(view, one)),
+    (instance) => isInRollout(view, instance) && (needsTrial(view, instance) || needsRestart(view, instance)),
   );
-  if (outdated.length === 0 && failed !== undefined) return note(failedTemplateAdvice(view, failed));
-  if (outdated.length === 0) {
-    const mismatches = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);
-    if (mismatches[0] !== undefined) return externalBlocker(mismatches[0]);
-    return rollout === null
-      ? skip
-      : consequence('the rollout is waiting until all members are healthy with the new pod template');
+  if (outdated.length > 0) {
+    return restartNext(view, outdated, (next) =>
+      state.kind !== 'Idle' && needsTrial(view, next)
+        ? restart(view, next, OUTDATED, prepareTrial(view, state, next))
+        : restartWithoutTrial(view, next),
+    );
   }
+  const [mismatch] = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);
+  if (mismatch !== undefined) return externalBlocker(mismatch);
+  if (state.kind === 'Idle') return skip;
+  return consequence('the rollout is waiting until all members are healthy with the new pod template');
+}
+
+/** No trial starts, but a member may still need a restart with the proven template, as for a volume expansion. */
+function awaitRetry(view: ClusterView, state: StateOf<'Backoff'>): Outcome {
+  const failed = failedTemplateOf(view);
+  if (failed === undefined) return advance(view, state);
+  const outdated = view.instances
+    .filter((instance) => isInRollout(view, instance) && needsRestart(view, instance))
+    // The template has failed on a read replica, and the voters' StatefulSet holds it for lack of a proven one.
+    .filter(({ set }) => findProvenTemplate(view, set) !== null);
+  if (outdated.length === 0) return note(failedTemplateAdvice(view, failed));
+  return restartNext(view, outdated, (next) => restartWithoutTrial(view, next));
+}
+
+/** Selects the next of the outdated pods, and restarts it once all members have settled. */
+function restartNext(
+  view: ClusterView,
+  outdated: readonly Instance[],
+  restartMember: (next: Instance) => Outcome,
+): Outcome {
   const names = outdated.map(({ name }) => name).join(', ');
   if (view.spec.updateStrategy.type === 'Manual') {
     return externalBlocker(`spec.updateStrategy.type is Manual: to update the outdated pods, delete pod ${names}`);
@@ -59,21 +100,23 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   if (next === undefined) return consequence('the rollout is waiting for the scale-down to finish');
   // A stuck pod never settles, so waiting for it would keep a corrected spec from repairing it.
   const awaited = view.instances.filter((one) => isInRollout(view, one) && !isStuck(view, one));
-  const unsettled = firstOf(awaited.map((instance) => settled(view, instance)));
-  if (unsettled.kind !== 'Skip') return unsettled;
-  if (rollout !== null && needsTrial(next)) return restart(view, next, OUTDATED, beginTrial(view, rollout, next));
-  return restart(
-    view,
-    next,
-    canBeUpdated(view, next) ? OUTDATED : 'the volume was expanded, and resizing its file system requires a restart',
-  );
-};
+  const unsettled = firstOf(awaited.map((instance) => awaitSettled(view, instance)));
+  return unsettled.kind === 'Skip' ? restartMember(next) : unsettled;
+}
+
+function restartWithoutTrial(view: ClusterView, instance: Instance): Outcome {
+  return restart(view, instance, canBeUpdated(view, instance) ? OUTDATED : RESIZED);
+}
+
+function needsTrial(view: ClusterView, { isOutdated, isHealthy, set }: Instance): boolean {
+  return isOutdated && isHealthy && needsTrials(view, set);
+}
 
 /** Whether the pod needs a restart with the template that its StatefulSet holds outside of trials. */
 function needsRestart(view: ClusterView, instance: Instance): boolean {
   const { pod, volume, set } = instance;
   if (pod === null || pod.deletionDueMs !== null) return false;
-  if (canBeUpdated(view, instance) && (findFallback(view, set) === null || isStuck(view, instance))) return true;
+  if (canBeUpdated(view, instance) && (!needsTrials(view, set) || isStuck(view, instance))) return true;
   return volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod);
 }
 
@@ -87,16 +130,11 @@ function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeV
 }
 
 /** Waits until this member has been healthy long enough for the rollout to proceed. */
-function settled(view: ClusterView, instance: Instance): Outcome {
+function awaitSettled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
-  if (member === null && instance.ordinal >= usableSize(view, instance.set)) return skip;
-  // An additional pod that cannot start says nothing about replacing an existing one, which may even make room for it.
-  const isUnrelated = pod === null || instance.isOutdated || lacksCapacity(pod);
-  if (member === null && isUnrelated && currentRollout(view) !== null && isOverdue(view, instance)) return skip;
-  if (member === null && pod === null && followsRefusedPod(view, instance)) return skip;
-  // A learner has no vote, and may be waiting for the voters to get a valid peer certificate.
-  if (member?.role === 'Learner' && currentRollout(view) !== null && isIsolated(view, instance)) return skip;
+  if (member === null && cannotJoinYet(view, instance)) return skip;
+  if (isIsolatedLearner(view, instance)) return skip;
   if (pod === null && instance.warning !== null)
     return isRefusedNewVolume(view, instance) ? skip : note(whyUnresponsive(instance));
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
@@ -113,6 +151,23 @@ function settled(view: ClusterView, instance: Instance): Outcome {
     return note(`the rollout is waiting until ${name} has been ready for ${minReadySeconds} s`, remainingMs);
   const mismatch = otherVersion(view, instance);
   return mismatch === null ? skip : externalBlocker(`the rollout is stopped: ${mismatch}`);
+}
+
+/** Whether the pod of a future member is held up by something that a restart of the members does not make worse. */
+function cannotJoinYet(view: ClusterView, instance: Instance): boolean {
+  const { pod, set, ordinal, isOutdated } = instance;
+  if (ordinal >= usableSize(view, set)) return true;
+  if (pod === null && followsRefusedPod(view, instance)) return true;
+  // Without trials, a restarted member that fails like this pod could not return.
+  if (readRollout(view).kind === 'Idle') return false;
+  // One edit adds members and lowers their requests. The additional pod fits only after the rollout.
+  const isUnrelated = pod === null || isOutdated || lacksCapacity(pod);
+  return isUnrelated && isOverdue(view, instance);
+}
+
+/** A learner has no vote, and may be waiting for the voters to get a valid peer certificate. */
+function isIsolatedLearner(view: ClusterView, instance: Instance): boolean {
+  return instance.member?.role === 'Learner' && readRollout(view).kind !== 'Idle' && isIsolated(view, instance);
 }
 
 /**

@@ -17,7 +17,7 @@ import {
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { isoTime, viewOf } from '../view/cluster-view.ts';
-import { currentRollout } from '../view/proven-template.ts';
+import { computeRevision } from '../view/rollout-state.ts';
 
 type Situation = {
   readonly voters?: number;
@@ -72,7 +72,7 @@ function reconcile({ voters = 3, slots = {}, rollout, spec, status, set, observe
         },
       ),
     );
-  const recorded = rollout && { rollout: { ...currentRollout(observe({}, {}))!, ...rollout } };
+  const recorded = rollout && { rollout: { revision: computeRevision(observe({}, {})), ...rollout } };
   const view = observe(
     { ...status, ...recorded },
     { sets: { Voters: { ...live, ...set }, Readers: null }, ...observed },
@@ -83,14 +83,14 @@ function reconcile({ voters = 3, slots = {}, rollout, spec, status, set, observe
   return {
     ...decision,
     step: `${action?.kind === 'Record' ? action.event.reason : plan.action} ${plan.subject}`.trim(),
-    held: choice?.holdsFallback ? choice.proven.hash : 'now',
+    held: choice?.holdsProven ? choice.proven.hash : 'now',
     proven: choice?.proven.hash,
     status: statusOf(view, decision, { ...view.status, ...(action?.kind === 'Record' && action.status) }),
   };
 }
 
 const trial = { member: 'db-2', since: ago(9000) };
-const candidateHeld = { templateHash: 'now' };
+const holdingNew = { templateHash: 'now' };
 const crashing = { waitingReason: 'CrashLoopBackOff' };
 const unschedulable = { phase: 'Pending', node: null, unschedulable: 'Insufficient cpu' } as const;
 const failedTemplate = { hash: 'now', reason: 'Unschedulable', message: 'Insufficient cpu' };
@@ -99,11 +99,11 @@ const failed = (retryInSeconds: number): Situation => ({
   status: { failedTemplate },
 });
 
-test('the StatefulSet holds the candidate only until the trial pod exists', () => {
+test('the StatefulSet holds the new template only until the trial pod exists', () => {
   assert.partialDeepStrictEqual(reconcile({}), { step: 'TrialStarted db-2', held: 'old' });
   assert.partialDeepStrictEqual(reconcile({ rollout: { trial } }), { step: 'Wait', held: 'now', proven: 'old' });
-  assert.equal(reconcile({ rollout: { trial }, set: candidateHeld }).step, 'EvictPod db-2');
-  assert.equal(reconcile({ rollout: { trial }, set: candidateHeld, slots: { 2: down(2, 'now', 0) } }).held, 'old');
+  assert.equal(reconcile({ rollout: { trial }, set: holdingNew }).step, 'EvictPod db-2');
+  assert.equal(reconcile({ rollout: { trial }, set: holdingNew, slots: { 2: down(2, 'now', 0) } }).held, 'old');
   assert.equal(
     reconcile({ rollout: { trial }, slots: { 1: { pod: null, report: null } } }).step,
     'TrialInterrupted db',
@@ -167,7 +167,7 @@ test('a dead member is replaced after both templates, and condemns neither', () 
   const [withOld, withNew] = [{ 2: down(2, 'old', 400, crashing) }, { 2: down(2, 'now', 400, crashing) }];
   const repair = { trial: { repairing: ['db-2'], since: ago(0) } };
   assert.equal(reconcile({ slots: withOld }).step, 'RepairStarted db-2');
-  assert.equal(reconcile({ slots: withOld, rollout: repair, set: candidateHeld }).step, 'DeletePod db-2');
+  assert.equal(reconcile({ slots: withOld, rollout: repair, set: holdingNew }).step, 'DeletePod db-2');
   const { status } = reconcile({ slots: withNew, rollout: repair });
   assert.equal(status.failedTemplate, undefined);
   assert.equal(reconcile({ slots: withNew, rollout: status.rollout! }).step, 'DeletePod db-2');
@@ -218,7 +218,7 @@ test('a corrected Secret reaches one pod at a time, although no quorum responds'
     [clients, 'EvictPod db-0'],
   ] as const) {
     assert.equal(reconcile(expired).step, 'RepairStarted db-0, db-1, db-2');
-    const repairing = { ...expired, rollout: reconcile(expired).status.rollout!, set: candidateHeld };
+    const repairing = { ...expired, rollout: reconcile(expired).status.rollout!, set: holdingNew };
     assert.equal(reconcile(repairing).step, step);
     assert.equal(reconcile({ ...repairing, slots: { ...expired.slots, 0: down(0, 'now', 1) } }).step, 'Wait');
   }
@@ -278,24 +278,24 @@ test("an earlier member's failed repair does not cost another member its volume"
   assert.equal(reconcile({ rollout, slots }).step, 'RepairStarted db-1');
 });
 
-test('without a fallback, members that find no leader are not restarted with a failed template', () => {
+test('without a proven template, members that find no leader are not restarted with a failed template', () => {
   const { slots } = withoutQuorum((ordinal) => ({
     ...down(ordinal, 'old', 60),
     report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) },
   }));
-  const observed = { configuration: null, sets: { Voters: { ...votersSet, ...candidateHeld }, Readers: null } };
+  const observed = { configuration: null, sets: { Voters: { ...votersSet, ...holdingNew }, Readers: null } };
   assert.equal(reconcile({ slots: slots!, observed }).step, 'DeletePod db-0');
   assert.equal(reconcile({ slots: { ...slots, 2: down(2, 'now', 900, unschedulable) }, observed }).step, 'Wait');
 });
 
-test('voters without a fallback keep running after the template has failed on a read replica', () => {
+test('voters without a proven template keep running after the template has failed on a read replica', () => {
   const Readers = { ...votersSet, replicas: 1, templateHash: 'old', proven: { hash: 'old', format: 1 } };
   const { action } = reconcile({
     ...failed(60),
     voters: 1,
     spec: { readReplicas: 1 },
     status: { failedTemplate, target: { replicas: 1, readReplicas: 1, generation: 1 } },
-    observed: { sets: { Voters: { ...votersSet, ...candidateHeld, replicas: 1 }, Readers } },
+    observed: { sets: { Voters: { ...votersSet, ...holdingNew, replicas: 1 }, Readers } },
   });
   assert.equal(action, null);
 });
@@ -336,7 +336,7 @@ function repairFive(slots: Situation['slots'], { rollout, observed }: Situation 
     voters: 5,
     slots: { ...Object.fromEntries(repairing.map((_, ordinal) => [ordinal, expired])), ...slots },
     rollout: { ...rollout, trial: { repairing, since: ago(60) } },
-    set: candidateHeld,
+    set: holdingNew,
     observed: { configuration: null, ...observed },
   });
 }
@@ -399,7 +399,7 @@ test('with one or two serving voters, only an edit repeats a failed repair', () 
 test('Degraded names the rejected pod of a test, a trial or a repair', () => {
   const warning = 'pods "db-2" is forbidden: maximum memory usage per Container is 1Gi';
   const refused = { 2: { pod: null, report: null, warning } };
-  const afterTrial = reconcile({ slots: refused, rollout: { trial }, set: candidateHeld }).status;
+  const afterTrial = reconcile({ slots: refused, rollout: { trial }, set: holdingNew }).status;
   const afterRepair = reconcile({
     slots: refused,
     rollout: { trial: { repairing: ['db-2'], since: ago(900) } },

@@ -29,7 +29,7 @@ function applyDesiredState(world: World, { desired }: Decision): void {
     const live = world.sets[set];
     if (live === null) continue;
     const choice = desired.templates?.[set];
-    live.template = choice?.holdsFallback ? choice.proven.hash : templateOf(world);
+    live.template = choice?.holdsProven ? choice.proven.hash : templateOf(world);
     live.proven = choice?.proven.hash;
   }
   world.minAvailable = desired.minAvailable;

@@ -4,7 +4,7 @@ import type { RaftClusterSpec } from '../../api/types.ts';
 import type { Decision } from '../types.ts';
 import { type ClusterView, viewOf } from '../view/cluster-view.ts';
 import { failedTemplateOf } from '../view/failed-template.ts';
-import { currentRollout } from '../view/proven-template.ts';
+import { findStoredRollout } from '../view/rollout-state.ts';
 import { applyDecision } from './apply-decision.ts';
 import { failedRevert, needlessRecovery, watchTemplate } from './consequences.ts';
 import { observeWorld } from './observe-world.ts';
@@ -38,7 +38,7 @@ export function reconcileOnce(world: World, decide: Decide, trace: string[]): De
   const failedTemplate = failedTemplateOf(view);
   world.status = {
     ...status,
-    ...(rollout === currentRollout(view) && { rollout }),
+    ...(rollout === findStoredRollout(view) && { rollout }),
     ...(failedTemplate && { failedTemplate }),
   };
   if (decision.action !== null)

@@ -1,28 +1,37 @@
 /** Computes `status.failedTemplate`, which outlasts the pod that showed the failure. */
 import type { RaftClusterStatus } from '../../api/types.ts';
-import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
+import { type ClusterView, type Instance, instanceNamed, isoTime } from './cluster-view.ts';
 import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
 import { awaitsScheduler, whyUnresponsive } from './pod-diagnosis.ts';
-import { currentRollout, findProvenTemplate } from './proven-template.ts';
+import { findProvenTemplate, runsProvenTemplate } from './proven-template.ts';
+import { readRollout } from './rollout-state.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
 
 type FailedTemplate = NonNullable<RaftClusterStatus['failedTemplate']>;
 
-/** The failure of the spec's template; undefined if none is known. */
+/** The failure of the new template; undefined if none is known. */
 export function failedTemplateOf(view: ClusterView): FailedTemplate | undefined {
-  const rollout = currentRollout(view);
-  if (rollout === null) return findHeldFailure(view);
+  const state = readRollout(view);
+  if (state.kind === 'Idle') return findDirectFailure(view);
   const { templateTest: test, templateHashes } = view.observed;
-  if (rollout.testingSince !== undefined && test?.kind === 'Failing')
+  if (state.history.testingSinceMs !== null && test?.kind === 'Failing')
     return { hash: templateHashes.Voters, reason: test.reason, message: test.message };
-  const subject = instanceNamed(view, rollout.trial?.member ?? '');
+  // The user sees a trial's error at once, although the trial continues until its timeout.
+  const subject = state.kind === 'Trial' ? instanceNamed(view, state.member) : null;
   if (subject !== null && failsToStart(view, subject)) return describeFailure(view, subject);
-  return rollout.retryAt === undefined ? undefined : view.status.failedTemplate;
+  return state.history.backoff === null ? undefined : view.status.failedTemplate;
 }
 
-/** The failure of a template that every new pod gets, because there is none to fall back to. */
-export function findHeldFailure(view: ClusterView): FailedTemplate | undefined {
-  if (currentRollout(view) !== null) return undefined;
+/** Whether the pod has the proven template, and there is no new one that might still help. */
+export function isTemplateRuledOut(view: ClusterView, instance: Instance): boolean {
+  if (!runsProvenTemplate(view, instance)) return false;
+  const hasNewTemplate = instance.pod?.templateHash !== view.observed.templateHashes[instance.set];
+  return !hasNewTemplate || readRollout(view).history.failedRepair !== null;
+}
+
+/** The failure of a new template that the StatefulSets got directly, so that every restarted pod would fail too. */
+export function findDirectFailure(view: ClusterView): FailedTemplate | undefined {
+  if (readRollout(view).kind !== 'Idle') return undefined;
   const { instances, sets, status } = view;
   const { templateHashes } = view.observed;
   const hash = templateHashes.Voters;
@@ -42,8 +51,11 @@ export function describeFailure({ observed }: ClusterView, instance: Instance): 
 }
 
 export function failedTemplateAdvice(view: ClusterView, { message }: Pick<FailedTemplate, 'message'>): string {
-  const retryAt = toleratesRestart(view) ? currentRollout(view)?.retryAt : undefined;
-  const retry = retryAt === undefined ? 'change spec.restartedAt to try it again' : `wait for the retry at ${retryAt}`;
+  const { backoff } = readRollout(view).history;
+  const retry =
+    backoff !== null && toleratesRestart(view)
+      ? `wait for the retry at ${isoTime(backoff.retryAtMs)}`
+      : 'change spec.restartedAt to try it again';
   return `the pod template has failed (${message}): revert or fix the spec, or ${retry}`;
 }
 

@@ -5,54 +5,77 @@ import { hasCertificateError, isCutOff, toleratesRestart } from './connectivity.
 import { isOnLostNode } from './lost-members.ts';
 import { findDiskFailure } from './mount-failure.ts';
 import { fileRestoreBlocker, lacksCapacity } from './pod-diagnosis.ts';
-import { currentRollout, findFallback, runsCandidate } from './proven-template.ts';
+import { findProvenTemplate, needsTrials, runsNewTemplate } from './proven-template.ts';
+import { readRollout } from './rollout-state.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
 
-/** The shortest healing timeout, so that the spec's template is tried before a volume is given up. */
+/** The shortest healing timeout, so that the new template is tried before a volume is given up. */
 const REPAIR_ERROR_AFTER_MS = 10_000;
 /** How long an outdated member may take to become healthy without a restart. */
 export const RECOVERY_TIMEOUT_MS = 60_000;
 
-/** Returns the template's hash. An unproven template is held only until the pods of its trial exist. */
+/** Returns the template's hash. A StatefulSet holds the new template only until the pods of an attempt exist. */
 export function chooseTemplate(view: ClusterView, set: SetName): string {
-  const fallback = findFallback(view, set);
-  const isProvenHeld = fallback !== null && !instancesOf(view, set).some((one) => awaitsTrialPod(view, one));
-  return isProvenHeld ? fallback : view.observed.templateHashes[set];
+  const holdsNew =
+    !needsTrials(view, set) || instancesOf(view, set).some((instance) => awaitsNewTemplate(view, instance));
+  return holdsNew ? view.observed.templateHashes[set] : findProvenTemplate(view, set)!.hash;
 }
 
-export function awaitsTrialPod(view: ClusterView, instance: Instance): boolean {
-  const trial = currentRollout(view)?.trial;
-  if (trial === undefined || runsCandidate(view, instance)) return false;
-  if (trial.member !== undefined) return trial.member === instance.name;
-  if (trial.repairing?.includes(instance.name) !== true) return false;
-  const isBetweenPods = instance.pod?.deletionDueMs !== null && !isOnLostNode(instance);
+/** Whether the current trial or repair still has to give this member a pod with the new template. */
+export function awaitsNewTemplate(view: ClusterView, instance: Instance): boolean {
+  if (runsNewTemplate(view, instance)) return false;
+  const state = readRollout(view);
+  switch (state.kind) {
+    case 'Trial':
+      return state.member === instance.name;
+    case 'Repair':
+      return state.members.includes(instance.name) && awaitsRepair(view, instance);
+    default:
+      return false;
+  }
+}
+
+function awaitsRepair(view: ClusterView, instance: Instance): boolean {
+  const { pod, status } = instance;
+  // A pod on a lost node stays terminating, and must not keep the new template in the StatefulSet.
+  const isBetweenPods = pod?.deletionDueMs !== null && !isOnLostNode(instance);
   if (isBetweenPods) return isNeeded(view, instance);
-  const mayServe =
-    instance.pod?.isReady === true || (instance.status?.leader ?? 0) !== 0 || hasCertificateError(instance);
-  return needsRepair(view, instance) && !(mayServe && isCandidateInDoubt(view));
+  // One edit replaces an expired certificate and mistypes the image. The first pod fails, so the others must stay.
+  const mayServe = pod?.isReady === true || (status?.leader ?? 0) !== 0 || hasCertificateError(instance);
+  if (mayServe && isNewTemplateInDoubt(view)) return false;
+  return needsRepair(view, instance);
 }
 
-/** Whether a pod is starting or failing with the unproven template, and no other shows that the template works. */
-function isCandidateInDoubt(view: ClusterView): boolean {
-  const tried = view.instances.filter((one) => runsCandidate(view, one) && isNeeded(view, one));
+/** Whether a pod is starting or failing with the new template, and no other shows that the template works. */
+function isNewTemplateInDoubt(view: ClusterView): boolean {
+  const tried = view.instances.filter((one) => runsNewTemplate(view, one) && isNeeded(view, one));
   const works = tried.some(({ pod, status }) => pod!.isReady && status !== null);
   return !works && tried.some((one) => diagnoseStart(view, one) !== null);
 }
 
-/** Whether a member is down for a reason that the spec's template may remove. */
+/** Whether a member is down for a reason that the new template may remove. */
 export function needsRepair(view: ClusterView, instance: Instance): boolean {
-  const { name, pod, set, isOutdated, isHealthy, isOpening } = instance;
-  if (isHealthy || isOpening || (pod !== null && !isOutdated) || findFallback(view, set) === null) return false;
-  if (!isNeeded(view, instance) || view.status.replacing?.name === name) return false;
-  if (findDiskFailure(instance) !== null || fileRestoreBlocker(view, instance) !== null) return false;
-  const delay = diagnoseStart(view, instance);
-  if (delay === null || (pod?.isReady === true && !hasCertificateError(instance))) return false;
-  const { retryAt, failedRepair } = currentRollout(view) ?? {};
-  if ((retryAt !== undefined || failedRepair?.wasOutage === true) && isRepairAnOutage(view, instance)) return false;
+  const delay = isRepairable(view, instance) ? diagnoseStart(view, instance) : null;
+  if (delay === null) return false;
+  const { backoff, failedRepair } = readRollout(view).history;
+  // The only voter still serves, and the new template has already failed or cost one outage.
+  if (isRepairAnOutage(view, instance) && (backoff !== null || failedRepair?.wasOutage === true)) return false;
   // A restart cancels an image pull, which a template that has already failed does not justify.
-  if (delay.kind === 'Loading' && retryAt !== undefined) return isOverdue(view, instance);
+  if (delay.kind === 'Loading' && backoff !== null) return isOverdue(view, instance);
   const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
   return isCutOff(view, instance) || delay.elapsedMs >= timeoutMs;
+}
+
+function isRepairable(view: ClusterView, instance: Instance): boolean {
+  const { name, pod, set, isOutdated, isHealthy, isOpening } = instance;
+  if (isHealthy || isOpening || !needsTrials(view, set)) return false;
+  if (pod !== null && !isOutdated) return false;
+  // A ready pod that only the operator cannot reach, as behind a NetworkPolicy, needs no restart.
+  if (pod?.isReady === true && !hasCertificateError(instance)) return false;
+  // A scale-down or a replacement is about to delete the pod.
+  if (!isNeeded(view, instance) || view.status.replacing?.name === name) return false;
+  // No template fixes a disk, and a restart would abort a restore of its files.
+  return findDiskFailure(instance) === null && fileRestoreBlocker(view, instance) === null;
 }
 
 /** Whether one of at most two voters serves behind a certificate error. Only an edit repeats its repair. */
@@ -83,15 +106,15 @@ export function isInRollout(view: ClusterView, { isWanted, member }: Instance): 
   );
 }
 
-/** Whether the StatefulSet controller would create the next pod from the chosen template. */
-export function holdsChosenTemplate(view: ClusterView, set: SetName): boolean {
+/** Whether the StatefulSet controller would create the next pod from the template that `chooseTemplate` returns. */
+export function isSetInSync(view: ClusterView, set: SetName): boolean {
   const live = view.sets[set];
   return live?.isObserved === true && live.templateHash === chooseTemplate(view, set);
 }
 
-/** Whether a pod is outdated, and a restart would give it the spec's template, or at least the proven one. */
+/** Whether a pod is outdated, and a restart would give it the new template, or at least the proven one. */
 export function canBeUpdated(view: ClusterView, { isOutdated, set, pod }: Instance): boolean {
-  if (!isOutdated || !holdsChosenTemplate(view, set)) return false;
+  if (!isOutdated || !isSetInSync(view, set)) return false;
   const hash = chooseTemplate(view, set);
   return hash === view.observed.templateHashes[set] || hash !== pod?.templateHash;
 }

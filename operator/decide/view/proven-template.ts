@@ -1,66 +1,68 @@
 /**
  * Determines each StatefulSet's proven pod template: the last one with which all of its members were healthy. The
  * StatefulSet controller recreates pods without asking the operator, so a StatefulSet holds that template whenever no
- * trial needs the spec's.
+ * trial or repair needs the new one.
  */
 import type { SetName } from '../../api/names.ts';
-import type { Rollout } from '../../api/status.ts';
 import type { ProvenTemplate } from '../../observe/types.ts';
-import { type ClusterView, type Instance, instancesOf, quorumOf, setNames } from './cluster-view.ts';
-import { digest } from './digest.ts';
+import { type ClusterView, type Instance, instancesOf, quorumOf } from './cluster-view.ts';
 import { dataFormatOf, otherVersion } from './upgrade-path.ts';
 
 /** Null if no template is known to run with the cluster's data. */
 export function findProvenTemplate(view: ClusterView, set: SetName): ProvenTemplate | null {
   const live = view.sets[set];
-  const instances = instancesOf(view, set);
-  if (live === null || (set === 'Readers' && live.replicas === 0 && view.target.Readers === 0)) return null;
-  const members = instances.filter(({ member }) => member !== null);
-  const prove = (hash: string | null, witnesses: readonly Instance[], needed: number): ProvenTemplate | null => {
-    const formats = witnesses
-      .filter((one) => one.pod?.templateHash === hash && isServing(one) && otherVersion(view, one) === null)
-      .map(({ status }) => status!.format);
-    return hash !== null && formats.length >= Math.max(1, needed) ? { hash, format: Math.min(...formats) } : null;
-  };
-  const settled = members.filter((one) => remainingReadyMs(view, one) === 0);
+  if (live === null) return null;
+  // Without read replicas, no member could prove a new template for their StatefulSet.
+  if (set === 'Readers' && live.replicas === 0 && view.target.Readers === 0) return null;
+  const members = instancesOf(view, set).filter(({ member }) => member !== null);
+  const settled = members.filter((instance) => remainingReadyMs(view, instance) === 0);
   const proven =
-    prove(view.observed.templateHashes[set], settled, members.length) ??
+    prove(view, view.observed.templateHashes[set], settled, members.length) ??
     live.proven ??
     // Operators before 0.5.0 saved no template, and may have left one that does not run.
-    (live.snapshot === null ? prove(live.templateHash, members, quorumOf(members.length)) : null);
-  if (proven === null || proven.format < (dataFormatOf(view) ?? 0)) return null;
-  const isTooOld = ({ pod, status }: Instance): boolean =>
-    pod?.templateHash === proven.hash && status?.reason === 'NewerFormat';
-  return instances.some(isTooOld) ? null : proven;
+    (live.snapshot === null ? prove(view, live.templateHash, members, quorumOf(members.length)) : null);
+  return proven === null || isTooOldForData(view, set, proven) ? null : proven;
 }
 
-/** The hash of the template to return to if the spec's fails; null if the spec applies directly. */
-export function findFallback(view: ClusterView, set: SetName): string | null {
+/** Null unless `needed` of the witnesses serve with the template. */
+function prove(
+  view: ClusterView,
+  hash: string | null,
+  witnesses: readonly Instance[],
+  needed: number,
+): ProvenTemplate | null {
+  const formats = witnesses
+    .filter((witness) => witness.pod?.templateHash === hash && isServing(witness))
+    .filter((witness) => otherVersion(view, witness) === null)
+    .map(({ status }) => status!.format);
+  return hash !== null && formats.length >= Math.max(1, needed) ? { hash, format: Math.min(...formats) } : null;
+}
+
+/** An upgrade has raised the data format, so the proven image can no longer open the data. */
+function isTooOldForData(view: ClusterView, set: SetName, { hash, format }: ProvenTemplate): boolean {
+  if (format < (dataFormatOf(view) ?? 0)) return true;
+  return instancesOf(view, set).some(
+    ({ pod, status }) => pod?.templateHash === hash && status?.reason === 'NewerFormat',
+  );
+}
+
+/** Whether the spec has a new template, and the members can return to a proven one. Otherwise it applies directly. */
+export function needsTrials(view: ClusterView, set: SetName): boolean {
   const { spec, status, instances, observed } = view;
   const hasData = status.hasFormed === true || instances.some(({ volume }) => volume?.clusterId != null);
-  if (spec.updateStrategy.type === 'Manual' || !hasData) return null;
-  const hash = findProvenTemplate(view, set)?.hash ?? null;
-  return hash === observed.templateHashes[set] ? null : hash;
-}
-
-/** The state of the trials of the spec's template; null if it needs none. An edit or a requested restart resets it. */
-export function currentRollout(view: ClusterView): Rollout | null {
-  if (setNames.every((set) => findFallback(view, set) === null)) return null;
-  const { observed, sets, status } = view;
-  const revision = digest(observed.templateHashes.Voters, ...setNames.map((set) => sets[set]?.restartedAt));
-  return status.rollout?.revision === revision ? status.rollout : { revision };
-}
-
-/** Whether the member's pod has the spec's template, and that template is not proven yet. */
-export function runsCandidate(view: ClusterView, { pod, set, isOutdated }: Instance): boolean {
-  return pod !== null && pod.deletionDueMs === null && !isOutdated && findFallback(view, set) !== null;
-}
-
-/** Whether the pod has the proven template, and the spec offers no other that might still help. */
-export function isTemplateRuledOut(view: ClusterView, { pod, set }: Instance): boolean {
+  if (spec.updateStrategy.type === 'Manual' || !hasData) return false;
   const proven = findProvenTemplate(view, set);
-  if (proven === null || pod?.templateHash !== proven.hash) return false;
-  return proven.hash === view.observed.templateHashes[set] || currentRollout(view)?.failedRepair !== undefined;
+  return proven !== null && proven.hash !== observed.templateHashes[set];
+}
+
+/** Whether the member's pod has the new template, and could return to the proven one. */
+export function runsNewTemplate(view: ClusterView, { pod, set, isOutdated }: Instance): boolean {
+  return pod !== null && pod.deletionDueMs === null && !isOutdated && needsTrials(view, set);
+}
+
+export function runsProvenTemplate(view: ClusterView, { pod, set }: Instance): boolean {
+  const proven = findProvenTemplate(view, set);
+  return proven !== null && pod?.templateHash === proven.hash;
 }
 
 export function isServing({ isHealthy, pod }: Instance): boolean {

@@ -48,8 +48,8 @@ function refusedPods({ view }: Facts): readonly Finding[] {
 
 /** Rejections that no missing member pod shows: that of the test Job's pod, and those that ended a trial or a repair. */
 function refusedTemplate({ view, rollout, failedTemplate }: Facts): readonly Finding[] {
-  if (rollout === null) return [];
-  const repairFailure = rollout.failedRepair?.message ?? '';
+  if (rollout.kind === 'Idle') return [];
+  const repairFailure = rollout.history.failedRepair?.message ?? '';
   const refusals = [
     ...(failedTemplate?.reason === 'PodRefused' ? [failedTemplate.message] : []),
     ...(reportsRefusedPod(repairFailure) ? [repairFailure] : []),

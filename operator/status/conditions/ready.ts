@@ -6,6 +6,7 @@ import { reasonOf } from '../../api/plan-text.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { isAuthenticationPending } from '../../decide/lifecycle/authentication.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
+import { isAttempting } from '../../decide/view/rollout-state.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
@@ -107,8 +108,7 @@ function scaling({ observed, cluster, voters }: Facts): Finding | null {
 
 function outdated(facts: Facts): Finding | null {
   const { reason, message } = membersUpToDate(facts);
-  if (facts.outdated.length === 0 && facts.rollout?.trial === undefined && !versionReasons.includes(reason))
-    return null;
+  if (facts.outdated.length === 0 && !isAttempting(facts.rollout) && !versionReasons.includes(reason)) return null;
   return reason === 'Outdated' ? no('RollingOut', `${causeOf(facts)}${message}`) : no(reason, message);
 }
 

@@ -34,10 +34,9 @@ export const stalled: Finder = (facts) => {
 };
 
 function mayPassOnRetry({ view, rollout }: Facts): boolean {
-  if (rollout === null) return false;
-  return (
-    rollout.testingSince !== undefined || (toleratesRestart(view) && (rollout.failures ?? 0) < PERSISTENT_FAILURES)
-  );
+  if (rollout.kind === 'Idle') return false;
+  const { testingSinceMs, failures } = rollout.history;
+  return testingSinceMs !== null || (toleratesRestart(view) && failures < PERSISTENT_FAILURES);
 }
 
 /** The cluster keeps serving, but the user must decide how to proceed, because Kubernetes cannot undo a deletion. */

@@ -2,6 +2,7 @@
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
 import { failedTemplateAdvice } from '../../decide/view/failed-template.ts';
+import { isAttempting } from '../../decide/view/rollout-state.ts';
 import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/view/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
@@ -32,7 +33,7 @@ export const membersUpToDate: Finder = (facts) => {
   }
   const isWanted = failed?.hash === observed.templateHashes.Voters && previous.image === view.status.image;
   // While a pod still has the template, it may yet become ready.
-  const isGivenUp = rollout?.retryAt !== undefined || wantedSlots.every(({ name }) => outdated.includes(name));
+  const isGivenUp = rollout.history.backoff !== null || wantedSlots.every(({ name }) => outdated.includes(name));
   if (isWanted && wantedSlots.length > 0 && isGivenUp)
     return no('TemplateFailed', `${capitalized(failedTemplateAdvice({ ...view, status: previous }, failed))}.`);
   if (outdated.length > 0) {
@@ -41,7 +42,7 @@ export const membersUpToDate: Finder = (facts) => {
       ? no('RestartPending', `${what}; spec.updateStrategy.type is Manual, so delete each pod to update it.`)
       : no('Outdated', `${what}.`);
   }
-  if (rollout?.trial !== undefined) return no('Outdated', 'The new pod template is not proven yet.');
+  if (isAttempting(rollout)) return no('Outdated', 'The new pod template is not proven yet.');
   if (spec.image === undefined && previous.image !== undefined && previous.image !== wantedImage(view)) {
     if (closedWindow !== null)
       return no(closedWindow.reason, `The members run ${previous.image}: ${closedWindow.why}.`);

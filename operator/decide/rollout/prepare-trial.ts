@@ -1,0 +1,47 @@
+/** The steps that precede the restart of a healthy member with the new template. */
+import { note, type Outcome, SOON_MS } from '../rule.ts';
+import type { ClusterView, Instance } from '../view/cluster-view.ts';
+import { toleratesRestart } from '../view/connectivity.ts';
+import { type BetweenAttempts, type History, isDelayed } from '../view/rollout-state.ts';
+import { startTest, startTrial } from './transitions.ts';
+
+/** How long the test may lack capacity, or a pod, before the rollout continues without it. */
+const skipTestAfterMs = { NoCapacity: 30_000, NoPod: 120_000 } as const;
+
+/** With one or two voters, every trial is an outage, so only an edit leads to another. */
+export function isRetryDue(view: ClusterView, { backoff }: History): boolean {
+  return toleratesRestart(view) && !isDelayed(view, backoff);
+}
+
+export function prepareTrial(view: ClusterView, state: BetweenAttempts, subject: Instance): Outcome {
+  const testing = needsTest(view, subject) ? awaitTest(view, state) : null;
+  return testing ?? startTrial(view, state, subject.name);
+}
+
+function needsTest(view: ClusterView, { set }: Instance): boolean {
+  if (set !== 'Voters' || toleratesRestart(view)) return false;
+  // Once the first of two voters runs the new template, a Job would show nothing more.
+  return view.instances.every(({ member, isOutdated }) => member?.role !== 'Voter' || isOutdated);
+}
+
+/** Null once the test Job has passed, or if it cannot run for a reason that would not affect a member. */
+function awaitTest(view: ClusterView, state: BetweenAttempts): Outcome | null {
+  const { templateTest: test, refused } = view.observed;
+  const { testingSinceMs } = state.history;
+  if (test === undefined) return null;
+  if (testingSinceMs === null) return startTest(view, state);
+  if (refused.some(({ kind }) => kind === 'Job')) return null;
+  const advice = 'if this persists, check its pod and spec.scheduling.schedulerName';
+  const waiting = note(`the rollout is waiting for the Job that tests the new pod template (${advice})`, SOON_MS);
+  switch (test.kind) {
+    case 'Passed':
+      return null;
+    case 'Failing':
+      return note(`the pod template has failed its test (${test.message}): fix the cause, or revert the spec`);
+    case 'Running':
+      return waiting;
+    case 'NoCapacity':
+    case 'NoPod':
+      return view.nowMs - testingSinceMs >= skipTestAfterMs[test.kind] ? null : waiting;
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * The part of the rollout that needs no quorum: it ends trials, runs repairs, and returns failing members to the proven
+ * template. `rollingUpdate` starts the tests and the trials.
+ */
+import { isImagePullFailure } from '../../api/image-pull.ts';
+import { firstOf, type Outcome, type Rule, skip } from '../rule.ts';
+import type { ClusterView, Instance } from '../view/cluster-view.ts';
+import { findDiskFailure } from '../view/mount-failure.ts';
+import { runsNewTemplate } from '../view/proven-template.ts';
+import { type BetweenAttempts, type History, readRollout } from '../view/rollout-state.ts';
+import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
+import { areMembersStopping } from './obstacles.ts';
+import { checkRepair, considerRepair } from './repair.ts';
+import { revertMembers } from './revert-members.ts';
+import { failTemplate } from './transitions.ts';
+import { checkTrial } from './trial.ts';
+
+export const superviseRollout: Rule = (view) => {
+  const state = readRollout(view);
+  switch (state.kind) {
+    case 'Idle':
+      return skip;
+    case 'Pending':
+    case 'Testing': {
+      const witness = view.instances.find((instance) => showsTemplateFailure(view, state.history, instance));
+      return witness === undefined ? recoverMembers(view, state) : failTemplate(view, state, witness);
+    }
+    case 'Backoff':
+      return recoverMembers(view, state);
+    case 'Trial':
+      return checkTrial(view, state);
+    case 'Repair':
+      return checkRepair(view, state);
+  }
+};
+
+/** A member that is down with either template gets the other one. */
+function recoverMembers(view: ClusterView, state: BetweenAttempts): Outcome {
+  return areMembersStopping(view) ? skip : firstOf([revertMembers(view), considerRepair(view, state)]);
+}
+
+/** Detects a failure outside a trial, as when a member runs out of memory a minute after it passed. */
+function showsTemplateFailure(view: ClusterView, { failedRepair }: History, instance: Instance): boolean {
+  const { pod, volume, isOutdated } = instance;
+  if (pod === null || pod.deletionDueMs !== null || isOutdated) return false;
+  // A missing image fails every member, whatever the state of this one.
+  if (isImagePullFailure(pod.waitingReason ?? '')) return true;
+  // The member was down before, has never run, or has a bad disk, so it may fail with every template.
+  if (failedRepair !== null || volume?.clusterId == null || findDiskFailure(instance) !== null) return false;
+  if (!runsNewTemplate(view, instance)) return false;
+  return diagnoseStart(view, instance)?.kind === 'Error' || isOverdue(view, instance);
+}
