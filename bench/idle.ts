@@ -1,6 +1,8 @@
 /** `npm run bench -- idle`: measures the memory of idle members, and the duration of `quorate get`. */
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { minimalEnvironment } from '../test/harness/minimal-environment.ts';
 import { quorate } from './etcd/quorate.ts';
 import { killAndRestart, residentMiB } from './large/members.ts';
 import { shippedProgram } from './program.ts';
@@ -20,9 +22,9 @@ export async function measureIdle(idleMs: number): Promise<IdleCosts> {
     const { members } = cluster;
     const timeCommand = (...args: readonly string[]): number => {
       const startedMs = performance.now();
-      // The environment is empty, because variables such as NODE_EXTRA_CA_CERTS slow down Node's startup.
+      // Variables such as NODE_EXTRA_CA_CERTS slow down Node's startup.
       execFileSync(process.execPath, [shippedProgram(), ...args, `--endpoints=http://${members[0]!.endpoint}`], {
-        env: {},
+        env: minimalEnvironment(),
       });
       return performance.now() - startedMs;
     };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { minimalEnvironment } from '../test/harness/minimal-environment.ts';
 import { bufferFlags, givenLimitBytes, missingFlags, operatorNodeFlags, readMissingFlags } from './memory-flags.ts';
 
 const flags = ['--max-semi-space-size=4', '--max-old-space-size=300'];
@@ -52,7 +53,7 @@ test('V8 accepts the added flags, and its heap then fits the container', () => {
     const added = missingFlags(flags, given, 600);
     assert.deepEqual(missingFlags(flags, [...given, ...added], 600), [], options);
     const args = [...added, '--print', 'v8.getHeapStatistics().heap_size_limit'];
-    const bytes = execFileSync(process.execPath, args, { env: { NODE_OPTIONS: options } });
+    const bytes = execFileSync(process.execPath, args, { env: minimalEnvironment({ NODE_OPTIONS: options }) });
     assert.equal(Math.round(Number(bytes) / 2 ** 20), expectedMiB, options);
   }
 });

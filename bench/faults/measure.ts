@@ -1,4 +1,5 @@
 /** Compares what clients of Quorate and etcd get while one of three members has a fault that never ends. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { InvalidArgumentError } from 'commander';
 import { inNamespaces } from '../../test/etcd/namespaces.ts';
+import { minimalEnvironment } from '../../test/harness/minimal-environment.ts';
 import { etcdVersion } from '../etcd/version.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { shippedProgram } from '../program.ts';
@@ -47,7 +49,7 @@ async function measureShare(run: Omit<Run, 'directory'>): Promise<number> {
   const script = join(import.meta.dirname, 'run.ts');
   const [program, ...args] = inNamespaces([process.execPath, script, JSON.stringify({ ...run, directory })]);
   // The members must not use a proxy from the environment, and only root may take iptables' default lock.
-  const env = { PATH: process.env['PATH'], XTABLES_LOCKFILE: join(directory, 'xtables.lock') };
+  const env = minimalEnvironment({ XTABLES_LOCKFILE: join(directory, 'xtables.lock') });
   try {
     return Number((await promisify(execFile)(program, args, { env })).stdout);
   } finally {

@@ -9,6 +9,7 @@ import { singleFile } from '../../tools/kubectl/build.ts';
 import { bundle } from '../../tools/kubectl/bundle.ts';
 import { krewManifest } from '../../tools/kubectl/krew-manifest.ts';
 import { packagesIn } from '../../tools/package/bundled-packages.ts';
+import { minimalEnvironment } from '../harness/minimal-environment.ts';
 import { createTestDirectory } from '../harness/temporary-directory.ts';
 import { startTrustedServer } from './trusted-server.ts';
 
@@ -28,14 +29,13 @@ test('the single-file binary builds reproducibly and runs with nothing on PATH, 
   });
   const [first, second] = programs.map((program) => readFileSync(program));
   assert.ok(first!.equals(second!));
-  const { LD_LIBRARY_PATH } = process.env;
-  const empty = { cwd: directory, env: { PATH: '', LD_LIBRARY_PATH }, encoding: 'utf8' } as const;
+  const empty = { cwd: directory, env: minimalEnvironment({ PATH: '' }), encoding: 'utf8' } as const;
   assert.equal(execFileSync(programs[0]!, ['--version'], empty), `${version}\n`);
   assert.match(execFileSync(programs[0]!, ['plan', '--help'], empty), /kubectl quorate plan db --replicas=5/);
 
   await using server = await startTrustedServer();
   const status = promisify(execFile)(programs[0]!, ['status', `--kubeconfig=${server.kubeconfig}`], {
-    env: { ...server.env, LD_LIBRARY_PATH },
+    env: minimalEnvironment({ ...server.env, PATH: '' }),
   });
   await assert.rejects(status, /no RaftCluster found in namespace default/);
 });

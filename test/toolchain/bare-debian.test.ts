@@ -62,12 +62,11 @@ test('without a Debian mirror, the setup succeeds, and npm start names the missi
   }
 });
 
-test('the checks and the tests run under the pinned Node', () => {
+test('the whole of npm test passes', () => {
   // Reuse the incremental type check cache. The compiler still reads every file.
   const checked = path.join(workTree, TYPES_CACHE);
   if (existsSync(checked)) root.copyFile(checked, `quorate/${TYPES_CACHE}`);
-  type('npm run check');
-  assert.match(type('npm test -- test/toolchain/launcher.test.ts'), /^\d+ passed, 0 failed, 0 skipped$/m);
+  assert.match(type('npm test', 'loopback', 14 * minutes), /^\d+ passed, 0 failed, 0 skipped$/m);
 });
 
 test('npm start runs a writable cluster, stops cleanly on Ctrl-C, and restarts with the same data', () => {

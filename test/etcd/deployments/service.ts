@@ -1,4 +1,5 @@
 /** Runs a long-lived process the way that a container runtime or an init system does: by name, with given variables. */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach } from 'node:test';
 import { endProcess } from '../../harness/end-process.ts';
+import { minimalEnvironment } from '../../harness/minimal-environment.ts';
 import { until } from '../../harness/until.ts';
 import { QUORATE, testsRealEtcd } from '../server-under-test.ts';
 
@@ -25,10 +27,10 @@ export class Service implements AsyncDisposable {
   #output = '';
 
   constructor(installed: Installed, command: readonly string[], variables: Readonly<Record<string, string>> = {}) {
-    const { PATH, LD_LIBRARY_PATH, NODE_COMPILE_CACHE } = process.env;
+    const { PATH, NODE_COMPILE_CACHE } = process.env;
     const path = installed === 'Quorate' && !testsRealEtcd ? `${links}${delimiter}${PATH}` : PATH;
     this.#process = spawn(command[0]!, command.slice(1), {
-      env: { PATH: path, LD_LIBRARY_PATH, NODE_COMPILE_CACHE, ...variables },
+      env: minimalEnvironment({ PATH: path, NODE_COMPILE_CACHE, ...variables }),
     });
     started.push(this.#process);
     for (const stream of [this.#process.stdout!, this.#process.stderr!]) {
