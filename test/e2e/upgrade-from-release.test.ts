@@ -1,7 +1,7 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "git-history"], "alwaysRunsInCi": true, "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "alwaysRunsInCi": true, "runsAlone": true}
 
 /**
- * Upgrades from each release to this version with a new chart. The new operator rolls out its image, one cluster at a
+ * Upgrades from a release to this version with a new chart. The new operator rolls out its image, one cluster at a
  * time, to clusters that specify no image. A cluster pinned to the release's image keeps it, and the new operator still
  * manages it.
  */
@@ -12,7 +12,7 @@ import { type Client, createClient } from '../../client/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
 import { releaseName } from '../../tools/release/releases.ts';
-import { releasedTree, releasesUnderTest } from '../upgrade/released-tree.ts';
+import { releasedTree, releasesOnKubernetes } from '../upgrade/released-tree.ts';
 import { assertDataIsThere, writeData } from '../upgrade/sample-data.ts';
 import { assertUsersAreThere, enableUsers } from '../upgrade/sample-users.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
@@ -50,7 +50,7 @@ const detailed: RaftClusterSpecInput = {
   monitoring: { podMonitor: 'Disabled', prometheusRule: 'Disabled', dashboards: 'Disabled' },
 };
 
-for (const release of releasesUnderTest) {
+for (const release of releasesOnKubernetes) {
   test(`chart, operator and members of ${releaseName(release)} are upgraded under load`, async (t) => {
     const first = await useNamespace(t);
     const { image, context } = first.environment;

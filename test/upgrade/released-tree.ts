@@ -26,6 +26,11 @@ const MAKE = `
 export const releasesUnderTest: readonly Release[] =
   process.env['QUORATE_UPGRADE_FROM'] === 'last' ? [lastRelease] : releases;
 
+/** An upgrade on Kubernetes takes minutes, so the releases between the oldest and the last run only with `all`. */
+export const releasesOnKubernetes: readonly Release[] = releasesUnderTest.filter(
+  (release) => process.env['QUORATE_UPGRADE_FROM'] === 'all' || release === releases[0] || release === lastRelease,
+);
+
 /** The root of the release's tree. */
 export async function releasedTree({ commit }: Release): Promise<string> {
   mkdirSync(cacheDirectory, { recursive: true });
