@@ -39,8 +39,10 @@ export const shortSimulation: Check = {
   args: ['test/simulation/main.ts', '--seeds', '20'],
 };
 
+export type FailedCheck = Check & { readonly output: string };
+
 /** Runs the checks and returns those that failed. */
-export async function runChecks(list: readonly Check[]): Promise<Check[]> {
+export async function runChecks(list: readonly Check[]): Promise<FailedCheck[]> {
   const capacity = readCapacity();
   const workers = countWorkers(capacity, GIB_PER_CHECK);
   const env = {
@@ -52,15 +54,19 @@ export async function runChecks(list: readonly Check[]): Promise<Check[]> {
     GOMEMLIMIT: `${Math.floor((0.75 * capacity.memoryBytes) / workers)}B`,
   };
   const queue = list.values();
-  const failed: Check[] = [];
+  const failed: FailedCheck[] = [];
   const work = async (): Promise<void> => {
-    for (const check of queue) if (!(await runCheck(check, env))) failed.push(check);
+    for (const check of queue) {
+      const output = await runCheck(check, env);
+      if (output !== null) failed.push({ ...check, output });
+    }
   };
   await Promise.all(Array.from({ length: workers }, work));
   return failed;
 }
 
-async function runCheck({ name, args, fixCommand }: Check, env: NodeJS.ProcessEnv): Promise<boolean> {
+/** @returns the output of a failed check, or null if it passed */
+async function runCheck({ name, args, fixCommand }: Check, env: NodeJS.ProcessEnv): Promise<string | null> {
   const began = performance.now();
   const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
@@ -77,8 +83,8 @@ async function runCheck({ name, args, fixCommand }: Check, env: NodeJS.ProcessEn
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   if (code === 0) {
     console.log(`check ${name}: ok (${seconds} s)`);
-    return true;
+    return null;
   }
   console.log(`\n${output.trim()}\ncheck ${name}: FAILED${fixCommand === undefined ? '' : `; try: ${fixCommand}`}\n`);
-  return false;
+  return output.trim();
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -38,6 +38,17 @@ function runTestsOf(files: Record<string, string>, env: Record<string, string> =
   return runIn(tree.path, env, args);
 }
 
+function commitAll(cwd: string): void {
+  const git = (...args: string[]) => assert.equal(spawnSync('git', args, { cwd }).status, 0);
+  git('init');
+  git('add', '.');
+  git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--no-gpg-sign', '-m', 'a');
+}
+
+function listFilesRun(lines: readonly string[]): string[] {
+  return lines.flatMap((line) => /^\[.* node\/(\w+)/.exec(line)?.[1] ?? []).sort();
+}
+
 test('passed tests of all files are totaled in one plain line', () => {
   const { status, last } = runTestsOf({
     'node/a.test.ts': `test('one', () => {}); describe('suite', () => { test('two', () => {}); });`,
@@ -55,7 +66,7 @@ test('a failed test is reported once with its file and error, and fails the run'
   });
   const failed = lines.indexOf('FAILED node/a.test.ts: inner');
   assert.equal(lines[failed + 1], '  Error: no');
-  assert.ok(failed > lines.findIndex((line) => line.includes('failing tests')));
+  assert.match(lines[failed - 1]!, /^\[1\/1\] FAIL node\/a\.test\.ts /);
   assert.equal(lines.lastIndexOf('FAILED node/a.test.ts: inner'), failed);
   assert.equal(last, '1 passed, 1 failed, 0 skipped');
   assert.equal(status, 1);
@@ -78,11 +89,56 @@ test('a file that fails to load, exits its process or contains no test fails the
   assert.equal(status, 1);
 });
 
-test('each file is listed with its duration, and its output is not interleaved', () => {
-  const { lines } = runTestsOf({
-    'node/a.test.ts': `test('one', () => {}); test('two', () => {});`,
-    'node/b.test.ts': `test('three', () => {});`,
+test('a passing run prints one line for each file, and the total', () => {
+  const content = `test('one', () => console.log('noise')); test('two', () => {});`;
+  const { lines } = runTestsOf({ 'node/a.test.ts': content, 'node/b.test.ts': content });
+  assert.deepEqual(
+    lines.map((line) => line.replace(/ +node\/[ab]\.test\.ts \(.* s\)$/, '')),
+    ['[1/2] ok', '[2/2] ok', '4 passed, 0 failed, 0 skipped'],
+  );
+});
+
+test('the command that repeats a failure has the seed, and the test file rather than a module that it imports', () => {
+  const { lines } = runTestsOf(
+    {
+      'node/a.test.ts': `import './contract.ts';`,
+      'node/contract.ts': `test('fails', () => { throw new Error('no'); });`,
+    },
+    { QUORATE_SEED: 'a b', QUORATE_TOKEN: 'secret' },
+  );
+  assert.match(lines.at(-3)!, /^ {2}To repeat: .*QUORATE_SEED='a b' .*npm test -- node\/a\.test\.ts$/);
+  assert.doesNotMatch(lines.join(), /secret/);
+});
+
+test('only files outside the core suite start a bundle, which is built for the run and then removed', () => {
+  const content = `
+    import { execFileSync } from 'node:child_process';
+    import { writeFileSync } from 'node:fs';
+    import { CLI } from '${import.meta.resolve('../test/harness/programs-under-test.ts')}';
+    writeFileSync(import.meta.filename + '.program', CLI);
+    test('starts', () => void execFileSync(process.execPath, [CLI, '--version']));`;
+  using tree = makeTree({
+    'test/core.test.ts': content,
+    'test/slow/tests.json': '{ "suite": "integration" }',
+    'test/slow/a.test.ts': content,
   });
+  const { last } = runIn(tree.path, { TEST_BUNDLE_DIRECTORY: '/stale' }, ['test']);
+  assert.equal(last, '2 passed, 0 failed, 0 skipped');
+  const readProgram = (file: string) => readFileSync(path.join(tree.path, `test/${file}.test.ts.program`), 'utf8');
+  assert.match(readProgram('core'), /cli\/main\.ts$/);
+  assert.match(readProgram('slow/a'), /cli\/main\.js$/);
+  assert.ok(!existsSync(readProgram('slow/a')));
+});
+
+test('with --verbose, each file is listed with its duration, and its output is not interleaved', () => {
+  const { lines } = runTestsOf(
+    {
+      'node/a.test.ts': `test('one', () => {}); test('two', () => {});`,
+      'node/b.test.ts': `test('three', () => {});`,
+    },
+    {},
+    ['node', '--verbose'],
+  );
   const timed = lines.slice(lines.indexOf('Slowest files:') + 1, -1);
   const files = new Set(timed.map((line) => /^ {2}(\S+): \d+\.\d s/.exec(line)?.[1]));
   assert.deepEqual(files, new Set(['node/a.test.ts', 'node/b.test.ts']));
@@ -160,7 +216,7 @@ test("a file's declaration overrides its directory's, and a mistyped one is name
   assert.equal(status, 1);
 });
 
-test('--resume continues a killed run, but only on the same commit and with the same seed', () => {
+test('--resume continues a killed run, but only on the same code and with the same seed', () => {
   using cache = makeTree({});
   using tree = makeTree({
     'node/tests.json': '{ "runsAlone": true }',
@@ -168,28 +224,37 @@ test('--resume continues a killed run, but only on the same commit and with the 
     'node/b.test.ts': `test('fails', () => { if (process.env.FAULT) throw new Error('no'); });`,
     'node/c.test.ts': `test('kills', () => { if (process.env.FAULT) process.kill(process.ppid, 'SIGKILL'); });`,
   });
-  const git = (...args: string[]) => assert.equal(spawnSync('git', args, { cwd: tree.path }).status, 0);
-  const commit = () => {
-    git('add', '.');
-    git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--no-gpg-sign', '-m', 'a');
-  };
   const resume = (env = {}) => runIn(tree.path, { XDG_CACHE_HOME: cache.path, ...env }, ['node', '--resume']);
-  git('init');
-  commit();
+  commitAll(tree.path);
   assert.equal(resume({ FAULT: '1' }).status, null);
 
   const { lines, last } = resume();
-  assert.deepEqual(
-    lines.flatMap((line) => /^node\/(\w)/.exec(line)?.[1] ?? []),
-    ['b', 'c'],
-  );
+  assert.deepEqual(listFilesRun(lines), ['b', 'c']);
   assert.equal(last, '3 passed, 0 failed, 0 skipped');
 
   assert.match(resume({ QUORATE_SEED: 'another' }).lines[0]!, /^0 of 3 files/);
   writeFileSync(path.join(tree.path, 'new.txt'), '');
   assert.match(resume().last, /needs a Git checkout without changes/);
-  commit();
+  commitAll(tree.path);
   assert.match(resume().lines[0]!, /^0 of 3 files/);
+});
+
+test('after a commit that changes only Markdown, --resume repeats only the tests that read it', () => {
+  using cache = makeTree({});
+  using tree = makeTree({
+    'README.md': 'before',
+    'node/direct.test.ts': `test('reads', () => 'docs/*.{md,ts}');`,
+    'node/indirect.test.ts': `import './testing/page.ts'; test('reads', () => {});`,
+    'node/testing/page.ts': `export const PAGE = 'README.md';`,
+    'node/unrelated.test.ts': `test('mentions', () => 'see README.md');`,
+  });
+  const commitAndResume = () => {
+    commitAll(tree.path);
+    return listFilesRun(runIn(tree.path, { XDG_CACHE_HOME: cache.path }, ['node', '--resume']).lines);
+  };
+  assert.deepEqual(commitAndResume(), ['direct', 'indirect', 'unrelated']);
+  writeFileSync(path.join(tree.path, 'README.md'), 'after');
+  assert.deepEqual(commitAndResume(), ['direct', 'indirect']);
 });
 
 test('--record replaces only the durations of passed files, and drops deleted files', () => {

@@ -1,7 +1,8 @@
 /** The test runner behind `npm test` and the named suites. `npm test -- --help` lists its options. */
 import path from 'node:path';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
-import { memberNodeFlags } from '../cli/memory-flags.ts';
+import { bundleVariables } from '../test/harness/programs-under-test.ts';
+import { installTemporaryProgram } from '../test/harness/shipped-program.ts';
 import { checks, runChecks, shortSimulation } from './checks.ts';
 import { countWorkers, readCapacity } from './machine-capacity.ts';
 import { recordDurations } from './test-runner/durations.ts';
@@ -9,16 +10,16 @@ import { findTests } from './test-runner/find-tests.ts';
 import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts';
 import { precompile } from './test-runner/precompile.ts';
 import { programDirectories } from './test-runner/prerequisites.ts';
+import { addUp, describeProgress, describeSlowest, describeTime, type Part, summarize } from './test-runner/report.ts';
 import { ResultLog } from './test-runner/result-log.ts';
-import { describeTime, type FileResult, hasPassed, runFile, type Totals, withSetup } from './test-runner/run-files.ts';
+import { type FileResult, formatError, hasPassed, runFile, type Totals, withSetup } from './test-runner/run-files.ts';
 import { type Schedule, schedule } from './test-runner/schedule.ts';
 import { type Selection, select, USAGE } from './test-runner/selection.ts';
 import type { TestFile } from './test-runner/suites.ts';
+import { listTestVariables } from './test-runner/test-variables.ts';
 
 /** Installs the operator before the first end-to-end test and removes it after the last. */
 const OPERATOR_SETUP = 'test/e2e/operator.ts';
-const MEMBER_MODULES = ['cli/main.ts', 'cli/program.ts', 'cli/commands/node.ts', 'node/main.ts'];
-const SLOWEST_FILES_LISTED = 20;
 /** More RaftClusters at once would starve the three-node test cluster. */
 const SHARED_CLUSTER_WORKERS = 3;
 /** Enough for a test file with three real members. */
@@ -47,15 +48,11 @@ if (missing.length > 0) fail(`${missing.join('\n')}\nNo test was run. Add --inst
 
 const paths = remaining.map((file) => file.path);
 if (paths.length > 1) precompile(paths);
-// Node keeps a separate cache for each set of V8 flags. Members that start together would each fill theirs.
-if (paths.some((file) => file.startsWith('test/processes/'))) precompile(MEMBER_MODULES, memberNodeFlags);
+const bundleDirectory = remaining.some(usesBundle) ? buildBundle() : null;
 
 const checksToRun = { None: [], Static: checks, StaticAndSimulation: [...checks, shortSimulation] }[selection.checks];
-/** The failures outside test files: static checks, and the setup of the end-to-end tests. */
-const otherTotals: Totals = { passed: 0, failed: [], skipped: [] };
-for (const { name } of await runChecks(checksToRun)) {
-  otherTotals.failed.push({ file: 'check', name, errorText: 'Its output is above, before the first test.' });
-}
+const failedChecks = await runChecks(checksToRun);
+const setupTotals: Totals = { passed: 0, failed: [], skipped: [] };
 
 await runSchedule(schedule(remaining));
 if (selection.shouldRecord) recordDurations(results.filter(hasPassed));
@@ -79,16 +76,32 @@ function readPassedResults(): FileResult[] {
   if (resultLog === null)
     fail('--resume needs a Git checkout without changes, because results are recorded by commit.');
   const passed = selection.files.flatMap((file) => resultLog.read(file.path) ?? []).filter(hasPassed);
-  console.log(`${passed.length} of ${selection.files.length} files have already passed on this commit.`);
+  console.log(`${passed.length} of ${selection.files.length} files have already passed on this code.`);
   return passed;
+}
+
+/** The core suite starts the sources, as `npm start` does. Bundles save the other suites a third of their CPU time. */
+function usesBundle(file: TestFile): boolean {
+  return file.suite !== 'core' && file.path.startsWith('test/');
+}
+
+/** Every run builds into its own directory, so a bundle cannot be stale. */
+function buildBundle(): string {
+  try {
+    return path.join(installTemporaryProgram(), '../..');
+  } catch {
+    return fail('The program could not be bundled, so no test was run. Fix the errors above.');
+  }
 }
 
 /** Runs files from the queue one at a time until it is empty. Several workers may share the queue. */
 async function runQueue(queue: TestFile[]): Promise<void> {
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-    const result = await runFile(file);
+    const { result, output } = await runFile(file, bundleVariables(usesBundle(file) ? bundleDirectory : null));
     results.push(result);
     resultLog?.write(result);
+    if (selection.isVerbose) process.stdout.write(`${describeTime(result)}\n${output}`);
+    else console.log(describeProgress(result, results.length, selection.files.length));
   }
 }
 
@@ -110,7 +123,7 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Sc
   const sharedQueueDrained = Promise.withResolvers<void>();
   const runEndToEnd = async (): Promise<void> => {
     if (sharedCluster.length + exclusiveCluster.length === 0) return;
-    await withSetup(OPERATOR_SETUP, otherTotals, async () => {
+    await withSetup(OPERATOR_SETUP, setupTotals, async () => {
       const runShared = (): Promise<void> => runQueue(sharedCluster).then(sharedQueueDrained.resolve);
       await Promise.all(Array.from({ length: SHARED_CLUSTER_WORKERS }, runShared));
       await runWorkers(exclusiveCluster, 1);
@@ -126,21 +139,18 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Sc
 
 /** Prints the summary and returns whether the run passed. */
 function report(): boolean {
-  const all = [...results, otherTotals];
-  const passed = all.reduce((sum, totals) => sum + totals.passed, 0);
-  const failed = all.flatMap((totals) => totals.failed);
-  const skipped = all.flatMap((totals) => totals.skipped);
-  const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
-  if (slowest.length > 1) {
-    console.log(`Slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
-  }
-  for (const { name, file, reason } of skipped) console.log(`SKIPPED ${file}: ${name} (${reason})`);
-  // Repeat the failures at the end, where readers look first. A truncated log may show only this part.
-  for (const { name, file, errorText } of failed) {
-    console.log(`FAILED ${file}: ${name}`);
-    if (errorText !== '') console.log(errorText.replaceAll(/^/gm, '  '));
-  }
-  if (skipped.length > 0) console.log('On Linux, a skip fails the run: declare a prerequisite instead.');
-  console.log(`${passed} passed, ${failed.length} failed, ${skipped.length} skipped`);
-  return hasPassed({ passed, failed, skipped });
+  const npmTest = [...listTestVariables(process.env), 'npm test --'].join(' ');
+  const parts: Part[] = [
+    ...results.map((result) => ({ ...result, repeatCommand: `${npmTest} ${result.file}` })),
+    ...failedChecks.map(({ name, args, output }) => ({
+      passed: 0,
+      failed: [{ file: 'check', name, errorText: formatError(output) }],
+      skipped: [],
+      repeatCommand: name === shortSimulation.name ? `npm run sim -- ${args.slice(1).join(' ')}` : 'npm run check',
+    })),
+    { ...setupTotals, repeatCommand: `${npmTest} ${process.argv.slice(2).join(' ')}` },
+  ];
+  if (selection.isVerbose && results.length > 1) console.log(describeSlowest(results));
+  console.log(summarize(parts));
+  return hasPassed(addUp(parts));
 }

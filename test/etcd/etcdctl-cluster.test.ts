@@ -1,17 +1,16 @@
 /** Tests etcdctl's administrative commands against three real members. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { VERSION } from '../../node/process/version.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
+import { CLI } from '../harness/programs-under-test.ts';
 import { until } from '../harness/until.ts';
 import { etcdctl } from './etcdctl.ts';
-
-const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
 
 let cluster: LocalCluster;
 let endpoint: string;

@@ -1,8 +1,7 @@
 /** The command lines that start a member of Quorate or of etcd on loopback. */
-import { fileURLToPath } from 'node:url';
+import { CLI } from './programs-under-test.ts';
 
-/** The `quorate` command of this source tree. */
-export const CLI: string = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
+export { CLI };
 
 /** A program and its arguments. */
 export type CommandLine = readonly [string, ...string[]];

@@ -1,6 +1,7 @@
 /** The program as the npm package and the image contain it. It starts faster and uses less memory than the sources. */
 import { execFileSync } from 'node:child_process';
-import { symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -18,4 +19,11 @@ export function installProgram(directory: string, tree: string = root): string {
   execFileSync(process.execPath, [hook, path.join(tree, 'tools/package/compile.ts'), dist], { stdio: 'inherit' });
   symlinkSync(path.join(tree, 'node_modules'), path.join(directory, 'node_modules'));
   return path.join(dist, 'cli/main.js');
+}
+
+/** Compiles a tree's program into a new directory, which is removed when this process exits. */
+export function installTemporaryProgram(tree: string = root): string {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-program-'));
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  return installProgram(directory, tree);
 }

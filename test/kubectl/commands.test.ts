@@ -2,18 +2,17 @@
  * Tests each `kubectl quorate` command against one real member that requires client certificates, with and without RBAC
  * permissions.
  */
+
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
 import { type Finished, Program } from '../cli/testing/program.ts';
+import { KUBECTL_PLUGIN } from '../harness/programs-under-test.ts';
 import { type OneMember, planted, startOneMember } from './one-member.ts';
-
-const MAIN = fileURLToPath(new URL('../../kubectl/main.ts', import.meta.url));
 
 let one: OneMember;
 before(async () => {
@@ -23,7 +22,7 @@ after(() => one[Symbol.asyncDispose]());
 afterEach(() => one.api.forbidden.clear());
 
 function kubectl(...args: readonly string[]): Promise<Finished> {
-  return new Program(MAIN, args, { env: { KUBECONFIG: one.kubeconfig } }).ended;
+  return new Program(KUBECTL_PLUGIN, args, { env: { KUBECONFIG: one.kubeconfig } }).ended;
 }
 
 test('status prints the cause first, then the members', async () => {

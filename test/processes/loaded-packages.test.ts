@@ -1,8 +1,10 @@
 /** The Kubernetes client takes tens of MiB, which a member must not spend. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run, start } from '../cli/testing/program.ts';
+import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { SOURCE_CLI } from '../harness/programs-under-test.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const LOADED = 99;
@@ -12,16 +14,19 @@ const hook = `process.getBuiltinModule('node:module').registerHooks({
 /** Makes a process, and its child processes, exit when they load the library. */
 const env = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(hook)}` };
 
+/** A bundle contains the library, so the hook can only observe the sources. */
+const start = (...args: string[]) => new Program(SOURCE_CLI, args, { env });
+
 test('the operator loads @kubernetes/client-node', async () => {
   await using directory = await temporaryDirectory();
-  assert.equal((await run(['operator', `--kubeconfig=${directory.path}/absent`], { env })).code, LOADED);
+  assert.equal((await start('operator', `--kubeconfig=${directory.path}/absent`).ended).code, LOADED);
 });
 
 test('a member starts and serves a write without loading @kubernetes/client-node', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
-  await using cluster = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`], { env });
+  await using cluster = start('up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`);
   await cluster.printed('The cluster is ready');
-  const put = await run(['put', 'key', 'value'], { env: { ...env, QUORATE_ENDPOINTS: `http://127.0.0.1:${port}` } });
+  const put = await start('put', 'key', 'value', `--endpoints=http://127.0.0.1:${port}`).ended;
   assert.equal(put.code, 0, put.stderr);
 });

@@ -1,31 +1,31 @@
-/** Records each file's result by commit, outside the checkout, so that an interrupted run can resume in any clone. */
+/** Records each file's result by the commit's content, outside the checkout, so that a run can resume in any clone. */
 import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { cacheDirectory } from './cache-directory.ts';
+import { readsMarkdown } from './markdown-readers.ts';
 import type { FileResult } from './run-files.ts';
-
-/** Variables such as QUORATE_SEED change what a file tests. Those that locate a cluster or a browser do not. */
-const TEST_VARIABLE = /^QUORATE_(?!E2E_|LOCAL_KUBE$|CHROMIUM$)/;
+import { listTestVariables } from './test-variables.ts';
 
 export class ResultLog {
-  readonly #directory: string;
+  readonly #treeHash: string;
+  readonly #treeHashWithoutMarkdown: string;
 
-  private constructor(directory: string) {
-    this.#directory = directory;
+  /** @param entries the mode, hash and path of each committed file */
+  private constructor(entries: readonly string[]) {
+    const digest = (included: readonly string[]): string =>
+      hash('sha256', JSON.stringify([included, listTestVariables(process.env)]));
+    this.#treeHash = digest(entries);
+    this.#treeHashWithoutMarkdown = digest(entries.filter((entry) => !entry.endsWith('.md')));
   }
 
   /** @returns null unless the tree is exactly a commit */
   static open(): ResultLog | null {
     if (!existsSync('.git')) return null;
-    const commit = git('rev-parse', 'HEAD');
-    if (commit === null || git('status', '--porcelain', '--untracked-files=normal') !== '') return null;
-    const variables = Object.keys(process.env)
-      .filter((name) => TEST_VARIABLE.test(name))
-      .sort();
-    const variant = hash('sha256', JSON.stringify(process.env, variables)).slice(0, 8);
-    return new ResultLog(path.join(cacheDirectory, 'results', commit, variant));
+    const entries = git('ls-tree', '-r', '-z', 'HEAD');
+    if (entries === null || git('status', '--porcelain', '--untracked-files=normal') !== '') return null;
+    return new ResultLog(entries.split('\0'));
   }
 
   /** The file's latest result. */
@@ -40,8 +40,9 @@ export class ResultLog {
 
   write(result: FileResult): void {
     try {
-      mkdirSync(this.#directory, { recursive: true });
-      writeFileSync(this.#locate(result.file), JSON.stringify(result));
+      const location = this.#locate(result.file);
+      mkdirSync(path.dirname(location), { recursive: true });
+      writeFileSync(location, JSON.stringify(result));
     } catch (error) {
       // A container's user may have no home directory. That must not fail the tests.
       console.error(`cannot record the result for --resume; set XDG_CACHE_HOME: ${(error as Error).message}`);
@@ -49,11 +50,12 @@ export class ResultLog {
   }
 
   #locate(file: string): string {
-    return path.join(this.#directory, `${encodeURIComponent(file)}.json`);
+    const key = readsMarkdown(file) ? this.#treeHash : this.#treeHashWithoutMarkdown;
+    return path.join(cacheDirectory, 'results', key, `${encodeURIComponent(file)}.json`);
   }
 }
 
 function git(...args: readonly string[]): string | null {
-  const { status, stdout } = spawnSync('git', args, { encoding: 'utf8' });
+  const { status, stdout } = spawnSync('git', args, { encoding: 'utf8', maxBuffer: Number.POSITIVE_INFINITY });
   return status === 0 ? stdout.trim() : null;
 }

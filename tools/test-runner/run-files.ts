@@ -1,4 +1,4 @@
-/** Runs each test file in its own process, prints its output when it finishes, and counts the results. */
+/** Runs each test file in its own process, collects its output, and counts the results. */
 import path from 'node:path';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
@@ -42,15 +42,18 @@ type Event = {
   };
 };
 
-/** Runs one file. Its output is printed in one piece, because other files run concurrently. */
-export async function runFile({ path: file, needs }: TestFile): Promise<FileResult> {
+/** @param variables added to the environment of the file's process */
+export async function runFile(
+  { path: file, needs }: TestFile,
+  variables: NodeJS.ProcessEnv,
+): Promise<{ readonly result: FileResult; readonly output: string }> {
   const totals: Totals = { passed: 0, failed: [], skipped: [] };
   const beganMs = performance.now();
   // Take a baseline, so that the CPU time of the static checks does not count toward the first file.
   countedCpuSeconds ??= cpuSecondsOfChildren();
   // A file without prerequisites downloads nothing, so its processes need not parse the machine's CA certificates.
-  const env =
-    needs.length > 0 ? process.env : { ...process.env, NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
+  const trust = needs.length > 0 ? {} : { NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
+  const env = { ...process.env, ...trust, ...variables };
   const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal: AbortSignal.timeout(FILE_TIMEOUT_MS) });
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
@@ -61,8 +64,8 @@ export async function runFile({ path: file, needs }: TestFile): Promise<FileResu
   stream.on('test:summary', (summary) => {
     hasFinished ||= summary.file !== undefined;
   });
-  let report = '';
-  for await (const text of stream.compose(withoutSummaries).compose(new spec())) report += text as string;
+  let output = '';
+  for await (const text of stream.compose(withoutSummaries).compose(new spec())) output += text as string;
   // Node's test runner accepts any exit with code 0, even if tests remain.
   if (!hasFinished && totals.failed.length === 0) {
     totals.failed.push({
@@ -72,9 +75,7 @@ export async function runFile({ path: file, needs }: TestFile): Promise<FileResu
     });
   }
   const seconds = (performance.now() - beganMs) / 1000;
-  const result = { file, seconds, cpuSeconds: countCpuSeconds(), ...totals };
-  process.stdout.write(`${describeTime(result)}\n${report}`);
-  return result;
+  return { result: { file, seconds, cpuSeconds: countCpuSeconds(), ...totals }, output };
 }
 
 export function hasPassed({ passed, failed, skipped }: Totals): boolean {
@@ -90,11 +91,6 @@ function countCpuSeconds(): number {
   const sinceLastCall = seconds - (countedCpuSeconds ?? 0);
   countedCpuSeconds = seconds;
   return sinceLastCall;
-}
-
-export function describeTime({ file, seconds, cpuSeconds }: FileResult): string {
-  const work = cpuSeconds === 0 ? '' : `, ${cpuSeconds.toFixed(1)} s of CPU time`;
-  return `${file}: ${seconds.toFixed(1)} s${work}`;
 }
 
 type TestEvent = { readonly type: string; readonly data: { readonly file?: string } };
@@ -170,7 +166,7 @@ function describeExit(error: Event['details']['error']): string | null {
   return null;
 }
 
-function formatError(error: unknown): string {
+export function formatError(error: unknown): string {
   const text = typeof error === 'string' ? error : inspect(error, { colors: false });
   return text.slice(0, MAX_ERROR_CHARACTERS).split('\n').slice(0, MAX_ERROR_LINES).join('\n');
 }

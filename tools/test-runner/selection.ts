@@ -13,9 +13,10 @@ Without arguments, runs the static checks and the core suite.
   --quick       run the checks, the unit tests and 20 seeds of the simulation
   --no-e2e      leave out the tests that need a Kubernetes cluster
   --install     install missing prerequisites instead of failing
-  --resume      skip the files that have already passed on this commit
+  --resume      skip the files that have already passed on this code
   --shard I/N   run part I of N; only part 1 runs the checks
   --record      write the durations of the passed files to test/durations.json
+  --verbose     print every test, its output, and the slowest files
   --list        print the selected files, and run nothing`;
 
 export type Selection = {
@@ -25,6 +26,7 @@ export type Selection = {
   readonly shouldResume: boolean;
   readonly shouldRecord: boolean;
   readonly shouldList: boolean;
+  readonly isVerbose: boolean;
 };
 
 /** @throws {Error} with a message for the user if the arguments are invalid or select nothing */
@@ -40,6 +42,7 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
       resume: { type: 'boolean', default: false },
       record: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
+      verbose: { type: 'boolean', default: false },
       shard: { type: 'string', default: '1/1' },
     },
   });
@@ -58,6 +61,7 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
     shouldResume: values.resume,
     shouldRecord: values.record,
     shouldList: values.list,
+    isVerbose: values.verbose,
   };
 }
 

@@ -29,14 +29,16 @@ test('CI runs required and new files at any cost, and then the cheapest that fit
   assert.deepEqual(select(131), ['new', 'required', 'cheap', 'slow']);
 });
 
-test('CI runs every test of the charts, the CRDs, the dashboards, and the plugin, and the cheaper tests of the CLI', () => {
+test('CI runs every test of the charts, the CRDs, the dashboards, the plugin and released names, and the cheaper tests of the CLI', () => {
   const all = findTests();
   const selected = selectForCi(all);
   const omitted = all.filter((file) => file.suite !== 'core' && !selected.includes(file));
   assert.deepEqual(
     omitted.filter(
       ({ path, cpuSeconds }) =>
-        /^test\/(chart|crd|monitoring|kubectl)\//.test(path) || (path.startsWith('test/cli/') && cpuSeconds < 13),
+        /^test\/(chart|crd|monitoring|kubectl|upgrade\/interfaces)\//.test(path) ||
+        /differential|convergence/.test(path) ||
+        (path.startsWith('test/cli/') && cpuSeconds < 13),
     ),
     [],
   );

@@ -1,9 +1,7 @@
 /** Runs `quorate` and other programs as child processes that end with the test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
-
-const MAIN = fileURLToPath(new URL('../../../cli/main.ts', import.meta.url));
+import { CLI } from '../../harness/programs-under-test.ts';
 
 export type Finished = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
 
@@ -72,7 +70,7 @@ export function start(
   args: readonly string[],
   options: { env?: Readonly<Record<string, string>>; input?: string | Buffer } = {},
 ): Program {
-  return new Program(MAIN, args, options);
+  return new Program(CLI, args, options);
 }
 
 export function run(

@@ -1,0 +1,51 @@
+/** Formats the progress and the summary of a run. */
+import { type FileResult, hasPassed, type Totals } from './run-files.ts';
+
+const SLOWEST_FILES_LISTED = 20;
+
+/** The results of a test file, of the static checks or of a setup step. */
+export type Part = Totals & { readonly repeatCommand: string };
+
+export function describeProgress(result: FileResult, finishedCount: number, fileCount: number): string {
+  const position = String(finishedCount).padStart(String(fileCount).length);
+  const verdict = hasPassed(result) ? 'ok  ' : 'FAIL';
+  return `[${position}/${fileCount}] ${verdict} ${result.file} (${result.seconds.toFixed(1)} s)`;
+}
+
+export function describeTime({ file, seconds, cpuSeconds }: FileResult): string {
+  const work = cpuSeconds === 0 ? '' : `, ${cpuSeconds.toFixed(1)} s of CPU time`;
+  return `${file}: ${seconds.toFixed(1)} s${work}`;
+}
+
+export function describeSlowest(results: readonly FileResult[]): string {
+  const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
+  return ['Slowest files:', ...slowest.map((result) => `  ${describeTime(result)}`)].join('\n');
+}
+
+export function addUp(parts: readonly Totals[]): Totals {
+  return {
+    passed: parts.reduce((sum, { passed }) => sum + passed, 0),
+    failed: parts.flatMap(({ failed }) => failed),
+    skipped: parts.flatMap(({ skipped }) => skipped),
+  };
+}
+
+/** The end of the output, where readers look first. A truncated log may show only this part. */
+export function summarize(parts: readonly Part[]): string {
+  const { passed, failed, skipped } = addUp(parts);
+  return [
+    ...skipped.map(({ name, file, reason }) => `SKIPPED ${file}: ${name} (${reason})`),
+    ...(skipped.length > 0 ? ['On Linux, a skip fails the run: declare a prerequisite instead.'] : []),
+    ...parts.flatMap(describeFailures),
+    `${passed} passed, ${failed.length} failed, ${skipped.length} skipped`,
+  ].join('\n');
+}
+
+function describeFailures({ failed, repeatCommand }: Part): string[] {
+  return failed.flatMap(({ name, file, errorText }) => [
+    `FAILED ${file}: ${name}`,
+    ...(errorText === '' ? [] : [errorText.replaceAll(/^/gm, '  ')]),
+    `  To repeat: ${repeatCommand}`,
+    '',
+  ]);
+}
