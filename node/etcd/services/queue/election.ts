@@ -92,7 +92,7 @@ async function campaign(
   try {
     // A repeated campaign with the same lease keeps its position in the queue and updates the value.
     if (place.present !== null && !place.present.value.equals(value)) await proclaim(etcd, place, value, call);
-    await waitForHead(etcd, place, call);
+    if ((await waitForHead(etcd, place, call)) === null) throw new GrpcError(Code.Unknown, 'election: not leader');
     return place;
   } catch (error) {
     await dequeue(etcd, place, call).catch(() => undefined);

@@ -1,6 +1,5 @@
 /** `v3lockpb.Lock`: the client at the head of the queue holds the lock while its lease is alive. */
 
-import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { LeaseId } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
@@ -35,16 +34,12 @@ export function lockMethods(etcd: EtcdContext): Methods {
 async function lock(etcd: EtcdContext, { name, lease }: LockRequest, call: Call): Promise<LockResponse> {
   const place = await enqueue(etcd, name, lease, NOTHING, call);
   try {
-    await waitForHead(etcd, place, call);
+    const revision = await waitForHead(etcd, place, call);
+    if (revision === null) throw new GrpcError(Code.Unknown, 'mutex: session is expired');
+    return { header: headerMessage(etcd.header(revision)), key: place.key };
   } catch (error) {
     // Leave the queue. Otherwise all later waiters would be blocked until this lease expires.
     await dequeue(etcd, place, call).catch(() => undefined);
     throw error;
   }
-  const { key } = place;
-  const own = await etcd
-    .memberOf(call)
-    .range(rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
-  if (own.items[0]?.createRevision !== place.revision) throw new GrpcError(Code.Unknown, 'mutex: session is expired');
-  return { header: headerMessage(etcd.header(own.revision)), key };
 }

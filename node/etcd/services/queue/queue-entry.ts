@@ -58,15 +58,24 @@ export async function enqueue(
 /**
  * Waits until the entry is at the head of the queue, that is, until no older key remains.
  *
+ * @returns a revision at which the entry was the head, or null if it has left the queue, as when its lease expires
  * @throws GrpcError, RequestError, also if the call is canceled
  */
-export async function waitForHead(etcd: EtcdContext, { prefix, revision }: QueueEntry, call: Call): Promise<void> {
+export async function waitForHead(
+  etcd: EtcdContext,
+  { prefix, key, revision }: QueueEntry,
+  call: Call,
+): Promise<number | null> {
   for (;;) {
     const older = await oldestOrNewest(etcd, prefix, call, { descending: true, maxCreateRevision: revision - 1 });
     const next = older.items[0];
-    if (next === undefined) return;
+    if (next === undefined) break;
     await waitUntilDeleted(etcd, next.key, older.revision, call);
   }
+  const own = await etcd
+    .memberOf(call)
+    .range(rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
+  return own.items[0]?.createRevision === revision ? own.revision : null;
 }
 
 /** The key at the head of the queue. */

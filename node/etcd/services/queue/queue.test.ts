@@ -99,3 +99,22 @@ test('an election supports campaign, leader, proclaim, observe and resign', asyn
   observed.http2.close();
   await until(async () => etcd.member.watchesOpen === 0);
 });
+
+for (const [service, method, message] of [
+  ['lock.Lock', 'Lock', 'mutex: session is expired'],
+  ['election.Election', 'Campaign', 'election: not leader'],
+] as const) {
+  test(`${method} fails for a waiter whose lease has ended, and succeeds for the next one`, async (t) => {
+    const etcd = await startTestEtcd(t);
+    const leases = [await lease(etcd), await lease(etcd), await lease(etcd)];
+    const calls: GrpcStream[] = [];
+    for (const id of leases) {
+      calls.push(ask(etcd, service, method, { name, lease: id }));
+      await until(async () => (await keys(etcd)).length === calls.length);
+    }
+    for (const ID of [leases[1], leases[0]]) await etcd.call('Lease/LeaseRevoke', 'LeaseRevokeRequest', { ID });
+    const expired = await calls[1]!.ended;
+    assert.deepEqual([expired.code, expired.message], [2, message]);
+    assert.equal((await calls[2]!.ended).code, 0);
+  });
+}
