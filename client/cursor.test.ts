@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { startTestApi, type TestApi } from '../node/http-api/testing/start-test-api.ts';
 import { PRIMARY } from '../node/store/replication/state.ts';
 import { type Client, createClient } from './client.ts';
@@ -53,6 +53,59 @@ for (const { what, id, puts, omitted, why } of replacements) {
     assert.equal((await following.next()).value?.value, 'new');
     await following.return();
     await assert.rejects(watch[Symbol.asyncIterator]().next(), { code: 'history_changed', message: why });
+  });
+}
+
+/** Follows `color` on `first` up to revision 3. `pause` advances one of the clocks. */
+async function followColor(t: TestContext, first: TestApi, second: TestApi, clock: { now(): number } = performance) {
+  t.mock.method(Math, 'random', () => 0);
+  let nowMs = clock.now();
+  t.mock.method(clock, 'now', () => nowMs);
+  const { client, replace } = switching(first, second, []);
+  const following = client.follow({ key: 'color' });
+  const next = async () => (await following.next()).value?.value;
+  for (const value of ['good', 'bad']) {
+    await first.put('/v1/kv/color', value);
+    assert.equal(await next(), value);
+  }
+  const pause = (durationMs: number): void => {
+    nowMs += durationMs;
+  };
+  return { next, pause, replace, [Symbol.asyncDispose]: async () => void (await following.return()) };
+}
+
+for (const [what, clock, hasBufferedData] of [
+  ['a long outage', performance, false],
+  ['a pause of its process', performance, true],
+  ['a sleep of its machine', Date, false],
+] as const) {
+  test(`follow notices a rollback during ${what}`, { timeout: 60_000 }, async (t) => {
+    const [first, second] = [await startTestApi(t), await startTestApi(t)];
+    for (const key of ['color', 'a', 'b', 'c']) await second.put(`/v1/kv/${key}`, 'good');
+    await using follower = await followColor(t, first, second, clock);
+    follower.pause(16_000);
+    if (hasBufferedData) {
+      await first.put('/v1/kv/color', 'buffered');
+      assert.equal(await follower.next(), 'buffered');
+    }
+    follower.replace();
+    assert.equal(await follower.next(), 'good');
+  });
+}
+
+for (const [what, gapMs, readCount] of [
+  ['does not read again after a failover', 10_000, 0],
+  ['reads once after a long gap', 16_000, 1],
+] as const) {
+  test(`follow ${what}, and yields each change once`, async (t) => {
+    const [first, second] = [await startTestApi(t), await startTestApi(t)];
+    for (const value of ['good', 'bad', 'next', 'last']) await second.put('/v1/kv/color', value);
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+    await using follower = await followColor(t, first, second);
+    follower.pause(gapMs);
+    follower.replace();
+    assert.deepEqual([await follower.next(), await follower.next()], ['next', 'last']);
+    assert.equal(second.observed.filter((request) => request.startsWith('GET /v1/kv')).length, readCount);
   });
 }
 

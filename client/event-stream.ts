@@ -19,11 +19,13 @@ export class EventStream {
   readonly #parser = createParser({ onEvent: (event) => this.#parsed.push(event) });
   readonly #parsed: ServerEvent[] = [];
   readonly #isMemberAlive: () => Promise<boolean>;
+  readonly #onData: (() => void) | undefined;
   #taken = 0;
 
-  constructor(body: ReadableStream<Uint8Array>, isMemberAlive: () => Promise<boolean>) {
+  constructor(body: ReadableStream<Uint8Array>, isMemberAlive: () => Promise<boolean>, onData?: () => void) {
     this.#reader = body.getReader();
     this.#isMemberAlive = isMemberAlive;
+    this.#onData = onData;
   }
 
   /** Returns the next event, or null if the stream has ended, broken or timed out, or `signal` was aborted. */
@@ -33,6 +35,7 @@ export class EventStream {
       this.#taken = 0;
       const chunk = await this.#read(signal);
       if (chunk === null) return null;
+      this.#onData?.();
       this.#parser.feed(this.#decoder.decode(chunk, { stream: true }));
     }
     return this.#parsed[this.#taken++]!;

@@ -1,12 +1,15 @@
 /**
  * Implements list-then-watch: reads the keys, then applies each change from the next revision on, so that none is
  * missed. If that revision has been compacted or the cluster was replaced, it reads the keys again.
+ *
+ * A cluster that was rolled back looks unchanged once new writes have passed the old revision. So after a long gap, the
+ * keys are compared with the cluster's keys at the last delivered revision. If they match, the watch can resume.
  */
 import { abortSignal, checkArgument, checkOptions, type Kinds, textOrBytes } from './arguments.ts';
 import { type Bytes, jsonField } from './bytes.ts';
 import type { Caller } from './caller.ts';
 import { rangeOfKey, readCursor, type WatchedKeys } from './cursor.ts';
-import { QuorateError, type QuorateErrorCode } from './errors.ts';
+import { HistoryChangedError, QuorateError, type QuorateErrorCode } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
 import { readPages } from './requests.ts';
 import { isTransientError } from './retry.ts';
@@ -18,6 +21,7 @@ export type FollowOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
+type Items = ReadonlyMap<string, KeyValue>;
 type Followed = WatchedKeys & FollowOptions;
 
 const followOptions: Kinds<FollowOptions & { key: Bytes; prefix: Bytes }> = {
@@ -28,6 +32,8 @@ const followOptions: Kinds<FollowOptions & { key: Bytes; prefix: Bytes }> = {
 
 /** The delay before retrying unavailable members. */
 const PAUSE_MS = 500;
+/** Spreads the reads of all clients that reconnect after an outage. */
+const LONGEST_JITTER_MS = 3_000;
 
 /** The errors after which the revision that was read is no longer valid. */
 const OUTDATED: ReadonlySet<QuorateErrorCode> = new Set(['compacted', 'future_revision', 'history_changed']);
@@ -49,14 +55,25 @@ export async function* follow(
 async function* states(caller: Caller, options: Followed): AsyncGenerator<ReadonlyMap<string, KeyValue>, void, void> {
   const { signal } = options;
   const isOver = () => signal?.aborted === true;
+  /** The yielded keys, while a gap has left them in doubt. */
+  let unverified: Items | null = null;
   for (let hasBegun = false; !isOver(); ) {
     try {
       // Identify the history first, so that the watch also notices a cluster that is replaced during the read.
       const { history } = await readCursor(caller, options, signal);
-      const { items, revision } = await read(caller, options);
+      const { items, revision, isUnchanged } = await read(caller, options, unverified);
       hasBegun = true;
-      yield items;
-      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, { revision, history });
+      unverified = null;
+      const verify = async (atRevision: number): Promise<void> => {
+        unverified = items;
+        await waitMs(LONGEST_JITTER_MS * Math.random(), signal);
+        if (!(await read(caller, options, items, atRevision)).isUnchanged)
+          throw new HistoryChangedError(`the keys at revision ${atRevision} have changed`);
+        unverified = null;
+      };
+      // The watch connects only after the yield, but the time until then counts as a gap.
+      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, { revision, history }, verify);
+      if (!isUnchanged) yield items;
       for await (const { events } of watch) {
         for (const { type, item } of events) {
           if (type === 'put') items.set(nameOf(item), item);
@@ -74,15 +91,26 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<Readon
   }
 }
 
-async function read(caller: Caller, options: Followed): Promise<{ items: Map<string, KeyValue>; revision: number }> {
+/** Reads the keys, and compares them with `expected` page by page. */
+async function read(
+  caller: Caller,
+  options: Followed,
+  expected: Items | null,
+  atRevision?: number,
+): Promise<{ items: Map<string, KeyValue>; revision: number; isUnchanged: boolean }> {
   const items = new Map<string, KeyValue>();
   let revision = 0;
+  let areAllExpected = true;
   const range = 'key' in options ? rangeOfKey(options.key) : { prefix: options.prefix };
-  for await (const page of readPages(caller, { ...range, signal: options.signal })) {
+  for await (const page of readPages(caller, { ...range, revision: atRevision, signal: options.signal })) {
     revision = page.revision;
-    for (const item of page.items) items.set(nameOf(item), item);
+    for (const item of page.items) {
+      const name = nameOf(item);
+      items.set(name, item);
+      areAllExpected &&= JSON.stringify(item) === JSON.stringify(expected?.get(name));
+    }
   }
-  return { items, revision };
+  return { items, revision, isUnchanged: areAllExpected && items.size === expected?.size };
 }
 
 /**

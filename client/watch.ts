@@ -8,6 +8,7 @@ import type { Caller } from './caller.ts';
 import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
 import { errorFromResponse, HistoryChangedError, QuorateError } from './errors.ts';
 import { EventStream, type ServerEvent } from './event-stream.ts';
+import { GapDetector } from './gap-detector.ts';
 import { KeyValue } from './key-value.ts';
 import { isTokenRefused, isTransientError } from './retry.ts';
 import { type ApiWatchEvents, type ApiWatchProgress, apiHeaders } from './types.ts';
@@ -41,6 +42,9 @@ export type WatchEvent = {
 /** All matching events of one revision. */
 export type WatchBatch = { readonly revision: number; readonly events: readonly WatchEvent[] };
 
+/** Throws unless the cluster's keys at this revision are those that the watch has delivered. */
+type Verify = (revision: number) => Promise<void>;
+
 const LONGEST_PAUSE_MS = 1_000;
 
 export class Watch implements AsyncIterable<WatchBatch> {
@@ -55,14 +59,20 @@ export class Watch implements AsyncIterable<WatchBatch> {
   #endpoint = '';
   #started: Promise<number> | null = null;
   #isClosed = false;
+  readonly #verify: Verify | undefined;
+  #gaps = new GapDetector();
 
-  /** @param known the origin of `startRevision`, if it was read from the cluster */
-  constructor(caller: Caller, options: WatchOptions, known: Cursor = { revision: 0, history: null }) {
+  /**
+   * @param known the origin of `startRevision`, if it was read from the cluster
+   * @param verify called before the watch resumes after a long time without a connection
+   */
+  constructor(caller: Caller, options: WatchOptions, known: Cursor = { revision: 0, history: null }, verify?: Verify) {
     checkOptions(options, watchOptions);
     this.#caller = caller;
     this.#options = options;
     this.#next = options.startRevision ?? null;
     this.#known = known;
+    this.#verify = verify;
   }
 
   /**
@@ -139,6 +149,17 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   async #open(): Promise<EventStream> {
+    const stream = await this.#connect();
+    const { revision } = this.#known;
+    if (this.#verify === undefined || revision === 0 || !this.#gaps.hasRecentGap) return stream;
+    // The stream may occupy the connection that the verification needs.
+    await stream.close();
+    await this.#verify(revision);
+    this.#gaps = new GapDetector();
+    return this.#open();
+  }
+
+  async #connect(): Promise<EventStream> {
     const { signal, prev } = this.#options;
     const query = new URLSearchParams();
     if ('key' in this.#options) setParameter(query, 'key', this.#options.key);
@@ -152,7 +173,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
       async (response, endpoint) => {
         if (response.body === null) throw new Error('the response has no body');
         this.#endpoint = endpoint;
-        return { stream: new EventStream(response.body, () => this.#caller.isAlive(endpoint)), response };
+        const isAlive = () => this.#caller.isAlive(endpoint);
+        return { stream: new EventStream(response.body, isAlive, () => this.#gaps.recordContact()), response };
       },
     );
     try {
