@@ -11,7 +11,7 @@ import { joinCluster } from './join.ts';
 import { acquireLock, lockHolder } from './lock.ts';
 import { compare, operation } from './transaction.ts';
 
-type Name = Exclude<keyof Client, 'endpoints' | 'at' | 'hasConnected'>;
+type Name = Exclude<keyof Client, 'endpoints' | 'at' | 'hasConnected' | 'lockOutageTimeoutMs'>;
 
 const incarnation = 'ab'.repeat(16);
 const clusterId = '00000000000000c1';

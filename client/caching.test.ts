@@ -25,3 +25,18 @@ test('the exception with which Next.js stops prerendering passes through unchang
   const client = createClient({ endpoints: ['http://127.0.0.1:1'], fetch: () => Promise.reject(stop) });
   await assert.rejects(client.get('a'), (error) => error === stop);
 });
+
+test('requests omit the cache option in a runtime that rejects it', async (t) => {
+  const { url } = await startTestApi(t);
+  class StrictRequest extends Request {
+    constructor(address: string, init?: RequestInit) {
+      if (init?.cache !== undefined) throw new Error("The 'cache' field is not implemented.");
+      super(address, init);
+    }
+  }
+  t.mock.property(globalThis, 'Request', StrictRequest as typeof Request);
+  const fetch: typeof globalThis.fetch = (address, init) => globalThis.fetch(new Request(address, init));
+  const client = createClient({ endpoints: [url], fetch, onRetry: assert.ifError });
+  assert.equal(await client.get('a'), null);
+  await client.readiness();
+});

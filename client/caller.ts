@@ -1,11 +1,13 @@
 /** Executes calls: selects the endpoint, retries when that is safe, and enforces the deadline. */
 
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
+import { type CacheOption, detectCacheOption } from './caching.ts';
 import type { Credentials, Token } from './credentials.ts';
 import { errorFromResponse, type QuorateError } from './errors.ts';
 import {
   delayBeforeRetryMs,
   type Failure,
+  type FailureListener,
   failureOfException,
   failureOfResponse,
   isVerdict,
@@ -21,6 +23,10 @@ export type CallOptions = {
 };
 
 export const callOptions: Kinds<CallOptions> = { signal: abortSignal, timeoutMs: duration };
+
+/** The key of an internal call option, which receives each transient failure while the call is still retrying. */
+export const ON_FAILURE: unique symbol = Symbol('onFailure');
+export type ObservedCallOptions = CallOptions & { readonly [ON_FAILURE]?: FailureListener };
 
 export type Request = {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -69,6 +75,7 @@ type Limits = {
   /** The deadline for a call to which no member has responded. */
   readonly silenceDeadlineMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly onFailure: FailureListener | undefined;
 };
 
 /** What is known from a call's attempts so far. This persists across a token refresh, which restarts the attempts. */
@@ -95,6 +102,8 @@ export class Caller {
    * stopping, it is the next endpoint.
    */
   #preferred = 0;
+  /** Detected on first use, because the detection makes Node.js load its `fetch`. */
+  #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
   readonly #probes = new Map<string, { readonly askedAtMs: number; readonly isAlive: Promise<boolean> }>();
 
@@ -134,13 +143,14 @@ export class Caller {
   }
 
   /** Makes a call. `read` runs inside the attempt, so a truncated response is retried like a missing one. */
-  async call<T>(request: Request, options: CallOptions, read: Read<T>): Promise<T> {
+  async call<T>(request: Request, options: ObservedCallOptions, read: Read<T>): Promise<T> {
     checkOptions(options, request.takes ?? callOptions);
     const timeoutMs = options.timeoutMs ?? this.#options.timeoutMs;
     const startMs = performance.now();
     const deadlineMs = startMs + timeoutMs;
     const silenceDeadlineMs = startMs + (options.timeoutMs ?? this.#options.silenceTimeoutMs);
-    const limits = { startMs, timeoutMs, deadlineMs, silenceDeadlineMs, signal: options.signal };
+    const { signal, [ON_FAILURE]: onFailure } = options;
+    const limits = { startMs, timeoutMs, deadlineMs, silenceDeadlineMs, signal, onFailure };
     const { credentials } = this.#options;
     const findings = { hasResponse: false, mayHaveHappened: false };
     const callWith = (token: Token) => {
@@ -149,9 +159,9 @@ export class Caller {
       return this.#tryEndpoints(shown, limits, findings, read);
     };
     try {
-      return await (credentials === null ? callWith(null) : credentials.showTo(callWith, deadlineMs, options.signal));
+      return await (credentials === null ? callWith(null) : credentials.showTo(callWith, limits));
     } catch (error) {
-      throw findings.mayHaveHappened && options.signal?.aborted !== true ? unknownAfter(error) : error;
+      throw findings.mayHaveHappened && signal?.aborted !== true ? unknownAfter(error) : error;
     }
   }
 
@@ -191,6 +201,7 @@ export class Caller {
         throw result.error;
       }
       this.#options.onRetry(result.error);
+      limits.onFailure?.(result.error);
       if (delayMs > 0) await waitMs(delayMs, signal);
     }
   }
@@ -214,13 +225,13 @@ export class Caller {
     signal?.addEventListener('abort', abort, { once: true });
     const expire = () => controller.abort(new Error(`no response within ${Math.round(budgetMs)} ms`));
     const timer = setTimeout(expire, Math.min(LONGEST_TIMER_MS, budgetMs));
+    this.#cacheOption ??= detectCacheOption();
     try {
       const response = await this.#options.fetch(this.#url(endpoint, request, budgetMs), {
         method: request.method,
         headers: this.#headers(request),
         body: bodyOf(request),
-        // Frameworks such as Next.js cache `fetch` by default, regardless of the response headers.
-        cache: 'no-store',
+        ...this.#cacheOption,
         signal: controller.signal,
       });
       this.hasConnected = true;

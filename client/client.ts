@@ -10,6 +10,7 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import { type Bytes, keyPath, setParameter, toBytes } from './bytes.ts';
+import { detectCacheOption } from './caching.ts';
 import { type Caller, type CallOptions, callOptions, type Request } from './caller.ts';
 import { createCaller } from './create-caller.ts';
 import { QuorateError } from './errors.ts';
@@ -131,6 +132,8 @@ export function createClient(options: ClientOptions): Client {
 export class Client {
   /** The configured endpoints, without trailing slashes. */
   readonly endpoints: readonly string[];
+  /** The default for the lock option of the same name. */
+  readonly lockOutageTimeoutMs?: number | undefined;
   readonly #options: ClientOptions;
   #caller: Caller;
 
@@ -138,6 +141,7 @@ export class Client {
     this.#options = options;
     this.#caller = createCaller(options);
     this.endpoints = this.#caller.endpoints;
+    this.lockOutageTimeoutMs = options.lockOutageTimeoutMs;
   }
 
   /** @internal Whether any endpoint has ever responded to this client. */
@@ -436,7 +440,7 @@ export class Client {
     // Bypass the retries, because a member that is not ready responds with 503, and that response is the result.
     const response = await fetch(`${endpoint}/readyz?verbose`, {
       headers: { accept: 'application/json' },
-      cache: 'no-store',
+      ...detectCacheOption(),
       signal: options.signal ?? null,
     });
     return readReadiness(response, endpoint);

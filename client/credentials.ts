@@ -3,54 +3,85 @@
  * rejects the token, all concurrent calls share one request for a new token.
  */
 import { checkArgument, text } from './arguments.ts';
-import { QuorateError } from './errors.ts';
-import { isTokenRefused } from './retry.ts';
-import { waitFor } from './wait.ts';
+import { AuthChangingError, QuorateError } from './errors.ts';
+import { backoffMs, type FailureListener, isTokenRefused } from './retry.ts';
+import { waitFor, waitMs } from './wait.ts';
 
 /** A bearer token, or null to send none. */
 export type Token = string | null;
 
+type FetchToken = (onFailure: FailureListener) => Promise<Token>;
+/** `delayCause` returns the error that is delaying the current login, or null if none is known. */
+type Login = { readonly delayCause: () => QuorateError | null };
+type Limits = {
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly onFailure: FailureListener | undefined;
+};
+
 export class Credentials {
-  readonly #fetch: () => Promise<Token>;
+  readonly #fetch: FetchToken;
+  /** The token to use until a member rejects it; null to fetch one immediately. */
   readonly #first: Promise<Token> | null;
-  readonly #delayCause: () => QuorateError | null;
+  readonly #login: Login | null;
+  readonly #waitingCalls = new Set<Limits>();
   #token: Promise<Token> | null;
 
-  /**
-   * @param first the token to use until a member rejects it; null to fetch one immediately
-   * @param delayCause a function that returns the error that is delaying the current fetch, or null if none is known
-   */
-  constructor(
-    fetch: () => Promise<Token>,
-    first: Promise<Token> | null = null,
-    delayCause: () => QuorateError | null = () => null,
-  ) {
-    this.#delayCause = delayCause;
+  /** @param login null if the application supplies the tokens */
+  constructor(fetch: FetchToken, login: Login | null = null) {
     this.#fetch = fetch;
-    this.#first = first;
-    this.#token = first;
+    this.#login = login;
+    this.#first = login === null ? null : Promise.resolve(null);
+    this.#token = this.#first;
   }
 
-  /** Makes a call with the current token, and retries once with a new token if it is rejected. */
-  async showTo<T>(call: (token: Token) => Promise<T>, deadlineMs: number, signal: AbortSignal | undefined): Promise<T> {
-    for (let isAgain = false; ; isAgain = true) {
+  /**
+   * Makes a call with the current token, and retries once with a new token if it is rejected. A change to any user or
+   * role outdates every JWT, possibly also the new one. So that rejection is retried for as long as new tokens arrive.
+   */
+  async showTo<T>(call: (token: Token) => Promise<T>, limits: Limits): Promise<T> {
+    let rejected: Token = null;
+    for (let retries = 0; ; retries++) {
       const token = this.#present();
-      const shown = await waitFor(token, deadlineMs - performance.now(), () => tooLate(this.#delayCause()), signal);
+      const shown = await this.#waitForToken(token, limits);
       try {
         return await call(shown);
       } catch (error) {
+        if (!(error instanceof QuorateError)) throw error;
         // Without a token, the member authorizes the call by the client certificate. If the certificate lacks the
         // permission, a retry with a token may still succeed.
-        const isOfCertificate = shown === null && error instanceof QuorateError && error.code === 'permission_denied';
-        if (isAgain || !(isTokenRefused(error) || isOfCertificate)) throw error;
+        const isOfCertificate = shown === null && error.code === 'permission_denied';
+        const hasNewTokens = this.#login !== null || shown !== rejected;
+        const mayRetry =
+          retries === 0 ? isTokenRefused(error) || isOfCertificate : error.code === 'auth_outdated' && hasNewTokens;
+        if (!mayRetry) throw error;
+        rejected = shown;
         this.#forget(token);
+        if (retries > 0) await backOff(error, retries - 1, limits);
       }
+    }
+  }
+
+  async #waitForToken(token: Promise<Token>, limits: Limits): Promise<Token> {
+    const { deadlineMs, signal } = limits;
+    this.#waitingCalls.add(limits);
+    try {
+      return await waitFor(
+        token,
+        deadlineMs - performance.now(),
+        () => tooLate(this.#login?.delayCause() ?? null),
+        signal,
+      );
+    } finally {
+      this.#waitingCalls.delete(limits);
     }
   }
 
   #present(): Promise<Token> {
     if (this.#token === null) {
-      const token = this.#fetch();
+      const token = this.#fetch((error) => {
+        for (const { onFailure } of this.#waitingCalls) onFailure?.(error);
+      });
       token.catch(() => {
         this.#token = this.#first;
       });
@@ -72,6 +103,13 @@ export function tokensFrom(give: () => string | Promise<string>): Credentials {
     checkArgument('the result of the token function', token, text);
     return token;
   });
+}
+
+async function backOff(error: QuorateError, rounds: number, { deadlineMs, signal, onFailure }: Limits): Promise<void> {
+  const delayMs = backoffMs(rounds, Math.random());
+  if (performance.now() + delayMs >= deadlineMs) throw new AuthChangingError(error);
+  onFailure?.(error);
+  await waitMs(delayMs, signal);
 }
 
 function tooLate(delayCause: QuorateError | null): QuorateError {

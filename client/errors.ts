@@ -71,6 +71,13 @@ export class HistoryChangedError extends CompactedError {
   }
 }
 
+/** Users or roles kept changing until a call's deadline. The client can log in again, so a later call can succeed. */
+export class AuthChangingError extends QuorateError {
+  constructor({ message, status }: QuorateError) {
+    super('auth_outdated', message, { status });
+  }
+}
+
 /** Converts an error response to an error. `body` is its parsed JSON, of any shape, or null if it was not JSON. */
 export function errorFromResponse(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);

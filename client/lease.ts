@@ -19,6 +19,7 @@ export class HeldLease {
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
   readonly #renewing: Promise<void>;
+  #expiryMs: number;
 
   /**
    * @param sentAtMs the value of `performance.now()` just before the grant request was sent. The TTL cannot have
@@ -28,6 +29,7 @@ export class HeldLease {
     this.#leases = leases;
     this.id = id;
     this.ttlSeconds = ttlSeconds;
+    this.#expiryMs = sentAtMs + ttlSeconds * 1000;
     this.#renewing = this.#renew(sentAtMs);
   }
 
@@ -38,6 +40,13 @@ export class HeldLease {
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
+  }
+
+  /** @internal Also reads the clock, because no timer can abort `lost` while the event loop is blocked. */
+  throwIfLost(): void {
+    if (performance.now() >= this.#expiryMs)
+      this.#lost.abort(new QuorateError('lease_lost', `lease ${this.id} was not renewed in time`));
+    this.lost.throwIfAborted();
   }
 
   /** Stops renewing the lease and revokes it, which deletes its keys immediately. */
@@ -57,15 +66,15 @@ export class HeldLease {
     const signal = this.#released.signal;
     const everyMs = (this.ttlSeconds * 1000) / 3;
     try {
-      for (let sentAtMs = grantSentAtMs, expiryMs = sentAtMs + this.ttlSeconds * 1000; ; ) {
+      for (let sentAtMs = grantSentAtMs; ; ) {
         // Count from the last request, as the TTL does, so that a slow response does not postpone the next renewal.
-        await waitMs(Math.max(0, Math.min(sentAtMs + everyMs, expiryMs) - performance.now()), signal);
+        await waitMs(Math.max(0, Math.min(sentAtMs + everyMs, this.#expiryMs) - performance.now()), signal);
         sentAtMs = performance.now();
-        if (sentAtMs >= expiryMs) throw new QuorateError('lease_lost', `lease ${this.id} was not renewed in time`);
-        const renewedAtMs = await this.#renewOnce(expiryMs - sentAtMs, signal);
+        this.throwIfLost();
+        const renewedAtMs = await this.#renewOnce(this.#expiryMs - sentAtMs, signal);
         if (renewedAtMs === null) continue;
         sentAtMs = renewedAtMs;
-        expiryMs = renewedAtMs + this.ttlSeconds * 1000;
+        this.#expiryMs = renewedAtMs + this.ttlSeconds * 1000;
       }
     } catch (error) {
       if (!signal.aborted) this.#lost.abort(error);

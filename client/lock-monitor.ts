@@ -5,13 +5,18 @@
  * which only makes the detection faster. A watch occupies a connection that lease renewals may need, and `fetch` does
  * not reveal the size of its pool. So the watches close whenever a poll stalls.
  */
+import { ON_FAILURE } from './caller.ts';
 import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
 import { type Entry, isSameEntry } from './lock-queue.ts';
+import type { OutageTimer } from './outage-timer.ts';
 import { isTransientError } from './retry.ts';
 
 /** A holder monitors its own entry, and a waiter monitors the preceding one. `ttlSeconds` is of their own lease. */
-type Interest = { readonly role: 'Holder' | 'Waiter'; readonly entry: Entry; readonly ttlSeconds: number };
+type Interest = { readonly entry: Entry; readonly ttlSeconds: number } & (
+  | { readonly role: 'Holder' }
+  | { readonly role: 'Waiter'; readonly outage: OutageTimer }
+);
 type Subscription = Interest & { resolve(): void; reject(error: unknown): void };
 
 const MAX_WATCHES = 2;
@@ -27,7 +32,14 @@ const LONGEST_WATCHED_ROUND_MS = 5_000;
 /** Limits polling to 1,000 keys per second. */
 const PAUSE_PER_KEY_MS = 1;
 
-export class LockMonitor {
+const monitorsByClient = new WeakMap<Client, LockMonitor>();
+
+export function getMonitor(client: Client): LockMonitor {
+  if (!monitorsByClient.has(client)) monitorsByClient.set(client, new LockMonitor(client));
+  return monitorsByClient.get(client)!;
+}
+
+class LockMonitor {
   readonly #client: Client;
   /** Oldest first, so that the watches go to the waiters whose turn comes next. */
   readonly #subscriptions = new Set<Subscription>();
@@ -123,16 +135,26 @@ export class LockMonitor {
   }
 
   async #check(batch: readonly Subscription[], signal: AbortSignal): Promise<void> {
+    const recordFailure = (error: QuorateError): void => {
+      for (const outage of this.#outageTimers()) outage.recordFailure(error);
+    };
     try {
       const reads = batch.map(({ entry }) => ({ get: { key: entry.key, keys_only: true } }));
       // Without an idempotency key, a read-only transaction is a linearizable read, and writes no log entry.
-      const { results } = await this.#client.txn({ then: reads }, { signal, idempotencyKey: null });
+      const options = { signal, idempotencyKey: null, [ON_FAILURE]: recordFailure };
+      const { results } = await this.#client.txn({ then: reads }, options);
+      for (const outage of this.#outageTimers()) outage.reset();
       for (const [at, { entry, resolve }] of batch.entries()) {
         const result = results[at];
         if (result?.kind === 'get' && !isSameEntry(entry, result.get.items[0] ?? null)) resolve();
       }
     } catch (error) {
-      if (signal.aborted || (error instanceof QuorateError && isTransientError(error))) return;
+      if (signal.aborted) return;
+      if (error instanceof QuorateError && isTransientError(error)) {
+        // A poll is not retried after a lost response. Repeat it soon, or one failed member would look like an outage.
+        if (this.#outageTimers().length > 0) this.#pollWithin(FIRST_POLL_MS);
+        return recordFailure(error);
+      }
       if (batch.length === 1) return batch[0]!.reject(error);
       // Bisect, so that neither a forbidden key nor a member's lower limit ends the other locks.
       const half = Math.ceil(batch.length / 2);
@@ -141,6 +163,10 @@ export class LockMonitor {
       await this.#check(batch.slice(0, half), signal);
       await this.#check(batch.slice(half), signal);
     }
+  }
+
+  #outageTimers(): OutageTimer[] {
+    return [...this.#subscriptions].flatMap((one) => (one.role === 'Waiter' && one.outage.isEnabled ? one.outage : []));
   }
 
   #openWatches(role: Interest['role']): void {

@@ -1,6 +1,8 @@
 /** Reads the queue of a lock, which has one key for the holder and one for each waiter. */
 import type { CallOptions } from './caller.ts';
 import type { Client } from './client.ts';
+import { rangeOfKey } from './cursor.ts';
+import { QuorateError } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
 
 export type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
@@ -16,6 +18,19 @@ export async function readQueue(
     if (isQueueEntry(name, item)) entries.push(item);
   }
   return entries.sort((a, b) => a.createRevision - b.createRevision);
+}
+
+/** This client's entry in the queue of the lock `name`. */
+export type Place = Entry & { readonly name: string };
+
+export function keyLost({ name, key }: Place): QuorateError {
+  return new QuorateError('lease_lost', `lock '${name}': its key '${key}' was deleted or replaced, or its lease ended`);
+}
+
+export async function isQueued(client: Client, entry: Entry, signal: AbortSignal): Promise<boolean> {
+  for await (const item of client.range({ ...rangeOfKey(entry.key), keysOnly: true, signal }))
+    return isSameEntry(entry, item);
+  return false;
 }
 
 /** False if the entry has left the queue: its key was deleted, recreated, or detached from its lease. */

@@ -9,6 +9,7 @@ import {
   callback,
   checkArgument,
   checkOptions,
+  duration,
   type Kinds,
   seconds,
   text,
@@ -17,13 +18,15 @@ import {
 import type { CallOptions } from './caller.ts';
 import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
+import { cleanUp, HeldLock, type Lock } from './held-lock.ts';
 import type { KeyValue } from './key-value.ts';
 import type { HeldLease } from './lease.ts';
-import { LockMonitor } from './lock-monitor.ts';
-import { type Entry, isSameEntry, readQueue } from './lock-queue.ts';
-import { getRequestQueue, type Priority } from './request-queue.ts';
-import { isTransientError } from './retry.ts';
-import { waitFor, waitMs } from './wait.ts';
+import { getMonitor } from './lock-monitor.ts';
+import { type Entry, isSameEntry, keyLost, type Place, readQueue } from './lock-queue.ts';
+import { type Contender, contend, observeCall, retryCall } from './lock-retry.ts';
+import { getRequestQueue } from './request-queue.ts';
+
+export type { Lock };
 
 export type LockOptions = {
   /** The TTL of the lock's lease: how long the lock stays held after its holder crashes. Default: 10. */
@@ -32,55 +35,51 @@ export type LockOptions = {
   readonly value?: string | undefined;
   /** Cancels the wait for the lock. To limit the wait, pass `AbortSignal.timeout(ms)`. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * How long the call tolerates failing requests before it rejects with their error, such as `unreachable` or
+   * `no_leader`. It ends neither a healthy wait nor a held lock. Default: the client's option, or no limit.
+   */
+  readonly lockOutageTimeoutMs?: number | undefined;
 };
 
-const lockOptions: Kinds<LockOptions> = { ttlSeconds: seconds, value: textOrBytes, signal: abortSignal };
-
-export type Lock = {
-  /** The key that represents the lock while it is held. */
-  readonly key: string;
-  /** The fencing token, a revision that increases with each holder. */
-  readonly fence: number;
-  /**
-   * Aborted when the lock is lost or may have been lost: its key is gone, or its lease may have expired (see
-   * `HeldLease.lost`).
-   */
-  readonly lost: AbortSignal;
-  /** Releases the lock. If the lock is already lost, this resolves immediately. */
-  unlock(options?: CallOptions): Promise<void>;
+const lockOptions: Kinds<LockOptions> = {
+  ttlSeconds: seconds,
+  value: textOrBytes,
+  signal: abortSignal,
+  lockOutageTimeoutMs: duration,
 };
 
 const TTL_SECONDS = 10;
-/** Limits how long a cleanup retries while members are unavailable, even with a long TTL. */
-const LONGEST_UNLOCK_MS = 60_000;
-const CLEANUP_WAIT_MS = 1_000;
-const LONGEST_RETRY_PAUSE_MS = 1_000;
-
-const monitorsByClient = new WeakMap<Client, LockMonitor>();
-
-/** This client's entry in the queue of the lock `name`. */
-type Place = Entry & { readonly name: string };
 
 /**
  * Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one.
- * The wait outlasts any outage. If the waiter's lease expires, the waiter joins the end of the queue again.
+ * By default, the wait outlasts any outage. A waiter whose lease expires joins the end of the queue again.
  *
  * @throws {QuorateError} a permanent error such as `permission_denied`, `unreachable` if no endpoint has ever responded
  *   to this client, or `lease_lost` if another client deleted or replaced the waiter's key
  */
 export async function acquireLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock> {
+  return (await acquire(client, name, options)).lock;
+}
+
+function acquire(client: Client, name: string, options: LockOptions): Promise<HeldLock> {
   checkArgument('the name of the lock', name, text);
   checkOptions(options, lockOptions);
-  const { ttlSeconds = TTL_SECONDS, value = '', signal } = options;
+  return contend(client, options, (contender) => claimInTurn(contender, name, options));
+}
+
+async function claimInTurn(contender: Contender, name: string, options: LockOptions): Promise<HeldLock> {
+  const { client, signal } = contender;
+  const { ttlSeconds = TTL_SECONDS, value = '' } = options;
   for (;;) {
     let lost: AbortSignal | undefined;
     try {
       // Waiters that already have a lease go first. Otherwise a burst would renew all its leases before it got any lock.
-      const lease = await retryCall(client, signal, () => client.holdLease(ttlSeconds, { signal }), 'Low');
+      const lease = await retryCall(contender, (call) => client.holdLease(ttlSeconds, call), 'Low');
       lost = lease.lost;
-      return (await claim(client, lease, signal, (waiting) => waitForTurn(client, name, value, lease, waiting)))!;
+      return (await claim(contender, lease, (waiter) => waitForTurn(waiter, name, value, lease)))!;
     } catch (error) {
-      signal?.throwIfAborted();
+      signal.throwIfAborted();
       const hasLeaseEnded = lost?.aborted || (error instanceof QuorateError && error.code === 'lease_not_found');
       if (!hasLeaseEnded) throw error;
     }
@@ -93,20 +92,20 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
  */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
   checkOptions(options, lockOptions);
-  return getRequestQueue(client, 'TryLock').runOrFail(() => claimIfFree(client, name, options), {
-    signal: options.signal,
-  });
+  const attempt = () => contend(client, options, (contender) => claimIfFree(contender, name, options));
+  return (await getRequestQueue(client, 'TryLock').runOrFail(attempt, { signal: options.signal }))?.lock ?? null;
 }
 
-async function claimIfFree(client: Client, name: string, options: LockOptions): Promise<Lock | null> {
+async function claimIfFree(contender: Contender, name: string, options: LockOptions): Promise<HeldLock | null> {
+  const { client } = contender;
   // Check before joining the lock's queue of waiters. An attempt that joins and then gives up could leave its key
   // behind, and that key would make the next attempt fail too.
-  if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
+  if ((await observeCall(contender, (call) => lockHolder(client, name, call))) !== null) return null;
   const { ttlSeconds = TTL_SECONDS, value = '' } = options;
-  const lease = await client.holdLease(ttlSeconds, { signal: options.signal });
-  return claim(client, lease, options.signal, async (signal) => {
-    const place = await joinQueue(client, name, value, lease, signal);
-    const ahead = await readAhead(client, place, signal);
+  const lease = await observeCall(contender, (call) => client.holdLease(ttlSeconds, call));
+  return claim(contender, lease, async (waiter) => {
+    const place = await observeCall(waiter, (call) => joinQueue(client, name, value, lease, call));
+    const ahead = await observeCall(waiter, (call) => readAhead(client, place, call));
     if (ahead === 'Removed') throw keyLost(place);
     return ahead === 'Nobody' ? place : null;
   });
@@ -125,9 +124,9 @@ export async function withLock<T>(
   options: LockOptions = {},
 ): Promise<T> {
   checkArgument('the job', job, callback);
-  const guarded = async (lock: Lock): Promise<T> => {
-    const result = await job(lock.lost, lock);
-    lock.lost.throwIfAborted();
+  const guarded = async (held: HeldLock): Promise<T> => {
+    const result = await job(held.lock.lost, held.lock);
+    await held.confirm();
     return result;
   };
   return whileLocked(client, name, guarded, options);
@@ -137,24 +136,15 @@ export async function withLock<T>(
 export async function whileLocked<T>(
   client: Client,
   name: string,
-  job: (lock: Lock) => Promise<T>,
+  job: (held: HeldLock) => Promise<T>,
   options: LockOptions,
 ): Promise<T> {
-  const lock = await acquireLock(client, name, options);
+  const held = await acquire(client, name, options);
   try {
-    return await job(lock);
+    return await job(held);
   } finally {
-    await cleanUp(lock.unlock, options.ttlSeconds ?? TTL_SECONDS);
+    await held.release();
   }
-}
-
-/**
- * Releases a lease, and never rejects. It waits briefly, so that the lock is free when a caller continues. During an
- * outage, the attempts continue in the background until the lease would expire anyway.
- */
-async function cleanUp(release: Lock['unlock'], ttlSeconds: number): Promise<void> {
-  const releasing = release({ timeoutMs: Math.min(LONGEST_UNLOCK_MS, ttlSeconds * 1000) });
-  await waitFor(releasing, CLEANUP_WAIT_MS, () => new Error('still unlocking')).catch(() => undefined);
 }
 
 /** Returns the current holder of the lock, or null if it is free. */
@@ -168,75 +158,46 @@ export async function lockHolder(client: Client, name: string, options: CallOpti
  * @param reachFront a function that joins the queue, and resolves with the first place, or with null if it gives up
  */
 async function claim(
-  client: Client,
+  contender: Contender,
   lease: HeldLease,
-  signal: AbortSignal | undefined,
-  reachFront: (signal: AbortSignal) => Promise<Place | null>,
-): Promise<Lock | null> {
+  reachFront: (waiter: Contender) => Promise<Place | null>,
+): Promise<HeldLock | null> {
+  const { client, signal } = contender;
   const waiting = new AbortController();
-  const giveUp = () => waiting.abort(signal?.reason);
+  const giveUp = () => waiting.abort(signal.reason);
   const losePlace = () => waiting.abort(lease.lost.reason);
-  signal?.addEventListener('abort', giveUp, { once: true });
+  signal.addEventListener('abort', giveUp, { once: true });
   lease.lost.addEventListener('abort', losePlace, { once: true });
-  let place: Place | null = null;
+  let held: HeldLock | null = null;
   try {
-    signal?.throwIfAborted();
-    place = await reachFront(waiting.signal);
-    return place === null ? null : monitoredLock(client, place, lease);
+    signal.throwIfAborted();
+    const place = await reachFront({ ...contender, signal: waiting.signal });
+    if (place === null) return null;
+    // The process may have been paused since the member read the queue.
+    lease.throwIfLost();
+    held = new HeldLock(client, place, lease);
+    return held;
   } finally {
-    signal?.removeEventListener('abort', giveUp);
+    signal.removeEventListener('abort', giveUp);
     lease.lost.removeEventListener('abort', losePlace);
     // Revoke the lease, or its key would stay in the queue and block later waiters until the lease expires.
-    if (place === null) await cleanUp((call) => lease.release(call), lease.ttlSeconds);
+    if (held === null) await cleanUp(lease);
   }
 }
 
-/** Monitors both conditions of ownership: the lease is alive, and the key is still in the queue. */
-function monitoredLock(client: Client, place: Place, lease: HeldLease): Lock {
+async function waitForTurn(waiter: Contender, name: string, value: string, lease: HeldLease): Promise<Place> {
+  const { client, signal, outage } = waiter;
   const monitor = getMonitor(client);
-  const lost = new AbortController();
-  const ended = new AbortController();
-  const release = (call?: CallOptions) => lease.release(call);
-  const lose = (reason: unknown): void => {
-    if (ended.signal.aborted) return;
-    ended.abort();
-    lost.abort(reason);
-    // With a live lease, a key that an administrator restores would block the queue forever.
-    void cleanUp(release, lease.ttlSeconds);
-  };
-  if (lease.lost.aborted) lose(lease.lost.reason);
-  lease.lost.addEventListener('abort', () => lose(lease.lost.reason), { once: true });
-  monitor.waitForDeparture({ role: 'Holder', entry: place, ttlSeconds: lease.ttlSeconds }, ended.signal).then(
-    () => lose(keyLost(place)),
-    (cause: Error) => lose(new QuorateError('lease_lost', `lock '${place.name}': ${cause.message}`, { cause })),
-  );
-  const unlock = async (call?: CallOptions): Promise<void> => {
-    ended.abort();
-    if (lost.signal.aborted) return;
-    await release(call);
-    monitor.reportDeparture(place.key);
-  };
-  return { key: place.key, fence: place.createRevision, lost: lost.signal, unlock };
-}
-
-async function waitForTurn(
-  client: Client,
-  name: string,
-  value: string,
-  lease: HeldLease,
-  signal: AbortSignal,
-): Promise<Place> {
-  const monitor = getMonitor(client);
-  const place = await retryCall(client, signal, () => joinQueue(client, name, value, lease, signal));
+  const place = await retryCall(waiter, (call) => joinQueue(client, name, value, lease, call));
   for (;;) {
-    const ahead = await retryCall(client, signal, () => readAhead(client, place, signal));
+    const ahead = await retryCall(waiter, (call) => readAhead(client, place, call));
     if (ahead === 'Nobody') return place;
     if (ahead === 'Removed') {
       // This throws `lease_not_found` if the key ended with its lease. Otherwise it was removed on purpose.
-      await retryCall(client, signal, () => client.keepAlive(lease.id, { signal }));
+      await retryCall(waiter, (call) => client.keepAlive(lease.id, call));
       throw keyLost(place);
     }
-    await monitor.waitForDeparture({ role: 'Waiter', entry: ahead, ttlSeconds: lease.ttlSeconds }, signal);
+    await monitor.waitForDeparture({ role: 'Waiter', entry: ahead, ttlSeconds: lease.ttlSeconds, outage }, signal);
   }
 }
 
@@ -246,45 +207,16 @@ async function joinQueue(
   name: string,
   value: string,
   lease: HeldLease,
-  signal: AbortSignal,
+  call: CallOptions,
 ): Promise<Place> {
   const key = `${name}/${lease.id}`;
-  const { revision, previous } = await client.put(key, value, { lease: lease.id, prev: true, signal });
+  const { revision, previous } = await client.put(key, value, { ...call, lease: lease.id, prev: true });
   return { name, key, lease: lease.id, createRevision: previous?.createRevision ?? revision };
 }
 
 /** Returns the preceding entry in the queue. `Removed` means that `place` itself is no longer there. */
-async function readAhead(client: Client, place: Place, signal: AbortSignal): Promise<Entry | 'Nobody' | 'Removed'> {
-  const entries = await readQueue(client, place.name, { signal, keysOnly: true });
+async function readAhead(client: Client, place: Place, call: CallOptions): Promise<Entry | 'Nobody' | 'Removed'> {
+  const entries = await readQueue(client, place.name, { ...call, keysOnly: true });
   const position = entries.findIndex((item) => isSameEntry(place, item));
   return position < 0 ? 'Removed' : (entries[position - 1] ?? 'Nobody');
-}
-
-/** Repeats a waiter's call until it succeeds or fails permanently. */
-async function retryCall<T>(
-  client: Client,
-  signal: AbortSignal | undefined,
-  call: () => Promise<T>,
-  priority: Priority = 'High',
-): Promise<T> {
-  for (;;) {
-    try {
-      return await getRequestQueue(client, 'Wait').run(call, { signal }, priority);
-    } catch (error) {
-      // Without any response so far, the cause may be a wrong endpoint or certificate, which waiting would hide.
-      if (!client.hasConnected) throw error;
-      // A compaction can interrupt the reading of a queue that has several pages.
-      if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;
-    }
-    await waitMs(LONGEST_RETRY_PAUSE_MS * Math.random(), signal);
-  }
-}
-
-function getMonitor(client: Client): LockMonitor {
-  if (!monitorsByClient.has(client)) monitorsByClient.set(client, new LockMonitor(client));
-  return monitorsByClient.get(client)!;
-}
-
-function keyLost({ name, key }: Place): QuorateError {
-  return new QuorateError('lease_lost', `lock '${name}': its key '${key}' was deleted or replaced, or its lease ended`);
 }

@@ -2,6 +2,7 @@
 import { Caller, type CallerOptions, type Request } from './caller.ts';
 import { Credentials } from './credentials.ts';
 import { QuorateError } from './errors.ts';
+import type { FailureListener } from './retry.ts';
 
 /**
  * Makes a gateway call fail immediately if the member has no leader. Without this header, the member waits and looks
@@ -30,20 +31,21 @@ export function logIn(
     isReadOnly: true,
   };
   let delayCause: QuorateError | null = null;
-  const onRetry = (error: QuorateError): void => {
-    delayCause = moreInformative(delayCause, error);
-    anonymous.onRetry(error);
-  };
-  const caller = new Caller({ ...anonymous, onRetry });
-  const fetchToken = async () => {
+  const fetchToken = async (onFailure: FailureListener) => {
     delayCause = null;
+    const onRetry = (error: QuorateError): void => {
+      delayCause = moreInformative(delayCause, error);
+      anonymous.onRetry(error);
+      onFailure(error);
+    };
+    const caller = new Caller({ ...anonymous, endpoints: endpoints(), onRetry });
     try {
-      return (await caller.at(endpoints()).json<{ token: string }>(request, {})).token;
+      return (await caller.json<{ token: string }>(request, {})).token;
     } catch (error) {
       throw error instanceof QuorateError ? moreInformative(delayCause, error) : error;
     }
   };
-  return new Credentials(fetchToken, Promise.resolve(null), () => delayCause);
+  return new Credentials(fetchToken, { delayCause: () => delayCause });
 }
 
 /** Prefers a member's error response to the failure to reach another member. */

@@ -32,6 +32,8 @@ export type ClientOptions = {
    * `timeoutMs` divided by the number of endpoints, so that one hung member cannot use up the call's timeout.
    */
   readonly attemptTimeoutMs?: number | undefined;
+  /** How long this client's lock calls tolerate failing requests. See `LockOptions`. Default: no limit. */
+  readonly lockOutageTimeoutMs?: number | undefined;
   /**
    * Replaces the global `fetch`, for example to add certificates (`quorate/client/tls`), a proxy or instrumentation.
    */
@@ -50,6 +52,7 @@ export const clientOptions: Kinds<ClientOptions> = {
   password: text,
   timeoutMs: duration,
   attemptTimeoutMs: duration,
+  lockOutageTimeoutMs: duration,
   fetch: callback,
   onRetry: callback,
 };

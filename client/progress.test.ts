@@ -10,6 +10,7 @@ import { seed } from '../test/seed.ts';
 import { createClient } from './client.ts';
 import { campaign } from './election.ts';
 import { acquireLock, type Lock, lockHolder, tryLock, withLock } from './lock.ts';
+import type { ClientOptions } from './options.ts';
 import { mockTime } from './testing/mock-time.ts';
 import { pooledFetch } from './testing/pooled-fetch.ts';
 import { waitMs } from './wait.ts';
@@ -30,7 +31,7 @@ const STEP_MS = 100;
 /** Enough iterations of the event loop for a few requests to the member, which runs in this process. */
 const ITERATIONS_PER_STEP = 20;
 
-async function start(t: TestContext, connections: number) {
+async function start(t: TestContext, connections: number, options: Partial<ClientOptions> = {}) {
   const { url, member } = await startTestApi(t);
   // The member's clock must not go backward.
   const startMs = performance.now();
@@ -68,7 +69,7 @@ async function start(t: TestContext, connections: number) {
     await pass(durationMs);
     fault = null;
   };
-  const client = createClient({ endpoints: [url], fetch });
+  const client = createClient({ ...options, endpoints: [url], fetch });
   const other = createClient({ endpoints: [url], fetch: pooledFetch(t, 8) });
   return { client, other, member, pass, eventually, finish, outage };
 }
@@ -141,6 +142,40 @@ test('during an outage, tryLock fails and a signal ends a wait', async (t) => {
     assert.rejects(tryLock(client, 'job'), { code: 'unreachable' }),
     assert.rejects(acquireLock(client, 'job', { signal: stop.signal }), /enough/),
   ]);
+});
+
+for (const [name, code] of [
+  ['unreachable', 'unreachable'],
+  ['frozen', 'unreachable'],
+  ['leaderless', 'no_leader'],
+] as const) {
+  test(`lockOutageTimeoutMs ends waiting, new and queued calls if the cluster is ${name}`, async (t) => {
+    const { client, other, finish, outage, pass } = await start(t, 4, { lockOutageTimeoutMs: 2_000 });
+    const ttlSeconds = 3600;
+    const blocker = await finish(acquireLock(other, 'job', { ttlSeconds }));
+    const expectFailure = (call: Promise<unknown>) => assert.rejects(call, { code, message: /failed for 2000 ms/ });
+    const waiting = expectFailure(acquireLock(client, 'job', { ttlSeconds }));
+    const unlimited = withLock(client, 'job', () => 'ran', { lockOutageTimeoutMs: Number.POSITIVE_INFINITY });
+    await pass(2_000);
+    const down = outage(faults[name], 14_000);
+    const burst = Array.from({ length: 600 }, () => expectFailure(acquireLock(client, 'free')));
+    const failures = Promise.all([waiting, expectFailure(tryLock(client, 'free')), ...burst]);
+    await down;
+    await finish(Promise.all([failures, blocker.unlock()]));
+    assert.equal(await finish(unlimited), 'ran');
+  });
+}
+
+test('lockOutageTimeoutMs ends no healthy wait, and short outages do not add up', async (t) => {
+  const { client, other, finish, outage, pass } = await start(t, 4);
+  const blocker = await finish(acquireLock(other, 'job', { ttlSeconds: 3600 }));
+  const waiting = withLock(client, 'job', () => 'ran', { lockOutageTimeoutMs: 7_000 });
+  for (let count = 0; count < 4; count++) {
+    await pass(8_000);
+    await outage(faults.unreachable, 4_000);
+  }
+  await finish(blocker.unlock());
+  assert.equal(await finish(waiting), 'ran');
 });
 
 for (const connections of [1, 2, 8]) {

@@ -9,7 +9,7 @@ import { LONGEST_TIMER_MS } from './wait.ts';
 
 export type Priority = 'High' | 'Low';
 /** Each purpose has its own queue, so that its backlog or its retries do not block the others. */
-type Purpose = 'Wait' | 'TryLock' | 'Release' | `Renew${number}`;
+type Purpose = 'Wait' | 'TryLock' | 'Confirm' | 'Release' | `Renew${number}`;
 /** Receives the part of the timeout that remains after the wait in the queue. */
 type Task<T> = (timeoutMs: number | undefined) => Promise<T>;
 

@@ -1,7 +1,7 @@
 /** The pure retry policy of `caller.ts`: which failures are retried, and when. */
 
 import { describeConnectionFailure } from './connection-errors.ts';
-import { QuorateError, type QuorateErrorCode } from './errors.ts';
+import { AuthChangingError, QuorateError, type QuorateErrorCode } from './errors.ts';
 
 /**
  * What a failure implies about the request:
@@ -18,6 +18,8 @@ export type Failure = {
   readonly retryAfterMs: number;
   readonly error: QuorateError;
 };
+
+export type FailureListener = (error: QuorateError) => void;
 
 const FIRST_BACKOFF_MS = 50;
 const LONGEST_BACKOFF_MS = 2_000;
@@ -62,6 +64,7 @@ export function failureOfException(exception: unknown, url: string): Failure {
 
 /** Whether the error is transient, such as an unavailable member, a missing leader or overload. */
 export function isTransientError(error: QuorateError): boolean {
+  if (error instanceof AuthChangingError) return true;
   return error.code === 'unreachable' || failureOfResponse(error, null).certainty !== 'Final';
 }
 
@@ -131,8 +134,10 @@ export function isTokenRefused(error: unknown): boolean {
 export function delayBeforeRetryMs(failure: Failure, attempts: number, endpoints: number, random: number): number {
   const isRoundComplete = attempts % endpoints === 0;
   if (!isRoundComplete && !failure.isClusterWide) return 0;
-  const rounds = Math.floor(attempts / endpoints);
-  const backoffMs = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** Math.min(rounds, 10));
   // The member's Retry-After is a minimum, so the jitter is added to it.
-  return failure.retryAfterMs + backoffMs * (0.5 + random / 2);
+  return failure.retryAfterMs + backoffMs(Math.floor(attempts / endpoints), random);
+}
+
+export function backoffMs(rounds: number, random: number): number {
+  return Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** Math.min(rounds, 10)) * (0.5 + random / 2);
 }

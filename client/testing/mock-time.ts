@@ -4,6 +4,8 @@ import type { TestContext } from 'node:test';
 export type MockTime = {
   /** Advances the clock and fires the timers that become due. */
   advance(ms: number): void;
+  /** Advances the clock without firing a timer, as a blocked event loop does. */
+  block(ms: number): void;
   /** Wraps `fetch` so that each request takes `ms` on the clock. No timer fires, so no request is aborted. */
   slowFetch(ms: number, fetch?: typeof globalThis.fetch): typeof globalThis.fetch;
 };
@@ -16,6 +18,9 @@ export function mockTime(t: TestContext): MockTime {
     advance: (ms) => {
       nowMs += ms;
       t.mock.timers.tick(ms);
+    },
+    block: (ms) => {
+      nowMs += ms;
     },
     slowFetch:
       (ms, fetch = globalThis.fetch) =>
