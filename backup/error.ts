@@ -8,3 +8,6 @@ export class BackupError extends Error {
 
 /** An error that retrying cannot fix, such as a missing key or setting. */
 export class PermanentError extends BackupError {}
+
+/** A stored object no longer has the content that was written. */
+export class ObjectCorrupt extends BackupError {}

@@ -7,7 +7,7 @@ import { Readable, type Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import * as z from 'zod';
-import { BackupError } from '../error.ts';
+import { BackupError, ObjectCorrupt } from '../error.ts';
 import { type ArchiveKeys, decrypt, encrypt, encryptionSchema, keyFor, newEncryption } from './encryption.ts';
 
 /** The newest object format. This build reads it and all earlier ones. */
@@ -65,7 +65,7 @@ export async function* unpack(
   try {
     yield* through(createZstdDecompress(), compressed);
   } catch (error) {
-    if (isDamage(error)) throw new BackupError(`the object is corrupt: ${error.message}`, { cause: error });
+    if (isDamage(error)) throw new ObjectCorrupt(`the object is corrupt: ${error.message}`, { cause: error });
     throw error;
   }
 }
@@ -79,7 +79,7 @@ async function readHeader(
   const [head, afterHead] = await splitAfter(FRAME_HEAD_BYTES, pieces);
   const headerBytes = head.length === FRAME_HEAD_BYTES ? head.readUInt32LE(4) : 0;
   if (headerBytes === 0 || headerBytes > MAX_HEADER_BYTES || head.readUInt32LE(0) !== SKIPPED_FRAME) {
-    throw new BackupError('the object was not created by quorate backup');
+    throw new ObjectCorrupt('the object was not created by quorate backup');
   }
   const [text, stored] = await splitAfter(headerBytes, afterHead);
   const { encryption, ...metadata } = parseHeader(text);
@@ -103,7 +103,7 @@ function parseHeader(text: Buffer): Header {
     format = headerSchema.pick({ quorate_archive: true }).parse(value).quorate_archive;
     if (format <= FORMAT) return headerSchema.parse(value);
   } catch (error) {
-    throw new BackupError('the object is corrupt: its header is unreadable', { cause: error });
+    throw new ObjectCorrupt('the object is corrupt: its header is unreadable', { cause: error });
   }
   throw new BackupError(
     `the object has format ${format}, but this version supports formats up to ${FORMAT}: use the version that wrote it`,

@@ -5,7 +5,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { BackupError, PermanentError } from '../error.ts';
+import { BackupError, ObjectCorrupt, PermanentError } from '../error.ts';
 import { inParts } from '../streams/in-parts.ts';
 
 /** 32-byte keys. The first one encrypts, and all of them decrypt, so old backups survive a key rotation. */
@@ -73,14 +73,14 @@ export async function* decrypt(
 ): AsyncGenerator<Uint8Array, void> {
   const objectKey = derived(key, Buffer.from(salt, 'hex'), 'object', 32);
   for await (const { part, nonce } of numbered(inParts(content, CHUNK_BYTES + TAG_BYTES))) {
-    if (part.length < TAG_BYTES) throw new BackupError('the object is corrupt: its encrypted data is truncated');
+    if (part.length < TAG_BYTES) throw new ObjectCorrupt('the object is corrupt: its encrypted data is truncated');
     const decipher = createDecipheriv('aes-256-gcm', objectKey, nonce).setAAD(header);
     decipher.setAuthTag(part.subarray(-TAG_BYTES));
     const text = decipher.update(part.subarray(0, -TAG_BYTES));
     try {
       decipher.final();
     } catch (error) {
-      throw new BackupError('the object is corrupt: its encrypted data failed authentication', { cause: error });
+      throw new ObjectCorrupt('the object is corrupt: its encrypted data failed authentication', { cause: error });
     }
     yield text;
   }

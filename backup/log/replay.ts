@@ -17,7 +17,7 @@ import { isAfter, type Position } from './position-at-time.ts';
 const BATCH_ENTRIES = 1000;
 
 /** Where to stop. Omitted fields set no bound. */
-export type Until = { readonly revision?: number; readonly position?: Position };
+export type Until = { readonly revision?: number; readonly index?: number; readonly position?: Position };
 
 /**
  * Returns the store's revision afterwards, which is lower than requested if the archive ends earlier.
@@ -28,13 +28,15 @@ export async function replay(
   archive: Pick<ArchivedLog, 'entriesAfter'>,
   until: Until,
 ): Promise<number> {
-  const { revision: last = Number.POSITIVE_INFINITY, position } = until;
+  const { revision: last = Number.POSITIVE_INFINITY, index = Number.POSITIVE_INFINITY, position } = until;
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
+  const isReached = (): boolean => store.revision >= last || store.appliedIndex >= index;
   // Read entries only if needed, so that a corrupt log does not prevent restoring the backup itself.
-  const following = store.revision < last ? committedEntriesAfter(store.lineage, archive) : [];
+  const following = isReached() ? [] : committedEntriesAfter(store.lineage, archive);
   for await (const entries of following) {
     const end = entries.findIndex(
-      (entry) => (position !== undefined && isAfter(entry, position)) || leadsBeyond(entry, last),
+      (entry) =>
+        entry.index > index || (position !== undefined && isAfter(entry, position)) || leadsBeyond(entry, last),
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
     for (let from = 0; from < wanted.length && store.revision < last; ) {
@@ -45,7 +47,7 @@ export async function replay(
       from += (await store.apply(leap === -1 ? next : next.slice(0, leap + 1))).length;
       if (store.format > NEWEST_FORMAT) throw new NewerFormat('the archived log', store.format, NEWEST_FORMAT);
     }
-    if (end !== -1 || store.revision >= last) break;
+    if (end !== -1 || isReached()) break;
   }
   // Large range deletes run in the background. Wait for them, so that a copy of the storage engine does not contain the
   // deleted keys.

@@ -1,9 +1,7 @@
 /** Point-in-time recovery: replays the archived log onto the preceding backup. */
-import { join } from 'node:path';
 import { EngineSnapshotSource } from '../../node/data-directory/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { raisedRevision } from '../../node/store/initial-state.ts';
-import { LINEAGE_ROW, lineageInRow } from '../../node/store/layout/lineage-row.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
 import { newestRecordedTime, recordedTimes } from '../../node/store/layout/revision-times.ts';
 import type { Lineage } from '../../node/store/lineage.ts';
@@ -13,22 +11,14 @@ import type { Catalog } from '../catalog/catalog.ts';
 import { CLOCK_SKEW_MS, datedBefore, newestUpTo, takenBefore } from '../catalog/choose.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
-import { readBackup } from '../snapshots/read-snapshot.ts';
-import { restoreSnapshotFile, writeSnapshotFile } from '../snapshots/restore.ts';
-import { withStore } from '../snapshots/scratch-store.ts';
+import { writeSnapshotFile } from '../snapshots/restore.ts';
 import { extendsState } from '../timelines/assign.ts';
 import { readTimelines } from '../timelines/timelines.ts';
+import { BackupLoader, type BackupLoaderOptions, lineageIn } from './backup-loader.ts';
 import { findPositions, mayHavePassed, shownAt } from './position-at-time.ts';
 import { committedEntriesAfter, replay } from './replay.ts';
 
-export type RestoreOptions = {
-  readonly catalog: Catalog;
-  /** All backups of the catalog's timeline. */
-  readonly records: readonly BackupRecord[];
-  /** The target: a time, the last revision to restore, or infinity for the latest state. */
-  readonly to: number | Date;
-  /** An empty local directory with space for the whole store. */
-  readonly scratchDirectory: string;
+export type RestoreOptions = BackupLoaderOptions & {
   /** The snapshot file to create. It must not exist, and its content is valid only if the restore succeeds. */
   readonly file: string;
 };
@@ -54,7 +44,9 @@ type Reached = {
  * earlier state.
  * @throws BackupError, NewerFormat
  */
-export async function restore({ catalog, records, to, scratchDirectory, file }: RestoreOptions): Promise<Restored> {
+export async function restore(options: RestoreOptions): Promise<Restored> {
+  const { catalog, records, to, file } = options;
+  const loader = new BackupLoader(options);
   const newest = newestUpTo(records);
   const archive = new ArchivedLog(catalog);
   const ids = await catalog.ids();
@@ -67,14 +59,12 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
     const shortfall = await shortfallOf(catalog, state, last, later);
     return { revision, isTarget: shortfall === undefined, shortfall };
   };
-  if (!isOfTime && to >= newest.revision && last <= newest.index) {
-    await restoreSnapshotFile(catalog, newest, file);
+  if (!isOfTime && to >= newest.revision && last <= newest.index && (await loader.copy(newest, file))) {
     return { record: newest, ...(await reachedAt(newest.revision, lineageOf(newest))), writtenAt: null };
   }
   const dated = new Set(isOfTime ? datedBefore(records, to) : []);
   for (const record of isOfTime ? takenBefore(records, to) : [newestUpTo(records, to)]) {
-    const chunks = readBackup(catalog, record);
-    const restored = await withStore(join(scratchDirectory, record.id), chunks, async (engine) => {
+    const restored = await loader.withState(record, async (engine, base) => {
       if (isOfTime) {
         // Backups and log entries are timestamped by different clocks. The leader's clock decides.
         if (((await newestWallMs(engine)) ?? 0) >= to.getTime()) dated.delete(record);
@@ -83,8 +73,7 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
       const reached = isOfTime
         ? await replayToTime(engine, archive, to, { base: record, lastBefore: [...dated][0]!, records })
         : await reachedAt(await replay(engine, archive, { revision: to }), await lineageIn(engine));
-      if (!reached.isTarget && !(await catalog.ids()).includes(record.id))
-        throw new BackupError(`backup ${record.id} was pruned during the restore: start the restore again`);
+      if (!reached.isTarget) await loader.assertNotPruned(base);
       if (isIncomplete((await readMeta(engine)).replication)) {
         throw new BackupError(
           `cannot restore revision ${reached.revision}: the cluster was a standby without a complete copy of its source. Choose another time or revision, such as ${record.revision}`,
@@ -97,7 +86,7 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
       }
       await writeSnapshot(engine, file, record.size_bytes);
       const writtenMs = await newestWallMs(engine);
-      return { record, ...reached, writtenAt: writtenMs === null ? null : new Date(writtenMs) };
+      return { record: base, ...reached, writtenAt: writtenMs === null ? null : new Date(writtenMs) };
     });
     if (restored !== null) return restored;
   }
@@ -168,11 +157,6 @@ function ambiguous(revisions: readonly number[]): BackupError {
 async function newestWallMs(engine: Engine): Promise<number | null> {
   const noted = await newestRecordedTime(engine);
   return noted === null ? null : shownAt(noted, (await readMeta(engine)).applied.timeMs);
-}
-
-async function lineageIn(engine: Engine): Promise<Lineage> {
-  const { applied, cluster } = await readMeta(engine);
-  return lineageInRow(await engine.get(LINEAGE_ROW), cluster.clusterId, applied.index);
 }
 
 async function writeSnapshot(engine: Engine, file: string, sizeBytes: number): Promise<void> {

@@ -6,7 +6,8 @@ import { type VerifiedChunk, verifiedChunks } from '../../node/data-directory/sn
 import { unpack } from '../archive/archive.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
-import { BackupError } from '../error.ts';
+import { ObjectMissing } from '../destination/types.ts';
+import { BackupError, ObjectCorrupt } from '../error.ts';
 
 export type StoredSnapshot = {
   readonly snapshot: SnapshotSummary;
@@ -15,7 +16,10 @@ export type StoredSnapshot = {
   readonly storedSha256: string;
 };
 
-/** @throws BackupError if any part is corrupt */
+/** A backup's snapshot is corrupt, missing or replaced. Unlike an outage or a missing key, this affects no other backup. */
+export class BackupDamaged extends BackupError {}
+
+/** @throws BackupDamaged, BackupError */
 export async function* readSnapshot(
   catalog: Catalog,
   id: string,
@@ -34,14 +38,16 @@ export async function* readSnapshot(
     const snapshot = yield* verifiedChunks(unpack(object(), catalog.keys));
     return { snapshot, storedBytes, storedSha256: digest.digest('hex') };
   } catch (error) {
-    if (!(error instanceof BackupError || error instanceof SnapshotDamaged)) throw error;
+    if (error instanceof ObjectCorrupt || error instanceof ObjectMissing || error instanceof SnapshotDamaged)
+      throw new BackupDamaged(`cannot read ${name}: ${error.message}`, { cause: error });
+    if (!(error instanceof BackupError)) throw error;
     throw new BackupError(`cannot read ${name}: ${error.message}`, { cause: error });
   }
 }
 
 /**
  * Reads a backup like `readSnapshot`.
- * @throws BackupError also if the object is intact but is not the one that was verified
+ * @throws BackupDamaged also if the object is intact but is not the one that was verified
  */
 export async function* readBackup(
   catalog: Catalog,
@@ -49,5 +55,5 @@ export async function* readBackup(
 ): AsyncGenerator<VerifiedChunk, StoredSnapshot, undefined> {
   const stored = yield* readSnapshot(catalog, record.id);
   if (stored.storedSha256 === record.stored_sha256) return stored;
-  throw new BackupError(`${catalog.snapshotName(record.id)} was replaced after it was verified`);
+  throw new BackupDamaged(`${catalog.snapshotName(record.id)} was replaced after it was verified`);
 }

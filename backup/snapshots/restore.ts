@@ -8,7 +8,7 @@ import { readBackup } from './read-snapshot.ts';
 
 /**
  * Writes a backup's snapshot durably to a new file, which is valid only if the call succeeds.
- * @throws BackupError if the backup has changed since it was verified
+ * @throws BackupDamaged if the backup has changed since it was verified
  */
 export async function restoreSnapshotFile(catalog: Catalog, record: BackupRecord, file: string): Promise<void> {
   const bytes = async function* (): AsyncGenerator<Uint8Array, void> {

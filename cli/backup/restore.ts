@@ -11,7 +11,7 @@ import { readToken } from '../connection.ts';
 import { interruption } from '../interruption.ts';
 import type { Moment } from '../moment.ts';
 import { createAtomically } from '../terminal/atomic-files.ts';
-import { printJson, printLines } from '../terminal/output.ts';
+import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { timelinesOf } from './catalogs.ts';
 import type { TimelineOptions } from './options.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
@@ -42,7 +42,14 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
   const { record, revision, isTarget, shortfall, writtenAt } = await createAtomically(out, async (file) => {
     const restored = await inScratchDirectory((scratchDirectory) =>
-      restoreTo({ catalog, records, to, scratchDirectory, file }),
+      restoreTo({
+        catalog,
+        records,
+        to,
+        scratchDirectory,
+        file,
+        onDamaged: ({ id }, { message }) => printWarning(`skipping the damaged backup ${id}: ${message}`),
+      }),
     );
     // With --serve, nobody reads the warning that the target was missed. Fail instead, or a cluster would silently
     // bootstrap from the wrong revision.
